@@ -27,12 +27,12 @@ POINT_BYTES: Final = 32
 _POINT: Final = b"hamkor/hit/point/1\x00"
 
 
-def scalar(secret: bytes, purpose: bytes) -> bytes:
+def derive_scalar(secret: bytes, purpose: bytes) -> bytes:
     """Derive a scalar from a secret, for one purpose. It is zero with a probability of 2^-252."""
     return bytes(crypto_core_ed25519_scalar_reduce(derived(secret, purpose, 64)))
 
 
-def point_of(form: bytes) -> bytes:
+def hash_to_point(form: bytes) -> bytes:
     """Hash a form to a point of the group.
 
     One Elligator map reaches only half of the points. The sum of two is indistinguishable from uniform.
@@ -44,12 +44,12 @@ def point_of(form: bytes) -> bytes:
 
 def code_name(key: bytes, form: bytes) -> bytes:
     """Return the 32-byte code name of a form under the secret scalar `key`. Cost: 0.2 ms."""
-    return _finalize(form, crypto_scalarmult_ed25519_noclamp(key, point_of(form)))
+    return _finalize(form, crypto_scalarmult_ed25519_noclamp(key, hash_to_point(form)))
 
 
 def blind(form: bytes, factor: bytes) -> bytes:
     """Return the form's point multiplied by the secret scalar `factor`. To others it looks like a random point."""
-    return bytes(crypto_scalarmult_ed25519_noclamp(factor, point_of(form)))
+    return bytes(crypto_scalarmult_ed25519_noclamp(factor, hash_to_point(form)))
 
 
 def evaluate(key: bytes, point: bytes) -> bytes | None:

@@ -27,7 +27,7 @@ from keys.entropy import Entropy, system_entropy
 from keys.errors import KeyFileError, MarkError, PassphraseError
 from keys.files import create_file, has_modes
 from keys.mark import Mark, mark_path
-from keys.passphrases import canonical, spellings
+from keys.passphrases import normalize_passphrase, passphrase_spellings
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 
 MAGIC: Final = b"hamkor key 1\n"
@@ -76,7 +76,7 @@ def create_key_file(
     """Write a new key file, mode 0600, and its mark beside it. Raises KeyFileError when `path` exists."""
     if path.exists():
         raise KeyFileError("{path} exists already; a key file is never overwritten", path=path)
-    raw = encode_key_file(key, canonical(passphrase), owner, cost, entropy)
+    raw = encode_key_file(key, normalize_passphrase(passphrase), owner, cost, entropy)
     try:
         Mark.create(mark_path(path), key.public)
     except MarkError as error:
@@ -128,7 +128,7 @@ def load_key_file(path: Path, passphrase: bytes) -> tuple[SigningKey, KeyOwner]:
 
 def _decrypt_seed(sealed: bytes, passphrase: bytes, salt: bytes, cost: KdfCost) -> bytes | None:
     """Decrypt the `sealed` field, trying each spelling of the passphrase. Return None if none of them works."""
-    for spelling in spellings(passphrase):
+    for spelling in passphrase_spellings(passphrase):
         box = SecretBox(argon2id.kdf(SecretBox.KEY_SIZE, spelling, salt, cost.ops, cost.mem_bytes))
         with suppress(CryptoError, ValueError):
             return box.decrypt(sealed)

@@ -10,11 +10,15 @@ from typing import Any
 
 from nacl._sodium import ffi, lib
 
-from keys.translatable import told
+from keys.translatable import translatable
 
 _PR_SET_DUMPABLE = 4
-_SWAP_WARNING = told("this system does not keep memory from swap, so a copy of the open key may stay on this disk")
-_DUMP_WARNING = told("this system lets other programs of this account look into the process that has the open key")
+_SWAP_WARNING = translatable(
+    "this system does not keep memory from swap, so a copy of the open key may stay on this disk"
+)
+_DUMP_WARNING = translatable(
+    "this system lets other programs of this account look into the process that has the open key"
+)
 
 
 def close_to_others() -> str:
@@ -46,6 +50,6 @@ class Guarded:
         lib.sodium_memzero(self.address, PAGESIZE)
 
 
-def awake_or_not_s() -> float:
+def seconds_since_boot() -> float:
     """Return the seconds since boot, on a clock that cannot be set and keeps running while the machine sleeps."""
     return time.clock_gettime(time.CLOCK_BOOTTIME)

@@ -24,7 +24,7 @@ class Login(NamedTuple):
         return shell is None or shell.started != self.started or not shell.terminal
 
 
-def login_of(pid: int) -> Login | None:
+def find_login(pid: int) -> Login | None:
     """Return the login that a process belongs to, or None if it has no terminal, as with a service.
 
     After `su` the session leader belongs to another account and outlives the login. So the search through the parents

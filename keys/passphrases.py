@@ -4,7 +4,7 @@ from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from unicodedata import normalize
 
 
-def canonical(passphrase: bytes) -> bytes:
+def normalize_passphrase(passphrase: bytes) -> bytes:
     """Return the bytes that a new key is encrypted with: UTF-8 in NFC, without a byte order mark or a final CR.
 
     Bytes that are not Unicode text are returned unchanged.
@@ -15,16 +15,16 @@ def canonical(passphrase: bytes) -> bytes:
         return passphrase
 
 
-def spellings(passphrase: bytes) -> list[bytes]:
+def passphrase_spellings(passphrase: bytes) -> list[bytes]:
     """Return the byte strings to try on a key file, the likeliest first: one for ASCII, and at most three.
 
     Released programs encrypted a key with the bytes as they were typed, so those and the decomposed form are tried too.
     """
-    normalized = canonical(passphrase)
+    normalized = normalize_passphrase(passphrase)
     try:
         alternative = normalize("NFD", normalized.decode()).encode()
     except UnicodeDecodeError:  # Notepad's "ANSI" on a Russian or Uzbek Windows
-        alternative = canonical(passphrase.decode("cp1251", "replace").encode())
+        alternative = normalize_passphrase(passphrase.decode("cp1251", "replace").encode())
     return list(dict.fromkeys((normalized, passphrase, alternative)))
 
 

@@ -1,6 +1,6 @@
 """Finds and uses the key that an officer has unlocked for a shift (`hamkor unlock`).
 
-    key = opened()          # None if this account has no unlocked key
+    key = find_unlocked_key()          # None if this account has no unlocked key
     key.sign(message)       # as with any SigningKey; the secret stays in the key agent (`keeper.py`)
 
 One message is one packet on a Unix socket in a folder that only this account can access: a letter, then bytes.
@@ -93,7 +93,7 @@ class OpenedKey(SigningKey):
         return answer[1:]
 
 
-def opened() -> OpenedKey | None:
+def find_unlocked_key() -> OpenedKey | None:
     """Connect to this account's key agent, and return its unlocked key; None if there is none. Cost: 0.1 ms."""
     for folder in _candidate_folders():
         stream = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)

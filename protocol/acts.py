@@ -186,7 +186,7 @@ def parse_act(body: bytes) -> Act:
             raise FormatError("unknown act {other}", other=repr(str(other)[:24]))
 
 
-def is_unknown(body: bytes) -> bool:
+def is_unknown_act(body: bytes) -> bool:
     """Return whether a body is an act that this program cannot parse.
 
     A newer program may have written it, and it may change which entries count.
@@ -204,7 +204,7 @@ def is_unknown(body: bytes) -> bool:
     return False
 
 
-def word_for(body: bytes) -> str | None:
+def required_capability(body: bytes) -> str | None:
     """Return the capability that a node's `can` must list to read this act; None if all can (SPEC.md 4.6)."""
     fields = mapping(decode(body, size_max=BODY_BYTES_MAX), "an act")
     name, change = str(fields.get("act")), fields.get("change")

@@ -13,7 +13,7 @@ from os import SEEK_END
 from typing import BinaryIO, Final
 
 from keys.errors import FormatError, NetworkMismatchError
-from keys.translatable import told
+from keys.translatable import translatable
 from protocol.limits import MESSAGE_BYTES_MAX
 from protocol.message import Fork, Frame, decode_message, encode_message
 
@@ -62,7 +62,7 @@ def read_bundle(stream: BinaryIO, network_id: bytes | None = None) -> Iterator[F
             raise FormatError(
                 "the bundle is cut short at byte {where}, within {what}; copy it again",
                 where=offset + len(raw),
-                what=told(what),
+                what=translatable(what),
             )
         offset += size
         return raw

@@ -49,7 +49,7 @@ def parse_grant(body: bytes) -> Grant:
     return Grant(EntryId(fixed_bytes(fields, "record", 32)), entries, keys, continued)
 
 
-def handed_keys(grant: Grant, content: Content) -> dict[EntryId, bytes]:
+def split_granted_keys(grant: Grant, content: Content) -> dict[EntryId, bytes]:
     """Return the key of each entry in a grant. `content` is `grant.keys`, decrypted. Raises FormatError."""
     if content.kind != GRANT or content.refs or len(content.body) != _KEY_BYTES * len(grant.entries):
         raise _mismatch_error()

@@ -149,7 +149,7 @@ class AnswerBody:
     fill: bytes | None = None
 
 
-class AskedAs(NamedTuple):
+class TargetQuestion(NamedTuple):
     """A target, and a question that the desk made of it."""
 
     target: EntryId
@@ -181,7 +181,7 @@ class Inquiry(NamedTuple):
 class HeardBody:
     """One message from a desk to a unit. `more` counts the rows that did not fit; `fill` is as in AnswerBody."""
 
-    questions: tuple[AskedAs, ...] = ()
+    questions: tuple[TargetQuestion, ...] = ()
     responses: tuple[Response, ...] = ()
     inquiries: tuple[Inquiry, ...] = ()
     more: int = 0
@@ -201,14 +201,14 @@ _Fields: TypeAlias = Mapping[str, Value]
 _Round = TypeVar("_Round", AnswerBody, HeardBody)
 
 
-def kind_of(body: HitBody) -> str:
+def hit_kind_of(body: HitBody) -> str:
     """Return the kind that a body has inside its sealed entry."""
     return type(body).__name__.removesuffix("Body").lower()
 
 
 def encode_hit(body: HitBody) -> bytes:
     """Encode a body, and check that it parses. Raises FormatError."""
-    return written(_body_to_map(body), lambda raw: parse_hit(kind_of(body), raw))
+    return written(_body_to_map(body), lambda raw: parse_hit(hit_kind_of(body), raw))
 
 
 def parse_hit(kind: str, body: bytes) -> HitBody:
@@ -219,7 +219,7 @@ def parse_hit(kind: str, body: bytes) -> HitBody:
     return parse(fields)
 
 
-def filled(body: _Round, size: int) -> _Round:
+def pad_round(body: _Round, size: int) -> _Round:
     """Pad a round to exactly `size` bytes. Its rows must leave room for 256 zeros, whose length takes two bytes."""
     size_min = len(encode(_body_to_map(replace(body, fill=bytes(256)))))
     assert size_min <= size < 65_536, "or the size would tell of its rows"
@@ -238,7 +238,7 @@ def parse_caller(value: Value) -> Inquirer:
     )
 
 
-def cut(raw: bytes, size: int) -> tuple[bytes, ...]:
+def split_bytes(raw: bytes, size: int) -> tuple[bytes, ...]:
     """Split `raw` into parts of `size` bytes."""
     return tuple(raw[start : start + size] for start in range(0, len(raw), size))
 
@@ -247,13 +247,13 @@ def _body_to_map(body: HitBody) -> dict[str, object]:
     if isinstance(body, QuestionBody):
         joined = {"items": b"".join(body.items), "blinds": b"".join(body.blinds)}
         return {name: joined.get(name, getattr(body, name)) for name in body.__slots__}
-    return {name: plain_row(getattr(body, name)) for name in body.__slots__}
+    return {name: row_to_lists(getattr(body, name)) for name in body.__slots__}
 
 
-def plain_row(value: object) -> object:
+def row_to_lists(value: object) -> object:
     """Convert a row or rows for the codec: tuples become lists, and a Progress becomes an int."""
     if isinstance(value, tuple):
-        return [plain_row(item) for item in value]
+        return [row_to_lists(item) for item in value]
     return int(value) if isinstance(value, Progress) else value
 
 
@@ -281,11 +281,11 @@ def _parse_naming(fields: _Fields) -> NamingBody:
 
 
 def _parse_question(fields: _Fields) -> QuestionBody:
-    items = cut(_parse_packed(fields, "items", ITEM_BYTES, least=1), ITEM_BYTES)
+    items = split_bytes(_parse_packed(fields, "items", ITEM_BYTES, least=1), ITEM_BYTES)
     blinds = b"" if fields["blinds"] == b"" else fixed_bytes(fields, "blinds", POINT_BYTES * len(items))
     key, tag, salt = (fixed_bytes(fields, name, TAG_BYTES) for name in ("key", "tag", "salt"))
     box, from_ms = fixed_bytes(fields, "box", QUESTION_BOX_BYTES), number(fields, "from_ms", 0, TIME_MS_MAX)
-    return QuestionBody(key, tag, salt, items, box, cut(blinds, POINT_BYTES), from_ms)
+    return QuestionBody(key, tag, salt, items, box, split_bytes(blinds, POINT_BYTES), from_ms)
 
 
 def _parse_answer(fields: _Fields) -> AnswerBody:
@@ -304,8 +304,8 @@ def _parse_answer(fields: _Fields) -> AnswerBody:
 
 def _parse_heard(fields: _Fields) -> HeardBody:
     questions = tuple(
-        AskedAs(_parse_id(row, "target"), _parse_id(row, "question"))
-        for row in _parse_rows(fields, "questions", AskedAs._fields)
+        TargetQuestion(_parse_id(row, "target"), _parse_id(row, "question"))
+        for row in _parse_rows(fields, "questions", TargetQuestion._fields)
     )
     responses = tuple(
         Response(

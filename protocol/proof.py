@@ -23,7 +23,7 @@ from typing import Final
 
 from keys.errors import FormatError
 from keys.signing import Signature
-from keys.translatable import told
+from keys.translatable import translatable
 from protocol.codec import Value, decode, encode
 from protocol.entry import EntryId, NetworkId, entry_id
 from protocol.limits import ANCHOR, PROOF_ATTESTATIONS_MAX, PROOF_BYTES_MAX, PROOF_HASHES_MAX, PROOF_ITEMS_MAX, SEQ_MAX
@@ -221,7 +221,7 @@ def parse_payload(payload: bytes) -> Proof:
 
 def _array(value: Value, least: int, most: int, what: str) -> list[Value]:
     if not isinstance(value, list) or not least <= len(value) <= most:
-        raise FormatError("{what} is an array of {least} to {most}", what=told(what), least=least, most=most)
+        raise FormatError("{what} is an array of {least} to {most}", what=translatable(what), least=least, most=most)
     return value
 
 

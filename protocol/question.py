@@ -12,7 +12,7 @@ from collections.abc import Callable
 from functools import cached_property
 from typing import Final
 
-from keys.code_names import POINT_BYTES, blind, code_name, evaluate, scalar, unblind
+from keys.code_names import POINT_BYTES, blind, code_name, derive_scalar, evaluate, unblind
 from keys.errors import FormatError
 from keys.sealing import NONCE_BYTES, Secret, decrypt, derived, encrypt
 from protocol.codec import decode, encode
@@ -47,7 +47,7 @@ class DeskKey:
 
     @cached_property
     def _scalar(self) -> bytes:
-        return scalar(self._secret, _purpose_label("scalar"))
+        return derive_scalar(self._secret, _purpose_label("scalar"))
 
     def code_name(self, form: str) -> bytes:
         """Return this desk's code name of a form."""
@@ -98,7 +98,7 @@ class DeskKey:
         return unblind(form.encode(), self._blinding_factor(tag, index), point)
 
     def _blinding_factor(self, tag: bytes, index: int) -> bytes:
-        return scalar(self._secret, _purpose_label("blind") + tag + _encode_index(index))
+        return derive_scalar(self._secret, _purpose_label("blind") + tag + _encode_index(index))
 
 
 def item_tagger(salt: bytes) -> Callable[[bytes], bytes]:

@@ -10,7 +10,7 @@ from datetime import datetime
 from sys import maxsize
 from typing import Any, Final, TypeAlias
 
-Fits: TypeAlias = Callable[[Any], object]  # returns a true value if its argument fits
+SchemaTest: TypeAlias = Callable[[Any], object]  # returns a true value if its argument fits
 
 _PYTHON_TYPES: Final = {"string": str, "integer": int, "boolean": bool, "array": list, "object": dict}
 _STRING_KEYWORDS: Final = frozenset({"type", "minLength", "maxLength", "pattern"})
@@ -40,13 +40,13 @@ def is_time(value: object) -> bool:
         return False
 
 
-def fits(schema: Mapping[str, Any]) -> Fits:
+def compile_schema_test(schema: Mapping[str, Any]) -> SchemaTest:
     """Compile a schema without `$ref` into a test that is true only for values that fit it.
 
     If the schema has a keyword that is unknown here, the test is always false.
     """
     keywords = {keyword: rule for keyword, rule in schema.items() if keyword not in _ANNOTATIONS}
-    tests: list[Fits] = []
+    tests: list[SchemaTest] = []
     if keywords.get("type") == "string" and keywords.keys() <= _STRING_KEYWORDS:
         return _string_test(keywords.get("minLength", 0), keywords.get("maxLength", maxsize), keywords.get("pattern"))
     if "type" in keywords:
@@ -64,11 +64,11 @@ def fits(schema: Mapping[str, Any]) -> Fits:
     if "enum" in keywords and all(isinstance(choice, str) for choice in keywords["enum"]):
         allowed = frozenset(keywords.pop("enum"))
         tests.append(lambda value: type(value) is str and value in allowed)
-    tests += map(fits, keywords.pop("allOf", ()))
+    tests += map(compile_schema_test, keywords.pop("allOf", ()))
     return _reject if keywords else _combine_tests(tests)
 
 
-def _string_test(least: int, most: int, pattern: str | None) -> Fits:
+def _string_test(least: int, most: int, pattern: str | None) -> SchemaTest:
     """Return a test of a string's length and pattern. Most values are strings, so it takes a single call."""
     if pattern is None:
         return lambda value: type(value) is str and least <= len(value) <= most
@@ -80,7 +80,7 @@ def _reject(_value: object) -> bool:
     return False
 
 
-def _combine_tests(tests: list[Fits]) -> Fits:
+def _combine_tests(tests: list[SchemaTest]) -> SchemaTest:
     """Return a test that passes if all of `tests` pass, tried in order."""
     if len(tests) < 2:
         return tests[0] if tests else lambda _value: True
@@ -88,11 +88,17 @@ def _combine_tests(tests: list[Fits]) -> Fits:
     return lambda value: first(value) and rest(value)
 
 
-def _properties_test(properties: Mapping[str, Any] | None, required: list[str] | None, additional: object) -> Fits:
+def _properties_test(
+    properties: Mapping[str, Any] | None, required: list[str] | None, additional: object
+) -> SchemaTest:
     """Return a test for an object's `properties`, `required` and `additionalProperties`."""
-    property_tests = {name: fits(schema) for name, schema in (properties or {}).items()}
+    property_tests = {name: compile_schema_test(schema) for name, schema in (properties or {}).items()}
     other_test = (
-        _reject if additional is False else fits(additional) if isinstance(additional, Mapping) else _combine_tests([])
+        _reject
+        if additional is False
+        else compile_schema_test(additional)
+        if isinstance(additional, Mapping)
+        else _combine_tests([])
     )
     required_names = frozenset(required or ())
 
@@ -105,20 +111,20 @@ def _properties_test(properties: Mapping[str, Any] | None, required: list[str] |
     return test
 
 
-def _items_test(schema: Mapping[str, Any]) -> Fits:
-    test = fits(schema)
+def _items_test(schema: Mapping[str, Any]) -> SchemaTest:
+    test = compile_schema_test(schema)
     return lambda value: all(map(test, value))
 
 
-def _min_length_test(least: int) -> Fits:
+def _min_length_test(least: int) -> SchemaTest:
     return lambda value: len(value) >= least
 
 
-def _max_length_test(most: int) -> Fits:
+def _max_length_test(most: int) -> SchemaTest:
     return lambda value: len(value) <= most
 
 
-_RULES: Final[Mapping[tuple[type, str], Callable[[Any], Fits]]] = {
+_RULES: Final[Mapping[tuple[type, str], Callable[[Any], SchemaTest]]] = {
     (str, "minLength"): _min_length_test,
     (str, "maxLength"): _max_length_test,
     (str, "pattern"): lambda rule: re.compile(rule).search,

@@ -9,7 +9,7 @@ from string import ascii_lowercase, digits
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from protocol.codec import Value, encode
 from protocol.limits import CODE_CHARS_MAX, NAME_BYTES_MAX
 
@@ -32,7 +32,7 @@ def written(value: object, parse: Callable[[bytes], object]) -> bytes:
 def mapping(value: Value, what: str) -> dict[str, Value]:
     """Return `value`, which must be a map. Raises FormatError, in which `what` names the value."""
     if not isinstance(value, dict):
-        raise FormatError("{what} is a map", what=told(what))
+        raise FormatError("{what} is a map", what=translatable(what))
     return value
 
 
@@ -43,7 +43,7 @@ def exactly(fields: Mapping[str, Value], names: Iterable[str], what: str) -> Non
         mismatched = sorted(set(fields) ^ wanted)
         raise FormatError(
             "{what} has exactly the fields {wanted}; check {off}",
-            what=told(what),
+            what=translatable(what),
             wanted=", ".join(sorted(wanted)),
             off=", ".join(mismatched)[:100],
         )

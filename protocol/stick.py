@@ -22,12 +22,12 @@ from keys.sealing import (
     NONCE_BYTES,
     SECRET_BYTES,
     TAG_BYTES,
-    agreed_secret,
+    compute_shared_secret,
     decrypt,
+    derive_sealing_private,
+    derive_x25519_public,
     derived,
     encrypt,
-    private_of,
-    public_of,
     sealing_public,
 )
 from keys.signing import PublicKey, SigningKey
@@ -60,7 +60,7 @@ class PartKind(IntEnum):
 
 def box_pad(key: SigningKey, network_id: bytes, ephemeral: bytes) -> bytes | None:
     """Return the 48 bytes that mask a node's box in the file with this ephemeral key; None if that is no usable key."""
-    return _derive_pad(agreed_secret(private_of(key), ephemeral), network_id, ephemeral, key.public)
+    return _derive_pad(compute_shared_secret(derive_sealing_private(key), ephemeral), network_id, ephemeral, key.public)
 
 
 def _derive_pad(secret: bytes | None, network_id: bytes, ephemeral: bytes, reader: PublicKey) -> bytes | None:
@@ -71,12 +71,12 @@ def _xor(content: bytes, pad: bytes) -> bytes:
     return bytes(content_byte ^ pad_byte for content_byte, pad_byte in zip(content, pad, strict=True))
 
 
-def file_size(size_bytes: int) -> int:
+def padded_file_size(size_bytes: int) -> int:
     """Return the size to which a file is padded."""
     return max(STICK_BYTES_MIN, padded_size(size_bytes))
 
 
-def largest_file(room_bytes: int) -> int:
+def largest_file_size(room_bytes: int) -> int:
     """Return the largest padded file size that fits in `room_bytes`, or 0 if none does."""
     size = min(room_bytes, STICK_BYTES_MAX)
     if size < STICK_BYTES_MIN:
@@ -103,17 +103,17 @@ class StickWriter:
         if len(readers) > STICK_BOXES_MAX:
             raise FormatError("a stick can be sealed for at most {most} nodes", most=STICK_BOXES_MAX)
         private, self._key = entropy(SECRET_BYTES), entropy(SECRET_BYTES)
-        self.ephemeral = public_of(private)
+        self.ephemeral = derive_x25519_public(private)
         exponent = (max(_BOXES_MIN, len(readers)) - 1).bit_length()
         content, boxes = bytes(_TAG_BYTES) + bytes([exponent]) + self._key, []
         for reader in sorted(readers):
             public = sealing_public(reader)
-            pad = _derive_pad(public and agreed_secret(private, public), network_id, self.ephemeral, reader)
+            pad = _derive_pad(public and compute_shared_secret(private, public), network_id, self.ephemeral, reader)
             boxes += [] if pad is None else [_xor(content, pad)]
         boxes += [entropy(_BOX_BYTES) for _ in range((1 << exponent) - len(boxes))]
         self._write = write
         self._head_bytes = EPHEMERAL_BYTES + _BOX_BYTES * len(boxes)
-        self._text_bytes_max = self._text_bytes_in(largest_file(room_bytes))
+        self._text_bytes_max = self._text_bytes_in(largest_file_size(room_bytes))
         self._text_bytes = 0
         self._segments = 0
         self._buffer = b""  # less than a segment
@@ -134,7 +134,7 @@ class StickWriter:
     def close(self) -> int:
         """Write the end mark and the padding, and return the size of the file."""
         self._append_text(_END)
-        size = file_size(self._head_bytes + self._text_bytes + TAG_BYTES * -(-self._text_bytes // _TEXT_BYTES))
+        size = padded_file_size(self._head_bytes + self._text_bytes + TAG_BYTES * -(-self._text_bytes // _TEXT_BYTES))
         while zeros := min(_TEXT_BYTES, self._text_bytes_in(size) - self._text_bytes):
             self._append_text(bytes(zeros))
         if self._buffer:

@@ -77,7 +77,7 @@ def pack_spans(spans: Iterable[tuple[PublicKey, int, int]]) -> bytes:
     return b"".join(_SPAN.pack(*span) for span in spans)
 
 
-def hashes_in(packed: bytes) -> set[bytes]:
+def unpack_hashes(packed: bytes) -> set[bytes]:
     """Unpack the hashes in `Word.wants`, `Word.offers` or `Word.took`."""
     return {packed[start : start + _HASH_BYTES] for start in range(0, len(packed), _HASH_BYTES)}
 
@@ -87,7 +87,7 @@ def encode_word(word: Word) -> bytes:
     return encode({name: getattr(word, name) for name in Word.__dataclass_fields__})
 
 
-def word_signature(key: SigningKey, network_id: bytes, digest: bytes) -> bytes:
+def sign_word(key: SigningKey, network_id: bytes, digest: bytes) -> bytes:
     """Sign the word whose encoded map has the SHA-256 `digest`."""
     return key.sign(_signed_bytes(network_id, digest))
 

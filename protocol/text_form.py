@@ -17,7 +17,7 @@ from hashlib import sha256
 from typing import Final
 
 from keys.errors import FormatError
-from keys.translatable import told
+from keys.translatable import translatable
 
 TEXT_KINDS: Final = ("card", "charter", "invitation")
 _CHECK_BYTES: Final = 5
@@ -89,7 +89,7 @@ def _decode_block(block: str | None, kind: str) -> bytes:
     if block is None:
         raise FormatError(
             "this {kind} is cut short: copy it whole, from BEGIN HAMKOR {name} to END HAMKOR {name}",
-            kind=told(kind),
+            kind=translatable(kind),
             name=name,
         )
     letters = "".join(filter(str.isalnum, _QUOTING.sub("", block))).upper()
@@ -99,5 +99,7 @@ def _decode_block(block: str | None, kind: str) -> bytes:
         raw = b""
     file, checksum = raw[:-_CHECK_BYTES], raw[-_CHECK_BYTES:]
     if not file.startswith(f"hamkor {kind} ".encode()) or sha256(file).digest()[:_CHECK_BYTES] != checksum:
-        raise FormatError("some letters of this {kind} were lost or changed on the way: copy it again", kind=told(kind))
+        raise FormatError(
+            "some letters of this {kind} were lost or changed on the way: copy it again", kind=translatable(kind)
+        )
     return file

@@ -197,9 +197,8 @@ def _check_dates(world: World) -> list[str]:
     """Check that an entry which was signed by a correct clock is shown with that clock's time."""
     ledger = world.machines[0].ledger
     dated = [(entry, when_ms) for entry_id, when_ms in world.writers.when.items() if (entry := ledger.entry(entry_id))]
-    dated = [
-        (entry, when_ms) for entry, when_ms in dated if entry.body is not None
-    ]  # its time went with an erased text
+    # its time went with an erased text
+    dated = [(entry, when_ms) for entry, when_ms in dated if entry.body is not None]
     wrong = [entry for entry, when_ms in dated if abs(time_of(entry) - when_ms) > CLOCK_CARRIED_MS]
     return [f"invariant 7: entry {_shorten_id(entry.id)} is shown with a wrong time" for entry in wrong[:1]]
 

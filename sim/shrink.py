@@ -16,9 +16,8 @@ from sim.scenario import WEATHER, Scenario, kind
 RUNS_MAX: Final = 300
 NODES_MIN: Final = 2
 
-Play = Callable[
-    [Scenario], tuple[list[str], int]
-]  # -> the violations; by which minute the first was seen, 0: at the end
+# -> the violations; by which minute the first was seen, 0: at the end
+Play = Callable[[Scenario], tuple[list[str], int]]
 
 
 def shrink(case: Scenario, play: Play, tell: Callable[[Scenario], None] = lambda _: None) -> Scenario:

@@ -14,7 +14,7 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger, load
 from node.engine.engine import Engine
 from node.engine.events import (
-    Called,
+    CallReceived,
     ChunkAsked,
     ChunkBrought,
     Commit,
@@ -22,7 +22,7 @@ from node.engine.events import (
     Committed,
     Disconnect,
     Event,
-    KeepAsked,
+    KeepRequested,
     Notify,
     Received,
     Reply,
@@ -118,7 +118,7 @@ class World(Stage):
                         self.liar.hung_up(machine, output.reason)
                     else:
                         self.links.drop(machine, output.peer, output.reason)
-                case Notify() | ChunkAsked() | ChunkBrought() | KeepAsked() | Called():
+                case Notify() | ChunkAsked() | ChunkBrought() | KeepRequested() | CallReceived():
                     continue
         if self.steps % SIZE_EVERY == 0:
             self.size_max = max(self.size_max, machine.engine.size())

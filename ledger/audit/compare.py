@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from typing import TypeAlias
 
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.audit.finding import Finding, Findings, short
 from ledger.audit.state import Audited, VerifiedLog
 from protocol.acts import Cutoff
@@ -129,7 +129,7 @@ def _report_missing(key: PublicKey, longest: Compared, other: Compared, findings
     other_log, longest_log = _get_verified_log(other, key), _get_verified_log(longest, key)
     limits = [limit for limit in (other_log.limit, longest_log.limit) if limit is not None]
     counting_size = min([longest_log.size, *limits])
-    observed = told(
+    observed = translatable(
         "{source} lacks {count} entries from seq {seq} on, which {other} has",
         source=other.name,
         count=longest_log.size - other_log.size,
@@ -137,11 +137,11 @@ def _report_missing(key: PublicKey, longest: Compared, other: Compared, findings
         other=longest.name,
     )
     if counting_size > other_log.size:
-        means = told("they were left out, held back, or had not come there when it was made")
-        expected = told("{count} entries", count=longest_log.size)
+        means = translatable("they were left out, held back, or had not come there when it was made")
+        expected = translatable("{count} entries", count=longest_log.size)
         findings.fault("held-back", key, other_log.size, None, observed, expected, means, source=other.name)
     else:
-        means = told("they would not count, and are not passed on")
+        means = translatable("they would not count, and are not passed on")
         findings.note("held-back", key, other_log.size, None, observed, means, source=other.name)
 
 
@@ -186,13 +186,18 @@ def _report_settled_fork(divergence: _Divergence, cutoff: Cutoff, findings: Find
     """Note a fork that `cutoff` has settled, and report a fault if only one source has the endorsed branch."""
     key, seq = divergence.key, divergence.low
     if not _is_reported(key, seq, divergence.first, divergence.second):
-        observed = told(
+        observed = translatable(
             "{source} and {other} hold two versions of this entry",
             source=divergence.first.name,
             other=divergence.second.name,
         )
         findings.note(
-            "fork", key, seq, None, observed, told("the author signed both; a cutoff of the key says what counts")
+            "fork",
+            key,
+            seq,
+            None,
+            observed,
+            translatable("the author signed both; a cutoff of the key says what counts"),
         )
     if cutoff.id is None or cutoff.seq < seq:
         return
@@ -202,20 +207,20 @@ def _report_settled_fork(divergence: _Divergence, cutoff: Cutoff, findings: Find
         complete, incomplete = (
             (divergence.first, divergence.second) if has_endorsed[0] else (divergence.second, divergence.first)
         )
-        observed = told(
+        observed = translatable(
             "{source} lacks the branch that the cutoff endorses, from seq {seq} on, which {other} has",
             source=incomplete.name,
             seq=seq,
             other=complete.name,
         )
-        means = told("it counts, and replaces the other where it comes")
+        means = translatable("it counts, and replaces the other where it comes")
         findings.fault(
             "held-back",
             key,
             seq,
             None,
             observed,
-            told("{count} entries", count=cutoff.seq + 1),
+            translatable("{count} entries", count=cutoff.seq + 1),
             means,
             source=incomplete.name,
         )
@@ -227,7 +232,7 @@ def _report_fork(divergence: _Divergence, findings: Findings) -> None:
     first_id, second_id = (
         source.ids_at({(key, seq)}).get((key, seq)) for source in (divergence.first, divergence.second)
     )
-    observed = told(
+    observed = translatable(
         "{source} has {id} at seq {seq}, {other} has {other_id}",
         source=divergence.first.name,
         id=short(first_id),
@@ -235,5 +240,7 @@ def _report_fork(divergence: _Divergence, findings: Findings) -> None:
         other=divergence.second.name,
         other_id=short(second_id),
     )
-    means = told("the author signed two versions, and each source shows only one: entries from there on are disputed")
-    findings.fault("fork", key, seq, first_id, observed, told("one entry"), means)
+    means = translatable(
+        "the author signed two versions, and each source shows only one: entries from there on are disputed"
+    )
+    findings.fault("fork", key, seq, first_id, observed, translatable("one entry"), means)

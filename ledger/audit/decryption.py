@@ -10,15 +10,15 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 
 from keys.errors import FormatError
-from keys.sealing import SealingPair, Secret, carry, seal_secret, sealing_public
+from keys.sealing import SealingPair, Secret, mask_secret, seal_secret, sealing_public
 from keys.signing import PublicKey, SigningKey
-from keys.translatable import told
-from ledger.audit.facts import Hidden
+from keys.translatable import translatable
+from ledger.audit.facts import SealingEntry
 from ledger.audit.finding import Findings
-from ledger.audit.sealed_inventory import Given, SealedInventory
+from ledger.audit.sealed_inventory import ParsedKeysEntry, SealedInventory
 from protocol.compartment import Space
 from protocol.entry import EntryId
-from protocol.grant import handed_keys
+from protocol.grant import split_granted_keys
 from protocol.sealed_body import Content, body_key, context_of, epoch_of, is_key_of, open_content
 from protocol.sealed_keys import EPOCH_BYTES, Keys, circle_pair, epoch_name, proof_of
 
@@ -40,7 +40,7 @@ class Opener:
             for space, keys_entry in keys_entries:
                 self._open_keys_entry(space, keys_entry, tried)
 
-    def _open_keys_entry(self, space: Space, keys_entry: Given, tried: set[tuple[bytes, bytes]]) -> None:
+    def _open_keys_entry(self, space: Space, keys_entry: ParsedKeysEntry, tried: set[tuple[bytes, bytes]]) -> None:
         """Open the boxes and carried keys of one `keys` entry with the secrets recovered so far.
 
         `tried` records each (entry id, recipient) whose box was attempted, so that none is attempted twice.
@@ -55,7 +55,7 @@ class Opener:
         if (space, name) in self._secrets:
             for older_name, carried in keys.carries.items():
                 self._store_if_valid(
-                    space, older_name, carry(Secret(carried), self._secrets[space, name], row.author, older_name)
+                    space, older_name, mask_secret(Secret(carried), self._secrets[space, name], row.author, older_name)
                 )
 
     def _store_if_valid(self, space: Space, name: bytes, secret: Secret | None) -> None:
@@ -81,21 +81,21 @@ class Opener:
                 if secret is not None:
                     self._check_keys_entry(space, secret, keys_entry, reader_keys, circles, findings)
                 elif self._reader_key in keys_entry.keys.people and keys_entry.row.author in reader_keys:
-                    observed = told("the box in it for this key does not open")
+                    observed = translatable("the box in it for this key does not open")
                     _report_fault(
                         findings,
                         "boxes",
                         keys_entry.row,
                         observed,
-                        told("one that does"),
-                        told("who wrote it sealed wrongly"),
+                        translatable("one that does"),
+                        translatable("who wrote it sealed wrongly"),
                     )
 
     def _check_keys_entry(
         self,
         space: Space,
         secret: Secret,
-        keys_entry: Given,
+        keys_entry: ParsedKeysEntry,
         reader_keys: frozenset[PublicKey],
         circles: set[bytes],
         findings: Findings,
@@ -106,36 +106,36 @@ class Opener:
         bad_names += [
             name
             for name, carried in keys.carries.items()
-            if not self._matches_known_secret(space, name, carry(Secret(carried), secret, row.author, name))
+            if not self._matches_known_secret(space, name, mask_secret(Secret(carried), secret, row.author, name))
         ]
         good_names = (keys.people.keys() | keys.circles.keys() | keys.carries.keys()) - set(bad_names)
         if keys.proof != proof_of(secret, row.author):
-            observed = told("its author does not have the key that it offers")
-            findings.note("boxes", row.author, row.seq, row.fact.id, observed, told("no reader heeds it"))
+            observed = translatable("its author does not have the key that it offers")
+            findings.note("boxes", row.author, row.seq, row.fact.id, observed, translatable("no reader heeds it"))
             return
         if bad_names:
-            observed = told(
+            observed = translatable(
                 "{count} of the keys in it do not open, the first for {one}",
                 count=len(bad_names),
                 one=bad_names[0].hex()[:12],
             )
-            means = told("who wrote it sealed wrongly; others can give these readers the key")
-            _report_fault(findings, "boxes", row, observed, told("keys that all open"), means)
+            means = translatable("who wrote it sealed wrongly; others can give these readers the key")
+            _report_fault(findings, "boxes", row, observed, translatable("keys that all open"), means)
         outside_people = (good_names & keys.people.keys()) - reader_keys
         outside_circles = (good_names & keys.circles.keys()) - circles
         outsiders = outside_people | outside_circles
         if outsiders and reader_keys:
-            observed = told(
+            observed = translatable(
                 "it gives a key to {count} who were never among its readers, the first {one}",
                 count=len(outsiders),
                 one=min(outsiders).hex()[:12],
             )
             if row.author in self._sealing.ahead:
-                means = told("or their certificates are not here yet: its author knew acts that are not")
+                means = translatable("or their certificates are not here yet: its author knew acts that are not")
                 findings.note("given", row.author, row.seq, row.fact.id, observed, means)
             else:
-                means = told("they can read what is sealed under it")
-                _report_fault(findings, "given", row, observed, told("readers alone"), means)
+                means = translatable("they can read what is sealed under it")
+                _report_fault(findings, "given", row, observed, translatable("readers alone"), means)
 
     def _matches_known_secret(self, space: Space, name: bytes, secret: Secret) -> bool:
         """Return True if `secret` is the one that was recovered for the key called `name` in `space`."""
@@ -144,7 +144,10 @@ class Opener:
     # -- bodies -------------------------------------------------------------------------------------------------------
 
     def check_bodies(
-        self, rows: Iterable[Hidden], findings: Findings, take: Callable[[Hidden, Content], None] | None = None
+        self,
+        rows: Iterable[SealingEntry],
+        findings: Findings,
+        take: Callable[[SealingEntry, Content], None] | None = None,
     ) -> Counter[Space]:
         """Decrypt each sealed entry that counts and has a known key, pass it to `take`, and report failures.
 
@@ -171,18 +174,18 @@ class Opener:
             try:
                 content = open_content(fact.body, keys[0], context)
             except FormatError as error:
-                observed = told("it names a key that opens here, and does not open ({error})", error=error)
-                means = told("no reader can read it, or not all would read the same")
-                _report_fault(findings, "sealed", row, observed, told("a text for its readers"), means)
+                observed = translatable("it names a key that opens here, and does not open ({error})", error=error)
+                means = translatable("no reader can read it, or not all would read the same")
+                _report_fault(findings, "sealed", row, observed, translatable("a text for its readers"), means)
             else:
                 decrypted_counts[space] += 1
                 if take is not None:
                     take(row, content)
         return decrypted_counts
 
-    def _open_grants(self, findings: Findings) -> dict[EntryId, list[tuple[Hidden, bytes]]]:
+    def _open_grants(self, findings: Findings) -> dict[EntryId, list[tuple[SealingEntry, bytes]]]:
         """Decrypt the grants whose key is known, and return for each entry id the (grant, body key) pairs."""
-        granted_keys: dict[EntryId, list[tuple[Hidden, bytes]]] = {}
+        granted_keys: dict[EntryId, list[tuple[SealingEntry, bytes]]] = {}
         for row, grant in self._sealing.grants:
             space = Space(row.fact.space or b"")
             secret = self._secrets.get((space, epoch_of(grant.keys)))
@@ -191,17 +194,20 @@ class Opener:
             context = context_of(self._sealing.network_id, row.author, space)
             try:
                 content = open_content(grant.keys, body_key(grant.keys, secret, context), context)
-                for entry_id, key in handed_keys(grant, content).items():
+                for entry_id, key in split_granted_keys(grant, content).items():
                     granted_keys.setdefault(entry_id, []).append((row, key))
             except FormatError:
                 _report_bad_grant(findings, row)
         return granted_keys
 
 
-def _report_bad_grant(findings: Findings, row: Hidden) -> None:
+def _report_bad_grant(findings: Findings, row: SealingEntry) -> None:
     """Report that the grant in `row` gives a key that does not decrypt its entry."""
-    observed, means = told("a key that it hands on does not open its entry"), told("who wrote it sealed wrongly")
-    _report_fault(findings, "boxes", row, observed, told("keys that all open"), means)
+    observed, means = (
+        translatable("a key that it hands on does not open its entry"),
+        translatable("who wrote it sealed wrongly"),
+    )
+    _report_fault(findings, "boxes", row, observed, translatable("keys that all open"), means)
 
 
 def _find_bad_boxes(secret: Secret, giver: PublicKey, keys: Keys) -> Iterator[bytes]:
@@ -215,6 +221,6 @@ def _find_bad_boxes(secret: Secret, giver: PublicKey, keys: Keys) -> Iterator[by
             yield circle
 
 
-def _report_fault(findings: Findings, kind: str, row: Hidden, observed: str, expected: str, means: str) -> None:
+def _report_fault(findings: Findings, kind: str, row: SealingEntry, observed: str, expected: str, means: str) -> None:
     """Report a fault at the entry in `row`."""
     findings.fault(kind, row.author, row.seq, row.fact.id, observed, expected, means)

@@ -10,9 +10,9 @@ from typing import NamedTuple
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.audit.desk_traffic import AuditedDesk, readers_of
-from ledger.audit.facts import Hidden
+from ledger.audit.facts import SealingEntry
 from ledger.audit.finding import Findings
 from ledger.audit.sealed_inventory import SealedInventory
 from protocol.compartment import Grantee
@@ -21,7 +21,6 @@ from protocol.hit import (
     HIT_KINDS,
     ONCE,
     AnswerBody,
-    AskedAs,
     DeskReply,
     Evaluation,
     HeardBody,
@@ -31,6 +30,7 @@ from protocol.hit import (
     QuestionBody,
     Response,
     TargetBody,
+    TargetQuestion,
     parse_hit,
 )
 from protocol.limits import ASKED_MS, KEPT_MS
@@ -38,7 +38,7 @@ from protocol.question import DeskKey
 from protocol.sealed_body import Content
 
 
-class SaidAt(NamedTuple):
+class HitEntryOrigin(NamedTuple):
     """The author, place, time and readers of an entry about hits.
 
     `by` is the agency's code if a desk's node wrote it, and the officer's name if an officer of this agency did.
@@ -52,7 +52,7 @@ class SaidAt(NamedTuple):
     readers: tuple[Grantee, ...]
 
 
-class DeskPapers:
+class AuditedHitMessages:
     """The entries about hits that the desk of one reader's agency can read. `agency` is "" if it has no desk."""
 
     def __init__(self, desks: Mapping[str, AuditedDesk], sealing: SealedInventory, reader: PublicKey) -> None:
@@ -63,16 +63,16 @@ class DeskPapers:
         self._agency_of = {node: code for code, desk in desks.items() for node in desk.nodes}
         self.is_at_desk = self._desk is not None and reader in self._people.now(self._desk.circle)
         self.keys: dict[bytes, DeskKey] = {}
-        self.targets: dict[EntryId, tuple[SaidAt, TargetBody]] = {}
-        self.questions: dict[EntryId, tuple[SaidAt, QuestionBody]] = {}
-        self.replies: dict[EntryId, list[tuple[SaidAt, DeskReply]]] = defaultdict(list)  # by question
-        self.points: dict[EntryId, list[tuple[SaidAt, Evaluation]]] = defaultdict(list)
-        self.askings: dict[EntryId, list[tuple[SaidAt, AskedAs]]] = defaultdict(list)  # by target
-        self.responses: dict[EntryId, list[tuple[SaidAt, Response]]] = defaultdict(list)
+        self.targets: dict[EntryId, tuple[HitEntryOrigin, TargetBody]] = {}
+        self.questions: dict[EntryId, tuple[HitEntryOrigin, QuestionBody]] = {}
+        self.replies: dict[EntryId, list[tuple[HitEntryOrigin, DeskReply]]] = defaultdict(list)  # by question
+        self.points: dict[EntryId, list[tuple[HitEntryOrigin, Evaluation]]] = defaultdict(list)
+        self.askings: dict[EntryId, list[tuple[HitEntryOrigin, TargetQuestion]]] = defaultdict(list)  # by target
+        self.responses: dict[EntryId, list[tuple[HitEntryOrigin, Response]]] = defaultdict(list)
         self.agreed: dict[EntryId, set[str]] = defaultdict(set)
-        self._drops: dict[EntryId, list[SaidAt]] = defaultdict(list)
+        self._drops: dict[EntryId, list[HitEntryOrigin]] = defaultdict(list)
 
-    def take(self, findings: Findings, row: Hidden, content: Content) -> None:
+    def take(self, findings: Findings, row: SealingEntry, content: Content) -> None:
         """File a decrypted entry that counts, if it is about hits and this desk reads it.
 
         Note it if it is malformed.
@@ -83,11 +83,11 @@ class DeskPapers:
         try:
             body = parse_hit(content.kind, content.body)
         except FormatError as error:
-            findings.note("malformed", row.author, row.seq, row.fact.id, error.told, told("it says nothing"))
+            findings.note("malformed", row.author, row.seq, row.fact.id, error.told, translatable("it says nothing"))
             return
         standing, desk_agency = self._people.judgement.standing[row.author], self._agency_of.get(row.author, "")
         is_officer = standing.rank == "officer" and self._people.agencies[row.author] == self._desk.circle.agency
-        origin = SaidAt(
+        origin = HitEntryOrigin(
             row.author, row.seq, row.fact.id, row.fact.time_ms, standing.name if is_officer else desk_agency, readers
         )
         if is_officer and isinstance(body, TargetBody):
@@ -100,7 +100,7 @@ class DeskPapers:
         elif desk_agency:
             self._take_desk_entry(origin, body)
 
-    def _take_desk_entry(self, origin: SaidAt, body: HitBody) -> None:
+    def _take_desk_entry(self, origin: HitEntryOrigin, body: HitBody) -> None:
         """File an entry that a desk's node wrote, if its author and readers are the right ones for its kind."""
         match body:
             case NamingBody() if origin.by == self.agency and len(origin.readers) == 1:

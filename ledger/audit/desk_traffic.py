@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from ledger.audit.facts import Hidden
+from ledger.audit.facts import SealingEntry
 from ledger.audit.log import Logs
 from ledger.audit.readership import Readership
 from ledger.audit.sealed_inventory import SealedInventory
@@ -59,14 +59,14 @@ def read_desks(people: Readership, logs: Logs, source: Source) -> dict[str, Audi
     return {code: AuditedDesk(circle, people.ever(circle) & nodes) for code, circle in sorted(circles.items())}
 
 
-def readers_of(sealing: SealedInventory, row: Hidden) -> tuple[Grantee, ...]:
+def readers_of(sealing: SealedInventory, row: SealingEntry) -> tuple[Grantee, ...]:
     """Return the readers of a sealed entry, or none if they are unknown or an owner can change them."""
     definition = sealing.definitions.get(Space(row.fact.space or b""))
     return () if definition is None or definition.owner is not None else definition.readers
 
 
-def desks_view(
-    desks: Mapping[str, AuditedDesk], sealing: SealedInventory, rows: Iterable[Hidden]
+def describe_desks(
+    desks: Mapping[str, AuditedDesk], sealing: SealedInventory, rows: Iterable[SealingEntry]
 ) -> list[dict[str, object]]:
     """Return a report row for each desk, with its number of questions and upper bounds on the items in them.
 

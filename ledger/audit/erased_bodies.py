@@ -9,7 +9,7 @@ from typing import NamedTuple, TypeAlias
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from keys.translatable import Told, told
+from keys.translatable import TranslatableMessage, translatable
 from ledger.audit.authority import AuditedStanding
 from ledger.audit.finding import Findings
 from protocol.codec import unpack_row
@@ -17,7 +17,7 @@ from protocol.entry import EntryId, Facts
 from protocol.erasure import ERASABLE, Erasure, parse_erasure
 
 
-class Hole(NamedTuple):
+class AbsentBody(NamedTuple):
     """An entry whose body is absent. A `sealed` entry may travel without its body, so there it is no fault."""
 
     key: PublicKey
@@ -25,20 +25,22 @@ class Hole(NamedTuple):
     id: EntryId
     kind: str
     refs: tuple[EntryId, ...]
-    found: Told
+    found: TranslatableMessage
     sealed: bool = False
 
 
 _Row: TypeAlias = tuple[PublicKey, int, EntryId | None, EntryId, bytes]  # as `Source.rows` yields it
 
 
-def without(fact: Facts) -> Told:
+def describe_absent_body(fact: Facts) -> TranslatableMessage:
     """Return the message which says that an entry's body is absent, with its size and hash."""
-    return told("the body ({size} bytes, SHA-256 {hash}) is not here", size=fact.body_size, hash=fact.body_hash.hex())
+    return translatable(
+        "the body ({size} bytes, SHA-256 {hash}) is not here", size=fact.body_size, hash=fact.body_hash.hex()
+    )
 
 
 def judge_holes(
-    holes: list[Hole],
+    holes: list[AbsentBody],
     rows: Iterable[_Row],
     standing: Mapping[PublicKey, AuditedStanding],
     findings: Findings,
@@ -72,21 +74,21 @@ def judge_holes(
         if reason is None and hole.kind == "step" and not (hole.key in standing and standing[hole.key].rank == "node"):
             reason = next((explanations[ref] for ref in hole.refs if ref in erased_records), None)
         if reason is None and hole.sealed:
-            reason = told("it was erased or is withheld")
+            reason = translatable("it was erased or is withheld")
         if reason is not None:
             findings.note("erased", hole.key, hole.seq, hole.id, hole.found, reason)
             continue
-        expected = told("the body, or erasures by two keys of its author's agency")
-        means = told("it was lost or is kept back; other nodes may have it")
+        expected = translatable("the body, or erasures by two keys of its author's agency")
+        means = translatable("it was lost or is kept back; other nodes may have it")
         findings.fault("missing", hole.key, hole.seq, hole.id, hole.found, expected, means)
 
 
 def _explain_erasure(
-    hole: Hole,
+    hole: AbsentBody,
     erasures: Mapping[PublicKey, Erasure],
     standing: Mapping[PublicKey, AuditedStanding],
     is_owner: Callable[[PublicKey, PublicKey], bool],
-) -> Told | None:
+) -> TranslatableMessage | None:
     """Return a message on who erased a text and why, or None unless two authorized keys have `erasures` of it."""
     if hole.key not in standing or hole.kind not in ERASABLE:
         return None
@@ -98,7 +100,7 @@ def _explain_erasure(
     if len(authorized_keys) < 2:
         return None
     names = ", ".join(standing[key].name for key in authorized_keys)
-    return told("erased by {names}: {why}", names=names, why=erasures[authorized_keys[0]].reason)
+    return translatable("erased by {names}: {why}", names=names, why=erasures[authorized_keys[0]].reason)
 
 
 def _may_order_erasure(standing: AuditedStanding) -> bool:

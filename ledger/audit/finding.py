@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from typing import Final, TypeAlias
 
-from keys.translatable import Told, told
+from keys.translatable import TranslatableMessage, translatable
 
 LISTED_MAX: Final = 10_000  # the most faults that are listed, and the most notes; further ones are only counted
 
@@ -33,8 +33,10 @@ class Finding:
     def detail(self) -> str:
         """The finding as one sentence."""
         if not self.expected:
-            return told("{found}: {means}", found=self.found, means=self.means)
-        return told("{found}, expected {expected}: {means}", found=self.found, expected=self.expected, means=self.means)
+            return translatable("{found}: {means}", found=self.found, means=self.means)
+        return translatable(
+            "{found}, expected {expected}: {means}", found=self.found, expected=self.expected, means=self.means
+        )
 
     def to_json(self) -> dict[str, str | int | None]:
         """Return the finding as a JSON map, with bytes in hexadecimal."""
@@ -150,12 +152,16 @@ class Findings:
         return tuple(map(add_owner, self.faults)), tuple(map(add_owner, self.notes))
 
 
-def lasting(time_ms: int) -> Told:
+def lasting(time_ms: int) -> TranslatableMessage:
     """Format a duration for a message: in minutes, or in days if it is two days or more."""
     minutes = time_ms // 60_000
-    return told("{days} days", days=minutes // 1440) if minutes >= 2880 else told("{minutes} minutes", minutes=minutes)
+    return (
+        translatable("{days} days", days=minutes // 1440)
+        if minutes >= 2880
+        else translatable("{minutes} minutes", minutes=minutes)
+    )
 
 
 def short(known: bytes | None) -> str:
     """Return the first 12 hexadecimal digits of an id or key for a message, or "none" for None."""
-    return told("none") if known is None else known.hex()[:12]
+    return translatable("none") if known is None else known.hex()[:12]

@@ -14,8 +14,8 @@ from operator import or_
 from typing import Final, NamedTuple
 
 from keys.code_names import POINT_BYTES
-from keys.translatable import told
-from ledger.audit.desk_papers import DeskPapers, SaidAt
+from keys.translatable import translatable
+from ledger.audit.desk_papers import AuditedHitMessages, HitEntryOrigin
 from ledger.audit.finding import Findings, short
 from protocol.entry import EntryId
 from protocol.hit import (
@@ -28,7 +28,7 @@ from protocol.hit import (
     QuestionBody,
     Response,
     TargetBody,
-    cut,
+    split_bytes,
 )
 from protocol.limits import ASKED_MS
 from protocol.question import DeskKey, item_tagger, open_box, proof_of_hit
@@ -47,7 +47,7 @@ class _Match(NamedTuple):
     overlapped: bool
 
 
-def check_hits(papers: DeskPapers, findings: Findings) -> dict[str, object]:
+def check_hits(papers: AuditedHitMessages, findings: Findings) -> dict[str, object]:
     """Report the desk's faults, and return the report's section on hits.
 
     It lists the targets, with who asked and why. The checks and the counts need a key of the desk itself.
@@ -65,10 +65,10 @@ def check_hits(papers: DeskPapers, findings: Findings) -> dict[str, object]:
 class _DeskAudit:
     """The checks of one desk. Call `check_questions` first: the others use the questions that it matches to targets."""
 
-    def __init__(self, papers: DeskPapers, findings: Findings) -> None:
+    def __init__(self, papers: AuditedHitMessages, findings: Findings) -> None:
         self._papers, self._findings = papers, findings
         # this desk's questions, by target
-        self._own_questions: dict[EntryId, list[tuple[SaidAt, QuestionBody]]] = defaultdict(list)
+        self._own_questions: dict[EntryId, list[tuple[HitEntryOrigin, QuestionBody]]] = defaultdict(list)
         self._askers: dict[EntryId, set[str]] = defaultdict(set)
 
     def check_questions(self) -> None:
@@ -82,12 +82,12 @@ class _DeskAudit:
             if origin.by != papers.agency:
                 continue
             if target_id is None:
-                self._note_unfounded(origin, told("a question for which no officer's target is here"))
+                self._note_unfounded(origin, translatable("a question for which no officer's target is here"))
             elif _matches_target(question, papers.keys[question.key], *papers.targets[target_id]):
                 self._own_questions[target_id].append((origin, question))
             else:
-                observed = told("a question that differs from its target {target}", target=short(target_id))
-                self._report_fault(origin, observed, told("the desk asked something else than its officer did"))
+                observed = translatable("a question that differs from its target {target}", target=short(target_id))
+                self._report_fault(origin, observed, translatable("the desk asked something else than its officer did"))
 
     def check_approvals(self) -> None:
         """Note each target that was asked about without a second person although it is silent or over the quota."""
@@ -100,7 +100,7 @@ class _DeskAudit:
             officer_and_day = target_origin.by, first_question.time_ms // ASKED_MS
             selector_counts[officer_and_day] += len(target.selectors)
             if target.mode == SILENT or selector_counts[officer_and_day] > _OFFICER_QUOTA:
-                observed = told("a question about {target} that needs a second person", target=short(target_id))
+                observed = translatable("a question about {target} that needs a second person", target=short(target_id))
                 self._note_unfounded(first_question, observed)
 
     def check_responses(self) -> None:
@@ -110,20 +110,20 @@ class _DeskAudit:
                 if response.agency != self._papers.agency:
                     self._check_response(origin, response)
 
-    def _check_response(self, origin: SaidAt, response: Response) -> None:
+    def _check_response(self, origin: HitEntryOrigin, response: Response) -> None:
         """Check one response to a unit against the proofs in the other agency's replies."""
         mask = int.from_bytes(response.mask, "little")
         proved = [*self._iter_proved_hits(response.target, response.agency)]
         if mask & ~reduce(or_, (bits for _, bits in proved), 0):
             self._note_unfounded(
-                origin, told("it says to call {agency}, whose proof is not here", agency=response.agency)
+                origin, translatable("it says to call {agency}, whose proof is not here", agency=response.agency)
             )
         final_hits = [bits for progress, bits in proved if progress == response.progress == Progress.DONE]
         if len(self._own_questions[response.target]) == 1 and final_hits and all(bits & ~mask for bits in final_hits):
-            observed = told(
+            observed = translatable(
                 "it leaves out that {agency} has a hit on {id}", agency=response.agency, id=short(response.target)
             )
-            self._report_fault(origin, observed, told("the desk hid a hit"))
+            self._report_fault(origin, observed, translatable("the desk hid a hit"))
 
     def check_replies(self) -> dict[str, int]:
         """Check that the proofs in the desk's replies are exactly those of its kept targets.
@@ -143,14 +143,17 @@ class _DeskAudit:
                 match for match in matches.get(question_id, ()) if papers.targets[match.target][1].mode == KEEP
             ]
             claimed_proofs = {
-                proof: origin for origin, reply in replies for proof in cut(reply.proofs, PROOF_BYTES) if any(proof)
+                proof: origin
+                for origin, reply in replies
+                for proof in split_bytes(reply.proofs, PROOF_BYTES)
+                if any(proof)
             }
             answered_count += any(reply.progress >= Progress.PARTLY for _, reply in replies)
             hit_count += bool(claimed_proofs)
 
             unfounded_proofs = claimed_proofs.keys() - {match.proof for match in kept_matches}
             for origin in sorted({claimed_proofs[proof] for proof in unfounded_proofs}):
-                observed = told("it claims a hit on {id} with no target that is here", id=short(question_id))
+                observed = translatable("it claims a hit on {id} with no target that is here", id=short(question_id))
                 self._note_unfounded(origin, observed)
 
             final_replies = [origin for origin, reply in replies if reply.progress == Progress.DONE]
@@ -194,7 +197,7 @@ class _DeskAudit:
                 if origin.by != agency:
                     continue
                 bits = 0
-                proofs = set(cut(reply.proofs, PROOF_BYTES))
+                proofs = set(split_bytes(reply.proofs, PROOF_BYTES))
                 if any(reply.proofs) and target.mode != SILENT:
                     for form, mask in target.masks().items():
                         if proof_of_hit(key.code_name(form), question.tag) in proofs:
@@ -216,7 +219,7 @@ class _DeskAudit:
                     for origin, evaluation in evaluations
                     if question.blinds
                 }:
-                    for index, (form, point) in enumerate(zip(forms, cut(points, POINT_BYTES), strict=False)):
+                    for index, (form, point) in enumerate(zip(forms, split_bytes(points, POINT_BYTES), strict=False)):
                         candidates[agency, key_name, target_id, index].add(
                             key.unblind(question.tag, index, form, point)
                         )
@@ -252,7 +255,7 @@ class _DeskAudit:
                         self._askers[target].update([f"{caller.name} ({agency})"] if overlapped else [])
         return matches
 
-    def _report_omitted_hit(self, final_replies: list[SaidAt], question: EntryId, target: EntryId) -> None:
+    def _report_omitted_hit(self, final_replies: list[HitEntryOrigin], question: EntryId, target: EntryId) -> None:
         """Report that the desk's `final_replies` to `question` left out a hit on `target`.
 
         It is a fault if the replying node had earlier written or named a question for the target, because a node that
@@ -264,30 +267,30 @@ class _DeskAudit:
             for origin in final_replies
             if any(earlier.author == origin.author and earlier.seq < origin.seq for earlier in evidence)
         ]
-        observed = told(
+        observed = translatable(
             "it leaves out that {question} asks about the kept target {target}",
             question=short(question),
             target=short(target),
         )
         if knowing_replies:
-            self._report_fault(knowing_replies[0], observed, told("the desk hid a hit"))
+            self._report_fault(knowing_replies[0], observed, translatable("the desk hid a hit"))
         else:
-            means = told("the desk may have learnt of the target later; its next round must tell")
+            means = translatable("the desk may have learnt of the target later; its next round must tell")
             self._findings.note(
                 "hit", final_replies[0].author, final_replies[0].seq, final_replies[0].id, observed, means
             )
 
-    def _report_fault(self, origin: SaidAt, observed: str, means: str) -> None:
+    def _report_fault(self, origin: HitEntryOrigin, observed: str, means: str) -> None:
         """Report a fault of kind `hit` at the entry `origin`."""
         self._findings.fault("hit", origin.author, origin.seq, origin.id, observed, "", means)
 
-    def _note_unfounded(self, origin: SaidAt, observed: str) -> None:
+    def _note_unfounded(self, origin: HitEntryOrigin, observed: str) -> None:
         """Note that the entry `origin` depends on another entry that is not in the source."""
-        means = told("what it rests on was erased or has not come; if not, the desk acted on its own")
+        means = translatable("what it rests on was erased or has not come; if not, the desk acted on its own")
         self._findings.note("hit", origin.author, origin.seq, origin.id, observed, means)
 
 
-def _matches_target(question: QuestionBody, key: DeskKey, origin: SaidAt, target: TargetBody) -> bool:
+def _matches_target(question: QuestionBody, key: DeskKey, origin: HitEntryOrigin, target: TargetBody) -> bool:
     """Return True if `question` is what the desk should have made of `target`, with its time, forms and reason.
 
     The officer's name and unit are not compared, because they may have changed since.
@@ -301,7 +304,7 @@ def _matches_target(question: QuestionBody, key: DeskKey, origin: SaidAt, target
     return rebuilt == question
 
 
-def _count_questions(papers: DeskPapers) -> dict[str, dict[str, int]]:
+def _count_questions(papers: AuditedHitMessages) -> dict[str, dict[str, int]]:
     """Return, per agency, how many of its questions were decrypted, and their numbers of one-time and kept items."""
     totals: dict[str, dict[str, int]] = {}
     for origin, question in papers.questions.values():
@@ -311,5 +314,5 @@ def _count_questions(papers: DeskPapers) -> dict[str, dict[str, int]]:
     return totals
 
 
-def _get_time_ms(origin: SaidAt) -> int:
+def _get_time_ms(origin: HitEntryOrigin) -> int:
     return origin.time_ms

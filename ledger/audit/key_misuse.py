@@ -10,8 +10,8 @@ from functools import cache
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from keys.translatable import told
-from ledger.audit.facts import Hidden
+from keys.translatable import translatable
+from ledger.audit.facts import SealingEntry
 from ledger.audit.finding import Findings, Owners
 from ledger.audit.sealed_inventory import SealedInventory
 from protocol.compartment import Space
@@ -21,7 +21,7 @@ from protocol.sealed_body import epoch_of
 
 def note_late(
     sealing: SealedInventory,
-    rows: Iterable[Hidden],
+    rows: Iterable[SealingEntry],
     named: Mapping[PublicKey, set[EntryId]],
     owners: Owners,
     findings: Findings,
@@ -60,8 +60,10 @@ def note_late(
         except FormatError:
             continue  # noted as malformed
         if (space, epoch) in sealing.foreign and row.author in sealing.keys_of(sealing.ever(space)):
-            observed = told("it is sealed under a key that nobody made who reads there")
-            findings.note("foreign", row.author, row.seq, fact.id, observed, told("whoever made that key can read it"))
+            observed = translatable("it is sealed under a key that nobody made who reads there")
+            findings.note(
+                "foreign", row.author, row.seq, fact.id, observed, translatable("whoever made that key can read it")
+            )
         ended_holders = find_ended_holders(space, epoch)
         known_seqs = knowledge[row.author][1]
         known_ended = [
@@ -69,10 +71,12 @@ def note_late(
         ]
         if known_ended:
             name, agency = owners(known_ended[0])
-            observed = told(
+            observed = translatable(
                 "it opens with {count} keys that had ended, as its author had heard; one is that of {name} ({agency})",
                 count=len(known_ended),
                 name=name,
                 agency=agency,
             )
-            findings.note("late", row.author, row.seq, fact.id, observed, told("whoever has such a key can read it"))
+            findings.note(
+                "late", row.author, row.seq, fact.id, observed, translatable("whoever has such a key can read it")
+            )

@@ -10,7 +10,7 @@ from functools import cached_property
 from typing import NamedTuple
 
 from keys.signing import PublicKey
-from ledger.audit.authority import HeldAct, Judgement, read_act
+from ledger.audit.authority import HeldAct, Judgement, parse_held_act
 from protocol.acts import Admit, Certify, Propose, Rekey, Remove, parse_act
 from protocol.charter import Charter
 from protocol.compartment import Addition, Change, Definition, Grantee, Removal
@@ -98,7 +98,7 @@ class Readership:
     @cached_property
     def _certificates(self) -> list[tuple[PublicKey, Certify]]:
         """(signer, certificate) for every certificate whose signer has standing, including void certificates."""
-        parsed_acts = [(act.key, read_act(act)) for act in self.acts]
+        parsed_acts = [(act.key, parse_held_act(act)) for act in self.acts]
         return [(key, act) for key, act in parsed_acts if isinstance(act, Certify) and key in self.judgement.standing]
 
     def text(self, reader: Grantee) -> str:

@@ -15,8 +15,8 @@ from typing import NamedTuple
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from keys.translatable import told
-from ledger.audit.facts import SEALING, Hidden
+from keys.translatable import translatable
+from ledger.audit.facts import SEALING, SealingEntry
 from ledger.audit.finding import Findings, Owners
 from ledger.audit.log import Logs
 from ledger.audit.readership import Changed, Readership, readers_ever, readers_now
@@ -29,10 +29,10 @@ from protocol.sealed_body import epoch_of
 from protocol.sealed_keys import Keys, parse_keys
 
 
-class Given(NamedTuple):
+class ParsedKeysEntry(NamedTuple):
     """One parsed `keys` entry."""
 
-    row: Hidden
+    row: SealingEntry
     keys: Keys
 
 
@@ -52,13 +52,13 @@ class SealedInventory:
     network_id: NetworkId
     people: Readership
     definitions: Mapping[Space, Definition]
-    stated: Mapping[Space, Hidden]  # the first entry that counts and states each definition
+    stated: Mapping[Space, SealingEntry]  # the first entry that counts and states each definition
     changes: Mapping[Space, Sequence[Changed]]
     # the `keys` entries of circles and compartments, including those that do not count
-    given: Mapping[Space, Sequence[Given]]
+    given: Mapping[Space, Sequence[ParsedKeysEntry]]
     used: Mapping[Space, Used]
     ahead: frozenset[PublicKey]  # authors who knew acts that are missing here, and so may know more readers
-    grants: Sequence[tuple[Hidden, Grant]] = ()  # the grants that count
+    grants: Sequence[tuple[SealingEntry, Grant]] = ()  # the grants that count
 
     @cached_property
     def circles(self) -> dict[Space, Grantee]:
@@ -121,7 +121,7 @@ class SealedInventory:
         return frozenset[PublicKey]().union(*(keys.people.keys() for keys in bodies if keys.key in wanted))
 
 
-def hidden_rows(logs: Logs, source: Source, named: dict[PublicKey, set[EntryId]]) -> Iterator[Hidden]:
+def hidden_rows(logs: Logs, source: Source, named: dict[PublicKey, set[EntryId]]) -> Iterator[SealingEntry]:
     """Yield the entries of the kinds in SEALING, from the branch of each log that counts.
 
     While it runs, it adds to `named` the ids of the acts that each author has named so far.
@@ -141,11 +141,11 @@ def hidden_rows(logs: Logs, source: Source, named: dict[PublicKey, set[EntryId]]
         named.setdefault(key, set()).update(acts)
         if fact.kind in SEALING:
             named[key].update(fact.refs)
-            yield Hidden(key, seq, fact, counts=seq < log.size)
+            yield SealingEntry(key, seq, fact, counts=seq < log.size)
     for key in keys:
         for aside in logs.logs[key].branch:
-            if isinstance(aside.said, Hidden):
-                yield Hidden(key, aside.seq, aside.said.fact, counts=aside.seq < logs.logs[key].size)
+            if isinstance(aside.said, SealingEntry):
+                yield SealingEntry(key, aside.seq, aside.said.fact, counts=aside.seq < logs.logs[key].size)
 
 
 def read_sealing(
@@ -153,9 +153,9 @@ def read_sealing(
 ) -> SealedInventory:
     """Read the source's entries about sealing and return the inventory of compartments. Malformed ones are noted."""
     named: dict[PublicKey, set[EntryId]] = {}
-    definitions, stated = dict[Space, Definition](), dict[Space, Hidden]()
-    changes, keys_entries = defaultdict[Space, list[Changed]](list), defaultdict[Space, list[Given]](list)
-    used, grants = defaultdict[Space, Used](Used), list[tuple[Hidden, Grant]]()
+    definitions, stated = dict[Space, Definition](), dict[Space, SealingEntry]()
+    changes, keys_entries = defaultdict[Space, list[Changed]](list), defaultdict[Space, list[ParsedKeysEntry]](list)
+    used, grants = defaultdict[Space, Used](Used), list[tuple[SealingEntry, Grant]]()
     for row in hidden_rows(logs, source, named):
         fact, space = row.fact, Space(row.fact.space or b"")
         if fact.body is None:
@@ -163,7 +163,7 @@ def read_sealing(
         try:
             content = _parse_sealing_entry(row)
         except FormatError as error:
-            findings.note("malformed", row.author, row.seq, fact.id, error.told, told("it says nothing"))
+            findings.note("malformed", row.author, row.seq, fact.id, error.told, translatable("it says nothing"))
             continue
         if isinstance(content, Definition):
             defined_space = content.space(network_id)
@@ -171,7 +171,7 @@ def read_sealing(
             if row.counts and (defined_space not in stated or fact.time_ms < stated[defined_space].fact.time_ms):
                 stated[defined_space] = row
         elif isinstance(content, Keys):
-            keys_entries[space].append(Given(row, content))
+            keys_entries[space].append(ParsedKeysEntry(row, content))
         elif not row.counts:
             continue
         elif isinstance(content, Grant):
@@ -190,7 +190,7 @@ def read_sealing(
     return SealedInventory(network_id, people, definitions, stated, changes, keys_entries, used, ahead, grants)
 
 
-def _parse_sealing_entry(row: Hidden) -> Definition | Change | Keys | Grant | bytes:
+def _parse_sealing_entry(row: SealingEntry) -> Definition | Change | Keys | Grant | bytes:
     """Parse the body of a `readers`, `keys` or `grant` entry, or the epoch name of a sealed one. Raises FormatError."""
     fact = row.fact
     if (fact.space is None) != (fact.kind == "readers"):
@@ -215,10 +215,10 @@ def note_strangers(sealing: SealedInventory, findings: Findings) -> None:
         for row, keys in sealing.given[space] if reader_keys else ():
             outsiders = keys.people.keys() - reader_keys
             if outsiders and row.counts and row.author in reader_keys:
-                observed = told(
+                observed = translatable(
                     "it says that it gives a key to {count} who were never among its readers", count=len(outsiders)
                 )
-                means = told("audit with a reader's key (--key), which shows whether it does")
+                means = translatable("audit with a reader's key (--key), which shows whether it does")
                 findings.note("given", row.author, row.seq, row.fact.id, observed, means)
 
 

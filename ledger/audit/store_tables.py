@@ -10,7 +10,7 @@ from typing import Final
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.audit.finding import Findings
 from ledger.storage.damage import Undamaged
 from ledger.storage.layout import ARRIVAL, INDEXED_KINDS, PLACE, U32, U64, LogState, kind_key
@@ -20,7 +20,7 @@ from protocol.limits import MESSAGE_BYTES_MAX
 
 _STATE_BYTES_MAX: Final = 8192
 _DISPLAY_DIGITS_MAX: Final = 64
-_MEANING: Final = told(
+_MEANING: Final = translatable(
     "the node's own bookkeeping is wrong; stop it, put its folder store/ aside, and start it: the others give all back"
 )
 
@@ -61,13 +61,15 @@ class IndexAudit:
             return
         for row_seq, (entry_id, place) in enumerate(zip(ids, expected, strict=True), seq):
             if (stored := stored_places.get(entry_id)) != place:
-                stored_text = told("nothing") if stored is None else told("place {place}", place=stored.hex())
+                stored_text = (
+                    translatable("nothing") if stored is None else translatable("place {place}", place=stored.hex())
+                )
                 self._report_index_fault(
                     key,
                     row_seq,
                     entry_id,
-                    told("table ids has {shown} under this id", shown=stored_text),
-                    told("place {place}", place=place.hex()),
+                    translatable("table ids has {shown} under this id", shown=stored_text),
+                    translatable("place {place}", place=place.hex()),
                 )
 
     def kind(self, key: PublicKey, number: int, seq: int, entry_id: bytes, kind: str) -> None:
@@ -78,8 +80,8 @@ class IndexAudit:
                 key,
                 seq,
                 entry_id,
-                told("table kinds does not list this entry of kind {kind}", kind=kind),
-                told("it there"),
+                translatable("table kinds does not list this entry of kind {kind}", kind=kind),
+                translatable("it there"),
             )
 
     def branch(self, key: PublicKey, seq: int, entry_id: bytes, prev: bytes | None) -> None:
@@ -91,17 +93,17 @@ class IndexAudit:
                 key,
                 seq,
                 entry_id,
-                told("table ids does not lead to the place of this entry, which is kept beside the log"),
+                translatable("table ids does not lead to the place of this entry, which is kept beside the log"),
             )
         if self.id_at(key, seq) == entry_id:
-            self._report_index_fault(key, seq, entry_id, told("tables rows and branches both hold this entry"))
+            self._report_index_fault(key, seq, entry_id, translatable("tables rows and branches both hold this entry"))
         expected_prev = None if seq == 0 else prev
         follows = seq == 0 or (
             prev is not None and (self.id_at(key, seq - 1) == prev or self._is_branch(prev, seq - 1))
         )
         if not follows or expected_prev != prev:
             self._report_index_fault(
-                key, seq, entry_id, told("this entry is kept beside the log, and the one before it is not kept")
+                key, seq, entry_id, translatable("this entry is kept beside the log, and the one before it is not kept")
             )
 
     def lost(self) -> None:
@@ -109,7 +111,7 @@ class IndexAudit:
         for first, beyond in self._view.lost:
             place, next_place = read_place(first), None if beyond is None else read_place(beyond)
             if place is None or place[0] not in self.keys:
-                observed = told(
+                observed = translatable(
                     "a block of rows, from {place} on, is damaged and cannot be read", place=first.hex()[:64]
                 )
                 self._report_fault(
@@ -118,20 +120,24 @@ class IndexAudit:
                     None,
                     None,
                     observed,
-                    told("a whole block of a known log"),
-                    told("it cannot be checked"),
+                    translatable("a whole block of a known log"),
+                    translatable("it cannot be checked"),
                 )
                 continue
             number, seq = place
             key = self.keys[number]
             row_count = self._states[key].held if key in self._states else 0
             end = next_place[1] if next_place is not None and next_place[0] == number else max(row_count, seq + 1)
-            description = told("entry {seq}", seq=seq)
+            description = translatable("entry {seq}", seq=seq)
             if end > seq + 1:
-                description = told("entries {first} to {last}", first=seq, last=end - 1)
-            observed = told("the block that holds {which} of the log is damaged and cannot be read", which=description)
-            means = told("they are lost here; other nodes may have them")
-            self._report_fault("format", key, seq, None, observed, told("a whole block, whose checksum holds"), means)
+                description = translatable("entries {first} to {last}", first=seq, last=end - 1)
+            observed = translatable(
+                "the block that holds {which} of the log is damaged and cannot be read", which=description
+            )
+            means = translatable("they are lost here; other nodes may have them")
+            self._report_fault(
+                "format", key, seq, None, observed, translatable("a whole block, whose checksum holds"), means
+            )
 
     def id_at(self, key: PublicKey, seq: int) -> bytes | None:
         """Return the id of the row at `seq` of `key`'s log, or None if there is no readable row."""
@@ -151,12 +157,12 @@ class IndexAudit:
             self._check_state(state, logs.get(key) or Recomputed(key, 0, None, 0, (), 0, None))
         for key, log in logs.items():
             if key not in self._states:
-                description = told("{count} rows", count=log.held) if log.held else told("a fork proof")
+                description = translatable("{count} rows", count=log.held) if log.held else translatable("a fork proof")
                 self._report_index_fault(
                     key,
                     None,
                     None,
-                    told("there are {which} of this log, which table logs does not list", which=description),
+                    translatable("there are {which} of this log, which table logs does not list", which=description),
                 )
         self._check_ids()
         self._check_kinds()
@@ -170,7 +176,7 @@ class IndexAudit:
             state = _decode_log_state(raw_key, raw)
             if state is None:
                 self._report_index_fault(
-                    raw_key, None, None, told("the state of this log in table logs cannot be read")
+                    raw_key, None, None, translatable("the state of this log in table logs cannot be read")
                 )
             else:
                 self._states[state.key] = state
@@ -180,20 +186,24 @@ class IndexAudit:
                     None,
                     None,
                     None,
-                    told("table numbers holds {number}, which is no log's number", number=raw_number.hex()[:64]),
+                    translatable(
+                        "table numbers holds {number}, which is no log's number", number=raw_number.hex()[:64]
+                    ),
                 )
                 continue
             number, key = U32.unpack(raw_number)[0], PublicKey(raw_key)
             logged_state = self._states.get(key)
             if logged_state is None or logged_state.number != number:
                 stored_text = (
-                    told("no state") if logged_state is None else told("number {number}", number=logged_state.number)
+                    translatable("no state")
+                    if logged_state is None
+                    else translatable("number {number}", number=logged_state.number)
                 )
                 self._report_index_fault(
                     key,
                     None,
                     None,
-                    told(
+                    translatable(
                         "table numbers gives this log number {number}, table logs has {shown}",
                         number=number,
                         shown=stored_text,
@@ -206,30 +216,30 @@ class IndexAudit:
                     key,
                     None,
                     None,
-                    told("table numbers does not give number {number} to this log", number=state.number),
+                    translatable("table numbers does not give number {number} to this log", number=state.number),
                 )
 
     def _check_state(self, state: LogState, log: Recomputed) -> None:
         """Report one fault for each field of a log's stored `state` that differs from the recomputed `log`."""
-        head = told("no entry") if log.id is None else log.id.hex()
-        stated_head = told("no entry") if state.id is None else state.id.hex()
+        head = translatable("no entry") if log.id is None else log.id.hex()
+        stated_head = translatable("no entry") if state.id is None else state.id.hex()
         peaks, stated_peaks = (b"".join(hashes).hex() for hashes in (log.peaks, state.peaks))
         for name, stated, expected in (
-            (told("size"), f"{state.size}", f"{log.size}"),
+            (translatable("size"), f"{state.size}", f"{log.size}"),
             ("head", stated_head, head),
             ("time_ms", f"{state.time_ms}", f"{log.time_ms}"),
-            (told("Merkle peaks"), stated_peaks, peaks),
-            (told("number of rows held"), f"{state.held}", f"{log.held}"),
-            (told("fork"), f"{state.forked_at}", f"{log.forked_at}"),
+            (translatable("Merkle peaks"), stated_peaks, peaks),
+            (translatable("number of rows held"), f"{state.held}", f"{log.held}"),
+            (translatable("fork"), f"{state.forked_at}", f"{log.forked_at}"),
         ):
             if stated != expected:
-                observed = told("the log's {name} is stored as {value}", name=name, value=_truncate(stated))
+                observed = translatable("the log's {name} is stored as {value}", name=name, value=_truncate(stated))
                 self._report_index_fault(
                     state.key,
                     None,
                     state.id,
                     observed,
-                    told("{value}, as the rows and fork proofs give", value=_truncate(expected)),
+                    translatable("{value}, as the rows and fork proofs give", value=_truncate(expected)),
                 )
 
     # -- ids, kinds, arrivals ---------------------------------------------------------------------
@@ -247,7 +257,7 @@ class IndexAudit:
                     None,
                     None,
                     entry_id,
-                    told("table ids leads to place {place}, where no such entry is", place=place.hex()[:64]),
+                    translatable("table ids leads to place {place}, where no such entry is", place=place.hex()[:64]),
                 )
 
     def _has_only(self, table: str, expected: int) -> bool:
@@ -268,7 +278,7 @@ class IndexAudit:
                     None,
                     None,
                     None,
-                    told("table kinds lists {place}, where no such entry is", place=index_key.hex()[:96]),
+                    translatable("table kinds lists {place}, where no such entry is", place=index_key.hex()[:96]),
                 )
 
     def _check_arrivals(self, logs: dict[PublicKey, Recomputed]) -> None:
@@ -285,39 +295,41 @@ class IndexAudit:
                     None,
                     None,
                     None,
-                    told("table arrivals holds {place}, which is no stretch", place=raw_key.hex()[:64]),
+                    translatable("table arrivals holds {place}, which is no stretch", place=raw_key.hex()[:64]),
                 )
                 continue
             number, first, count = ARRIVAL.unpack(value)
             start = U64.unpack(raw_key)[0]
             if start < arrival:
                 self._report_index_fault(
-                    None, None, None, told("table arrivals goes on at {start}", start=start), f"{arrival}"
+                    None, None, None, translatable("table arrivals goes on at {start}", start=start), f"{arrival}"
                 )
             if first != next_seqs.get(number, 0):
                 expected = next_seqs.get(number, 0)
-                detail = told("arrival {start} starts at entry {seq} of the log", start=start, seq=first)
+                detail = translatable("arrival {start} starts at entry {seq} of the log", start=start, seq=first)
                 self._report_index_fault(self.keys.get(number), first, None, detail, f"{expected}")
             skipped_count += max(0, start - arrival)
             arrival, next_seqs[number] = start + count, first + count
         for number, key in self.keys.items():
             row_count = logs[key].held if key in logs else 0
             if next_seqs.get(number, 0) != row_count:
-                detail = told("table arrivals tells of {count} entries of this log", count=next_seqs.get(number, 0))
-                self._report_index_fault(key, None, None, detail, told("{count}, as are held", count=row_count))
+                detail = translatable(
+                    "table arrivals tells of {count} entries of this log", count=next_seqs.get(number, 0)
+                )
+                self._report_index_fault(key, None, None, detail, translatable("{count}, as are held", count=row_count))
         stated = self._view.get("meta", b"arrival") or b""
         total = U64.unpack(stated)[0] if len(stated) == U64.size else -1
         skipped_count += total - arrival
         forked = any(log.forked_at is not None for log in logs.values())
         if total < arrival or (skipped_count > 0 and not forked):
-            detail = told(
+            detail = translatable(
                 "the arrival counter is {total}, the arrivals end at {end} and leave out {count} numbers",
                 total=total,
                 end=arrival,
                 count=skipped_count,
             )
             self._report_index_fault(
-                None, None, None, detail, told("numbers to be left out only where entries made way")
+                None, None, None, detail, translatable("numbers to be left out only where entries made way")
             )
 
     def _is_branch(self, entry_id: bytes, seq: int) -> bool:

@@ -21,10 +21,10 @@ from typing import Final, NamedTuple, TypeAlias
 
 from keys.errors import FormatError
 from keys.signing import SIGNATURE_BYTES, PublicKey, all_hold
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.audit.facts import SEALING
 from ledger.storage.layout import INDEXED_KINDS
-from protocol.acts import is_unknown
+from protocol.acts import is_unknown_act
 from protocol.body import TIME_NAME, time_of
 from protocol.checkpoint import note_holds, parse_checkpoint
 from protocol.codec import pack, unpack_row
@@ -202,14 +202,14 @@ def why_malformed(fact: Facts) -> str:
     the search index.
     """
     if fact.space is not None:
-        return told("it has a space, and its body need not be everywhere") if fact.kind in INDEXED_KINDS else ""
+        return translatable("it has a space, and its body need not be everywhere") if fact.kind in INDEXED_KINDS else ""
     kind = KINDS.get(fact.kind)
     if kind is None or kind.parse is None or not kind.listed or fact.kind == "checkpoint" or fact.body is None:
         return ""  # checkpoints are read elsewhere
     try:
         kind.parse(fact.body)
     except FormatError as error:
-        return "" if fact.kind == "act" and is_unknown(fact.body) else error.told  # `Audit` reports unknown acts
+        return "" if fact.kind == "act" and is_unknown_act(fact.body) else error.told  # `Audit` reports unknown acts
     return ""
 
 

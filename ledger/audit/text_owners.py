@@ -6,7 +6,7 @@ It shares no code with `ledger/authority/erasure_orders.py`. An agency is identi
 from functools import cached_property
 
 from keys.signing import PublicKey, verify
-from ledger.audit.authority import read_act
+from ledger.audit.authority import parse_held_act
 from ledger.audit.readership import Readership
 from protocol.acts import Act, Admit, Certify, Propose, Remove
 from protocol.card import consent_bytes
@@ -31,7 +31,7 @@ class TextOwners:
     @cached_property
     def _acts(self) -> dict[EntryId, tuple[PublicKey, Act | None]]:
         """The signer and parsed body of every act, by id."""
-        return {act.id: (act.key, read_act(act)) for act in self._people.acts}
+        return {act.id: (act.key, parse_held_act(act)) for act in self._people.acts}
 
     def _find_certificates(self, key: PublicKey) -> list[tuple[PublicKey, Certify]]:
         """Return (signer, certificate) for each act that certifies `key`, whether or not it counts."""

@@ -25,9 +25,9 @@ from typing import Final
 
 from keys.errors import FormatError
 from keys.signing import PublicKey, Signature, verify
-from ledger.authority.council import ActEntry, Council, decide, lower, spares
+from ledger.authority.council import ActEntry, Council, decide, is_within_cutoff, lower
 from ledger.authority.units import UnitStanding, owner_of, titled
-from protocol.acts import Act, Certify, Cutoff, Revoke, Unit, is_unknown, parse_act
+from protocol.acts import Act, Certify, Cutoff, Revoke, Unit, is_unknown_act, parse_act
 from protocol.card import consent_bytes
 from protocol.charter import Charter
 from protocol.entry import EntryId
@@ -68,7 +68,7 @@ class Standing:
 
     def counts(self, seq: int) -> bool:
         """Return True unless entry `seq` of the key's log lies after the key's cutoff."""
-        return self.ended is None or spares(self.ended.cutoff, seq)
+        return self.ended is None or is_within_cutoff(self.ended.cutoff, seq)
 
 
 @dataclass(frozen=True, slots=True)
@@ -277,7 +277,7 @@ def _evaluate(act_set: _ActSet) -> Authority:
         act = _parse_cached(body) if len(body) <= _CACHED_BODY_BYTES_MAX else _parse(body)
         if act is not None:
             parsed.append((entry, act))
-        elif is_unknown(body):
+        elif is_unknown_act(body):
             unknown_acts.append(entry)
     council = decide(charter, parsed)
     # A council key's log is admitted only up to ROOT_ENTRIES_MAX. A node that stored more of it before the key became a

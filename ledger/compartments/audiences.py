@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from keys.signing import PublicKey
 from ledger.compartments.catalogue import Catalogue, GrantEntry
-from ledger.compartments.encryption import Pen
+from ledger.compartments.encryption import Encryptor
 from ledger.compartments.key_repair import Draft
 from ledger.compartments.scope import has_lost_owner, readers_of
 from protocol.compartment import Definition, Grantee, Space
@@ -58,7 +58,7 @@ class Audiences:
         return sorted(set(entry_ids) - granted_ids)
 
 
-def audiences_of(
+def find_audiences(
     catalogue: Catalogue, record: EntryId, home: Definition, only_by: PublicKey | None = None
 ) -> Audiences:
     """Work out the audiences of a sealed record whose compartment is `home`.
@@ -99,8 +99,8 @@ def _is_valid_tell(catalogue: Catalogue, grant_entry: GrantEntry) -> bool:
     return catalogue.people.is_officer(grant_entry.author)
 
 
-def hand_over(
-    pen: Pen, record: EntryId, body_keys: Mapping[EntryId, bytes], tell: EntryId | None = None
+def draft_grants(
+    pen: Encryptor, record: EntryId, body_keys: Mapping[EntryId, bytes], tell: EntryId | None = None
 ) -> Sequence[Draft]:
     """Draft the grants that give these body keys of a record to the pen's compartment.
 

@@ -1,7 +1,7 @@
 """The catalogue of compartments, collected from entries of the kinds `readers`, `keys` and `sealed`.
 
     readers = people(ledger.authority.evaluate, ledger.acts)      # start again from here whenever authority changes
-    catalogue = hold(network_id, readers)
+    catalogue = empty_catalogue(network_id, readers)
     rows, cursor = ledger.kept(cursor, 1000)             # from 0 on, and then as entries arrive
     catalogue = catalogue.with_rows(rows)
 
@@ -18,13 +18,13 @@ from keys.errors import FormatError
 from keys.sealing import SealingPublic
 from keys.signing import PublicKey
 from ledger.compartments.people import People
-from ledger.entries.rows import Kept
+from ledger.entries.rows import StoredEntry
 from protocol.compartment import Change, Definition, Space, parse_readers
 from protocol.entry import EntryId, NetworkId
 from protocol.grant import GRANT, Grant, parse_grant
 from protocol.limits import SEQ_MAX
 from protocol.sealed_body import epoch_of
-from protocol.sealed_keys import EPOCH_BYTES, FORKED, Keys, Known, parse_keys
+from protocol.sealed_keys import EPOCH_BYTES, FORKED, Keys, KnownPosition, parse_keys
 
 _K = TypeVar("_K")
 _T = TypeVar("_T")
@@ -81,7 +81,8 @@ class Catalogue:
     circles: Mapping[Space, Sequence[KeyOffer]]  # circles' keys
     epochs: Mapping[Space, Sequence[KeyOffer]]  # compartments' keys
     used: Mapping[Space, frozenset[bytes]]  # the epochs under which something that counts is sealed
-    places: frozenset[Known] = frozenset()  # stored places after `last` that a key's maker names: see `with_places`
+    # stored places after `last` that a key's maker names: see `with_places`
+    places: frozenset[KnownPosition] = frozenset()
     grants: Mapping[EntryId, Sequence[GrantEntry]] = field(default_factory=dict)  # by record
     # the same grants, by each entry whose key they give
     handed: Mapping[EntryId, Sequence[GrantEntry]] = field(default_factory=dict)
@@ -97,7 +98,7 @@ class Catalogue:
             for public in offer.keys.circles
         )
 
-    def knows(self, one: Known) -> bool:
+    def knows(self, one: KnownPosition) -> bool:
         """Return True if the log position `one`, which a key's maker named, is stored here or is void.
 
         A void position need not arrive.
@@ -110,12 +111,12 @@ class Catalogue:
         is_held = self.last.get(one.log, -1) >= one.seq or one in self.places
         return is_held or (forked_at is not None and forked_at <= one.seq)
 
-    def unknown_places(self) -> set[Known]:
+    def unknown_places(self) -> set[KnownPosition]:
         """Return the log positions that makers of keys name and that are not known here. Cost: O(places named)."""
         offers = (offer for space_offers in (*self.circles.values(), *self.epochs.values()) for offer in space_offers)
         return {place for offer in offers for place in offer.keys.made or () if not self.knows(place)}
 
-    def with_places(self, places: Iterable[Known]) -> "Catalogue":
+    def with_places(self, places: Iterable[KnownPosition]) -> "Catalogue":
         """Return a catalogue that also knows that these log positions are stored.
 
         This program's makers name acts and changes of readers. Another program may name any entry, such as the last
@@ -124,7 +125,7 @@ class Catalogue:
         new_places = frozenset(places) - self.places
         return replace(self, places=self.places | new_places) if new_places else self
 
-    def with_rows(self, rows: Iterable[Kept]) -> "Catalogue":
+    def with_rows(self, rows: Iterable[StoredEntry]) -> "Catalogue":
         """Return a catalogue with these entries added, whether they count or not.
 
         Skips entries of other kinds, malformed or withheld ones, and those whose `space` does not fit their kind. Cost:
@@ -195,7 +196,7 @@ class Catalogue:
         return replace(self, circles=_merge(self.circles, circles), epochs=_merge(self.epochs, epochs))
 
 
-def hold(network_id: NetworkId, people: People) -> Catalogue:
+def empty_catalogue(network_id: NetworkId, people: People) -> Catalogue:
     """Return an empty catalogue for these people."""
     return Catalogue(network_id, people, people.last, {}, frozenset(), {}, {}, {}, {})
 

@@ -12,12 +12,12 @@ from ledger.authority.council import ActEntry
 from ledger.authority.evaluate import Authority
 from protocol.acts import Act, Approve, Certify, Propose
 from protocol.entry import EntryId
-from protocol.sealed_keys import FORKED, Known
+from protocol.sealed_keys import FORKED, KnownPosition
 
-_NO_PLACES: Final = frozenset[Known]()
+_NO_PLACES: Final = frozenset[KnownPosition]()
 
 
-class Leaving:
+class Departures:
     """Looks up the log positions of the acts by which keys joined and left."""
 
     def __init__(
@@ -26,12 +26,12 @@ class Leaving:
         """Index `acts`, which must be every stored act with its parsed body. Cost: O(acts)."""
         self._authority = authority
         self._forks = forks
-        self._places: dict[EntryId, Known] = {}
+        self._places: dict[EntryId, KnownPosition] = {}
         self._certificates: list[tuple[PublicKey, int, Certify]] = []
         passed_ids = {motion.id for motion in authority.council.proposals if motion.passed is not None}
         first_yes_seqs: dict[tuple[PublicKey, EntryId], int] = {}
         for entry, act in acts:
-            self._places[entry.id] = Known(entry.key, entry.seq)
+            self._places[entry.id] = KnownPosition(entry.key, entry.seq)
             if isinstance(act, Certify):
                 self._certificates.append((entry.key, entry.seq, act))
             elif isinstance(act, (Propose, Approve)) and self._reaches_every_node(entry):
@@ -40,7 +40,7 @@ class Leaving:
                     first_yes_seqs[entry.key, proposal] = min(
                         entry.seq, first_yes_seqs.get((entry.key, proposal), entry.seq)
                     )
-        self._council_places = frozenset(Known(key, seq) for (key, _), seq in first_yes_seqs.items())
+        self._council_places = frozenset(KnownPosition(key, seq) for (key, _), seq in first_yes_seqs.items())
 
     def _reaches_every_node(self, entry: ActEntry) -> bool:
         """Return True if a council act reaches every node: a root key signed it, and it is not on a void branch."""
@@ -60,7 +60,7 @@ class Leaving:
             if standing.counts(seq) and (endorsed or seq < self._forks.get(signer, FORKED)):
                 yield signer, act
 
-    def why(self, key: PublicKey) -> frozenset[Known]:
+    def why(self, key: PublicKey) -> frozenset[KnownPosition]:
         """Return the log positions of the acts or forks that gave the key its present standing, or ended it.
 
         The result is empty for a root key that is in use, and for a key without standing.
@@ -69,14 +69,14 @@ class Leaving:
         if standing is None:
             return _NO_PLACES
         if standing.ended is None:
-            act_id, fork_places = standing.act, frozenset({Known(key, FORKED)} if key in self._forks else ())
+            act_id, fork_places = standing.act, frozenset({KnownPosition(key, FORKED)} if key in self._forks else ())
         elif standing.ended.by is None:
             return self._council_places
         else:
             act_id, fork_places = standing.ended.act, _NO_PLACES
         return fork_places | {self._places[act_id]} if act_id in self._places else fork_places
 
-    def grounds(self, key: PublicKey) -> set[Known]:
+    def grounds(self, key: PublicKey) -> set[KnownPosition]:
         """Return the log positions of the certificates in the key's chain."""
         chain = self._authority.chain(key)
         return {

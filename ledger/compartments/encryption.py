@@ -10,8 +10,8 @@
     content = read_sealed(catalogue, ring, row)                     # kind, refs and body, or `Unread`
 
 `prepare` drafts the entries that must be signed first: the definition if it is not in the ledger, a new key if a reader
-has left, boxes for newcomers. Usually there are none. One `Pen` can seal many entries. Get a new one for a later write,
-since readers may have left meanwhile.
+has left, boxes for newcomers. Usually there are none. One `Encryptor` can seal many entries. Get a new one for a later
+write, since readers may have left meanwhile.
 """
 
 from collections.abc import Container
@@ -23,17 +23,17 @@ from keys.entropy import Entropy
 from keys.errors import FormatError, LocalError
 from keys.sealing import Secret
 from ledger.compartments.catalogue import Catalogue, GrantEntry
-from ledger.compartments.key_repair import Draft, awaits, mend, offer_key, state, to_sign
+from ledger.compartments.key_repair import Draft, awaits, offer_key, repair_keys, state, to_sign
 from ledger.compartments.ring import Ring
 from ledger.compartments.scope import circle, compartment, readers_of, why_not_write
-from ledger.entries.rows import Kept
+from ledger.entries.rows import StoredEntry
 from protocol.compartment import Definition, Space
 from protocol.entry import Entry
 from protocol.sealed_body import Content, body_key, context_of, epoch_of, is_key_of, open_content, seal_content
 
 
 @dataclass(frozen=True, slots=True)
-class Pen:
+class Encryptor:
     """Seals entries for the present readers of one compartment."""
 
     drafts: tuple[Draft, ...]  # to be signed before anything that it seals
@@ -67,8 +67,8 @@ class NoWriterError(LocalError):
         self.reason = reason
 
 
-def prepare(held: Catalogue, ring: Ring, definition: Definition, entropy: Entropy) -> Pen:
-    """Return a `Pen` with which the ring's owner seals entries for the compartment. Raises NoWriterError.
+def prepare(held: Catalogue, ring: Ring, definition: Definition, entropy: Entropy) -> Encryptor:
+    """Return a `Encryptor` with which the ring's owner seals entries for the compartment. Raises NoWriterError.
 
     Its `drafts` state the definition and repair the keys, if that is needed. Cost: usually under 1 ms; the first time,
     100 us for each person in the writer's circles.
@@ -89,17 +89,17 @@ def prepare(held: Catalogue, ring: Ring, definition: Definition, entropy: Entrop
         circle_scope = circle(held, reader)
         if reader.name or writer not in circle_scope.people or awaits(held, ring, circle_scope):
             continue
-        entries = mend(held, ring, circle_scope, entropy).entries
+        entries = repair_keys(held, ring, circle_scope, entropy).entries
         held = held.with_keys(writer, circle_scope.space, entries)
         drafts += to_sign(circle_scope.space, entries)
-    repair = mend(held, ring, scope, entropy)
+    repair = repair_keys(held, ring, scope, entropy)
     drafts += to_sign(scope.space, repair.entries)
     context = context_of(held.network_id, writer, scope.space)
-    return Pen(tuple(drafts), scope.space, repair.secret, context, entropy)
+    return Encryptor(tuple(drafts), scope.space, repair.secret, context, entropy)
 
 
-def prepare_any(catalogue: Catalogue, ring: Ring, definition: Definition, entropy: Entropy) -> Pen:
-    """Return a `Pen` for the compartment, even if the ring's owner is not one of its readers (SPEC.md 13.8).
+def prepare_for_any_writer(catalogue: Catalogue, ring: Ring, definition: Definition, entropy: Entropy) -> Encryptor:
+    """Return a `Encryptor` for the compartment, even if the ring's owner is not one of its readers (SPEC.md 13.8).
 
     Such a writer makes a new key for the readers. Raises NoWriterError if the compartment has lost its owner.
     """
@@ -108,11 +108,13 @@ def prepare_any(catalogue: Catalogue, ring: Ring, definition: Definition, entrop
         return prepare(catalogue, ring, definition, entropy)
     offer = offer_key(catalogue, ring, scope, entropy)
     drafts = (*state(catalogue, definition), *to_sign(scope.space, offer.entries))
-    return Pen(drafts, scope.space, offer.secret, context_of(catalogue.network_id, ring.public, scope.space), entropy)
+    return Encryptor(
+        drafts, scope.space, offer.secret, context_of(catalogue.network_id, ring.public, scope.space), entropy
+    )
 
 
 def read_sealed(
-    held: Catalogue, ring: Ring, row: Kept | Entry, hidden_spaces: Container[Space] = ()
+    held: Catalogue, ring: Ring, row: StoredEntry | Entry, hidden_spaces: Container[Space] = ()
 ) -> Content | Unread:
     """Decrypt a `sealed` entry. Return its content, or the reason why it cannot be read.
 
@@ -124,7 +126,7 @@ def read_sealed(
     if row.kind != "sealed" or row.space is None:
         return Unread.BROKEN
     try:
-        key = key_of_body(held, ring, row, hidden_spaces)
+        key = find_body_key(held, ring, row, hidden_spaces)
         if key is None:
             return Unread.NO_KEY
         return open_content(row.body, key.key, context_of(held.network_id, row.key, Space(row.space)))
@@ -139,8 +141,8 @@ class BodyKey(NamedTuple):
     grant: GrantEntry | None = None
 
 
-def key_of_body(
-    catalogue: Catalogue, ring: Ring, row: Kept | Entry, hidden_spaces: Container[Space] = ()
+def find_body_key(
+    catalogue: Catalogue, ring: Ring, row: StoredEntry | Entry, hidden_spaces: Container[Space] = ()
 ) -> BodyKey | None:
     """Return the key that decrypts this sealed entry and no other, or None if the ring cannot get it.
 

@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 from keys.signing import PublicKey
 from ledger.compartments.catalogue import Catalogue
-from ledger.compartments.key_graph import openers
-from ledger.compartments.scope import compartment, grantees_ever
+from ledger.compartments.key_graph import find_key_holders
+from ledger.compartments.scope import compartment, list_all_time_readers
 from protocol.compartment import Grantee, Space, circle_space
 from protocol.entry import Entry, EntryId
 from protocol.sealed_keys import EPOCH_BYTES
@@ -86,7 +86,7 @@ class Holders:
     def _compute_epoch_holders(self, space: Space) -> Mapping[bytes, Set[PublicKey]]:
         """Return, for each epoch of a compartment, the keys that can decrypt its secret."""
         definition = self.held.definitions.get(space)
-        grantees = () if definition is None else grantees_ever(self.held, definition)
+        grantees = () if definition is None else list_all_time_readers(self.held, definition)
         all_time_readers = {key for grantee in grantees for key in self.held.people.ever.get(grantee, ())}
         members = {
             name: keys
@@ -101,12 +101,14 @@ class Holders:
             elif offer.keys.made is not None:  # an outsider's own key: only its boxes for readers are believed
                 boxes = {key: box for key, box in offer.keys.people.items() if key in all_time_readers}
                 offers.append(replace(offer.keys, people=boxes, carries={}))
-        return openers(offers, members)
+        return find_key_holders(offers, members)
 
     def _get_circle_holders(self, grantee: Grantee) -> Mapping[bytes, Set[PublicKey]]:
         """Return, for each key of a circle, the people and nodes that can decrypt it. The result is cached."""
         if grantee not in self._circles:
             offers = self.held.circles.get(circle_space(self.held.network_id, grantee.agency, grantee.unit), ())
             all_time_members = self.held.people.ever.get(grantee, frozenset())
-            self._circles[grantee] = openers([offer.keys for offer in offers if offer.author in all_time_members], {})
+            self._circles[grantee] = find_key_holders(
+                [offer.keys for offer in offers if offer.author in all_time_members], {}
+            )
         return self._circles[grantee]

@@ -58,7 +58,9 @@ def layers(carried: Mapping[bytes, Collection[bytes]]) -> list[list[bytes]]:
     return groups[::-1]
 
 
-def openers(offers: Sequence[Keys], circle_holders: Mapping[bytes, Set[PublicKey]]) -> dict[bytes, set[PublicKey]]:
+def find_key_holders(
+    offers: Sequence[Keys], circle_holders: Mapping[bytes, Set[PublicKey]]
+) -> dict[bytes, set[PublicKey]]:
     """Return, by key name, who can decrypt it: by a box, through a circle's key, or through a key that carries it.
 
     `circle_holders` says who has each circle's key.

@@ -1,8 +1,8 @@
 """Drafts the entries that give every reader access: new keys, missing boxes, older keys (SPEC.md 13.5).
 
-`mend` repairs the keys of one circle or compartment. Afterwards there is a good key, all readers have it, and it
+`repair_keys` repairs the keys of one circle or compartment. Afterwards there is a good key, all readers have it, and it
 carries every other key in use. A writer calls it before sealing. For **newcomers**, the nodes among the readers do it
-automatically, one after another: see `lacks`.
+automatically, one after another: see `schedule_missing_keys`.
 """
 
 from collections.abc import Iterable, Mapping, Sequence, Set
@@ -12,13 +12,13 @@ from itertools import chain, islice
 from typing import Final, NamedTuple
 
 from keys.entropy import Entropy
-from keys.sealing import SECRET_BYTES, SealingPublic, Secret, carry, seal_secret, sealing_public
+from keys.sealing import SECRET_BYTES, SealingPublic, Secret, mask_secret, seal_secret, sealing_public
 from keys.signing import PublicKey
 from ledger.compartments.catalogue import Catalogue
-from ledger.compartments.key_graph import layers, openers, reach
+from ledger.compartments.key_graph import find_key_holders, layers, reach
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import Scope, circle, compartment, readers_of
-from ledger.compartments.usable_keys import good, is_known, known_by, recipients, sealings
+from ledger.compartments.usable_keys import find_good_keys, is_known, known_by, recipients, sealings
 from protocol.compartment import Definition, Space, encode_readers
 from protocol.sealed_keys import Keys, circle_pair, encode_keys, epoch_name, proof_of
 
@@ -37,7 +37,7 @@ class Draft(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Mended:
+class KeyRepair:
     """The secret to write under, and the `keys` entries that must be signed before anything is sealed with it."""
 
     secret: Secret = field(repr=False)
@@ -45,7 +45,7 @@ class Mended:
 
 
 @dataclass(frozen=True, slots=True)
-class Lack:
+class MissingKey:
     """A reader lacks a key. This node gives it if no other has done so after `wait_ms`."""
 
     scope: Scope
@@ -53,7 +53,9 @@ class Lack:
     wait_ms: int
 
 
-def mend(held: Catalogue, ring: Ring, scope: Scope, entropy: Entropy, only: Set[bytes] | None = None) -> Mended:
+def repair_keys(
+    held: Catalogue, ring: Ring, scope: Scope, entropy: Entropy, only: Set[bytes] | None = None
+) -> KeyRepair:
     """Repair the keys of a circle or compartment: return the secret to write under, and the entries to sign first.
 
     If there is a good key already and `only` is given, only those recipients get boxes. Cost: the first time, 100 us
@@ -62,7 +64,7 @@ def mend(held: Catalogue, ring: Ring, scope: Scope, entropy: Entropy, only: Set[
     return _execute_plan(held, ring, scope, _plan_repair(held, ring, scope), entropy, only)
 
 
-def offer_key(catalogue: Catalogue, ring: Ring, scope: Scope, entropy: Entropy) -> Mended:
+def offer_key(catalogue: Catalogue, ring: Ring, scope: Scope, entropy: Entropy) -> KeyRepair:
     """Make a new key for a compartment's readers on behalf of a writer who is not one of them.
 
     Such a key is never good, so no reader writes under it.
@@ -72,7 +74,7 @@ def offer_key(catalogue: Catalogue, ring: Ring, scope: Scope, entropy: Entropy) 
 
 def _execute_plan(
     catalogue: Catalogue, ring: Ring, scope: Scope, plan: "_Plan", entropy: Entropy, only: Set[bytes] | None
-) -> Mended:
+) -> KeyRepair:
     """Make a new key if the plan needs one, and build the entries with the planned boxes and carried keys.
 
     `only` limits who gets a box of an existing key.
@@ -95,9 +97,9 @@ def _execute_plan(
         for circle_key in sorted(plan.circles)
         if (only is None or circle_key in only) and (box := seal_secret(secret, giver, circle_key)) is not None
     }
-    carries = {older_name: carry(secrets[older_name], secret, giver, older_name) for older_name in plan.carries}
+    carries = {older_name: mask_secret(secrets[older_name], secret, giver, older_name) for older_name in plan.carries}
     template = Keys(name, made=known_places, proof=proof_of(secret, giver))
-    return Mended(secret, tuple(_split_into_entries(template, people, circles, carries)))
+    return KeyRepair(secret, tuple(_split_into_entries(template, people, circles, carries)))
 
 
 def awaits(held: Catalogue, ring: Ring, scope: Scope) -> bool:
@@ -105,36 +107,36 @@ def awaits(held: Catalogue, ring: Ring, scope: Scope) -> bool:
 
     Others will then supply one, which costs much less than making a new key.
     """
-    good_keys = good(held, scope)
+    good_keys = find_good_keys(held, scope)
     return bool(good_keys) and good_keys.isdisjoint(ring.secrets(held, scope.space))
 
 
-def lacks(held: Catalogue, ring: Ring) -> list[Lack]:
+def schedule_missing_keys(held: Catalogue, ring: Ring) -> list[MissingKey]:
     """Return the missing keys that this node can supply, and how long it waits before supplying each.
 
     The nodes among the readers help in the order of SHA-256(subject ‖ node), each a minute after the one before. When
-    the time has come, call this again, and sign what `help_out` returns for the keys that are still missing. A circle
-    that no compartment names needs no key. Cost: O(stored boxes).
+    the time has come, call this again, and sign what `draft_missing_keys` returns for the keys that are still missing.
+    A circle that no compartment names needs no key. Cost: O(stored boxes).
     """
     lacking = []
     for scope, subject in _find_missing_keys(held, ring):
         helpers = _order_helpers(held, scope, subject)
         if ring.public in helpers:
             rounds = 1 if scope.circles is None and awaits(held, ring, scope) else 0  # all others have their turn first
-            lacking.append(Lack(scope, subject, WAIT_MS * (rounds * len(helpers) + helpers.index(ring.public))))
+            lacking.append(MissingKey(scope, subject, WAIT_MS * (rounds * len(helpers) + helpers.index(ring.public))))
     return lacking
 
 
-def lacks_now(held: Catalogue, ring: Ring) -> list[Lack]:
+def list_suppliable_keys(held: Catalogue, ring: Ring) -> list[MissingKey]:
     """Return the missing keys that the person with this ring can supply at once, without waiting for nodes."""
     return [
-        Lack(scope, subject, 0)
+        MissingKey(scope, subject, 0)
         for scope, subject in _find_missing_keys(held, ring)
         if scope.circles is not None or not awaits(held, ring, scope)
     ]
 
 
-def wanting(held: Catalogue, ring: Ring) -> list[tuple[PublicKey, list[PublicKey]]]:
+def list_members_without_key(held: Catalogue, ring: Ring) -> list[tuple[PublicKey, list[PublicKey]]]:
     """Return the members of this ring's circles who lack a key, each with the nodes that will help, in order.
 
     The ring's own key is included if it lacks one.
@@ -177,7 +179,7 @@ def _find_missing_keys(catalogue: Catalogue, ring: Ring) -> list[tuple[Scope, by
     return missing
 
 
-def help_out(held: Catalogue, ring: Ring, due: Iterable[Lack], entropy: Entropy) -> list[Draft]:
+def draft_missing_keys(held: Catalogue, ring: Ring, due: Iterable[MissingKey], entropy: Entropy) -> list[Draft]:
     """Draft the entries that supply the missing keys in `due`."""
     subjects_by_space: dict[Space, tuple[Scope, set[bytes]]] = {}
     for lack in due:
@@ -185,10 +187,10 @@ def help_out(held: Catalogue, ring: Ring, due: Iterable[Lack], entropy: Entropy)
     drafts = []
     for space, (scope, subjects) in subjects_by_space.items():
         if scope.circles is None:
-            repair = mend(held, ring, scope, entropy, only=subjects)
+            repair = repair_keys(held, ring, scope, entropy, only=subjects)
         else:
             drafts += state(held, held.definitions[space])
-            repair = mend(held, ring, scope, entropy)
+            repair = repair_keys(held, ring, scope, entropy)
         drafts += to_sign(space, repair.entries)
     return drafts
 
@@ -227,7 +229,7 @@ def _plan_repair(catalogue: Catalogue, ring: Ring, scope: Scope) -> _Plan:
         offer.keys.key for offer in proven_offers if offer.keys.made is not None and offer.author in scope.people
     }
     # A reader may claim to have made a key that an outsider offered, so only proven offers are considered.
-    name = _choose_write_key(good(catalogue, scope) & made_by_readers, groups, carried)
+    name = _choose_write_key(find_good_keys(catalogue, scope) & made_by_readers, groups, carried)
     people, circles = recipients(catalogue, scope)
     own_circles = [circle_scope for circle_scope in scope.circles or () if ring.public in circle_scope.people]
     if own_circles and all(awaits(catalogue, ring, circle_scope) for circle_scope in own_circles):
@@ -292,8 +294,8 @@ def _is_any_reader_locked_out(catalogue: Catalogue, ring: Ring, scope: Scope) ->
         return False
     members: dict[bytes, set[PublicKey]] = {}
     for circle_scope in scope.circles or ():
-        members |= openers([offer.keys for offer in sealings(catalogue, circle_scope) if offer.counts], {})
-    holders = openers(
+        members |= find_key_holders([offer.keys for offer in sealings(catalogue, circle_scope) if offer.counts], {})
+    holders = find_key_holders(
         [offer.keys for offer in ring.true(scope.space, sealings(catalogue, scope)) if offer.counts], members
     )
     recipient_keys = {person for person in scope.people if sealing_public(person) is not None}

@@ -13,7 +13,7 @@ from protocol.frame import Draft
 from protocol.limits import REFS_MAX
 
 
-class Crossing(NamedTuple):
+class ListConflict(NamedTuple):
     """An addition that lost to a concurrent removal: neither author had seen the other's entry."""
 
     grantee: Grantee
@@ -21,7 +21,7 @@ class Crossing(NamedTuple):
     removal: ReadersChange
 
 
-def named_lists(catalogue: Catalogue) -> list[Definition]:
+def find_named_lists(catalogue: Catalogue) -> list[Definition]:
     """Return the lists to which their owners have added somebody, sorted by name.
 
     A definition alone is not enough, because anybody can state one.
@@ -63,7 +63,7 @@ def change_list(
     return drafts
 
 
-def crossings(catalogue: Catalogue, definition: Definition) -> Iterator[Crossing]:
+def find_list_conflicts(catalogue: Catalogue, definition: Definition) -> Iterator[ListConflict]:
     """Yield each addition to the list that a concurrent removal defeated.
 
     Adding or removing that reader again settles the conflict.
@@ -75,7 +75,7 @@ def crossings(catalogue: Catalogue, definition: Definition) -> Iterator[Crossing
             entry.author: entry for entry in _list_changes(catalogue, definition, grantee, Addition)
         }.values():
             if isinstance(addition.change, Addition) and not any(addition.id in removal.refs for removal in removals):
-                yield Crossing(
+                yield ListConflict(
                     grantee, addition, min(removal for removal in removals if removal.id not in addition.change.saw)
                 )
 

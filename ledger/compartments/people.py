@@ -12,10 +12,10 @@ from dataclasses import dataclass, field, replace
 from keys.signing import PublicKey
 from ledger.authority.council import ActEntry
 from ledger.authority.evaluate import Authority, Standing
-from ledger.compartments.departures import Leaving
+from ledger.compartments.departures import Departures
 from ledger.entries.causal_past import read
 from protocol.compartment import Grantee
-from protocol.sealed_keys import Known
+from protocol.sealed_keys import KnownPosition
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,9 +25,9 @@ class People:
     authority: Authority
     roots: Mapping[PublicKey, PublicKey]  # every present or former root key -> the first root key of its agency
     readers: Mapping[Grantee, frozenset[PublicKey]]  # every circle and person -> its active keys
-    left: Mapping[Grantee, frozenset[Known]]  # the acts by which former members left
-    stopped: Mapping[PublicKey, frozenset[Known]]  # the acts that ended an agency's certifiers
-    leaving: Leaving
+    left: Mapping[Grantee, frozenset[KnownPosition]]  # the acts by which former members left
+    stopped: Mapping[PublicKey, frozenset[KnownPosition]]  # the acts that ended an agency's certifiers
+    leaving: Departures
     last: Mapping[PublicKey, int]  # for each log, the seq of its last stored act
     forks: Mapping[PublicKey, int]  # the logs that are forked, and at which seq
     teams: Mapping[str, frozenset[PublicKey]] = field(default_factory=dict)  # as the caller's agency defines them
@@ -37,7 +37,7 @@ class People:
         """Return the active keys of a circle or a person."""
         return self.readers.get(reader, frozenset())
 
-    def left_of(self, reader: Grantee) -> frozenset[Known]:
+    def left_of(self, reader: Grantee) -> frozenset[KnownPosition]:
         """Return the departures, of members and of their certifiers, that the maker of a key for `reader` must know.
 
         A maker who missed a certifier's departure would mistake the keys that it still certifies for newcomers.
@@ -70,7 +70,7 @@ class People:
 
 def members(authority: Authority) -> People:
     """Return a `People` that only knows which agency each key belongs to, and has no circles. Cost: O(agencies)."""
-    return People(authority, authority.council.first_roots, {}, {}, {}, Leaving(authority, (), {}), {}, {})
+    return People(authority, authority.council.first_roots, {}, {}, {}, Departures(authority, (), {}), {}, {})
 
 
 def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[PublicKey, int] | None = None) -> People:
@@ -80,7 +80,7 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
     parties may have such a key, so it stops being a reader. Cost: O(keys + acts), about 10 us each.
     """
     roots, forked, all_acts = authority.council.first_roots, forks or {}, list(acts)
-    leaving = Leaving(authority, ((entry, read(entry)) for entry in all_acts), forked)
+    leaving = Departures(authority, ((entry, read(entry)) for entry in all_acts), forked)
     base = People(authority, roots, {}, {}, {}, leaving, {}, forked)
     readers: dict[Grantee, set[PublicKey]] = defaultdict(set)
     for key, standing in authority.standings.items():
@@ -91,8 +91,8 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
     last_act_seqs: dict[PublicKey, int] = {}
     for entry in all_acts:
         last_act_seqs[entry.key] = max(entry.seq, last_act_seqs.get(entry.key, 0))
-    departures: dict[Grantee, set[Known]] = defaultdict(set)
-    certifier_departures: dict[PublicKey, set[Known]] = defaultdict(set)
+    departures: dict[Grantee, set[KnownPosition]] = defaultdict(set)
+    certifier_departures: dict[PublicKey, set[KnownPosition]] = defaultdict(set)
     all_time_keys = defaultdict(set, {reader: set(keys) for reader, keys in readers.items()})
     for key in authority.council.roots:
         certifier_departures[roots[key]].update(leaving.why(key))

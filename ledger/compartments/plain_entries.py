@@ -4,7 +4,7 @@ from collections.abc import Container, Iterable
 from dataclasses import replace
 
 from ledger.compartments.catalogue import Catalogue
-from ledger.compartments.encryption import Unread, key_of_body, read_sealed
+from ledger.compartments.encryption import Unread, find_body_key, read_sealed
 from ledger.compartments.ring import Ring
 from ledger.entries.ledger import Arrived
 from protocol.compartment import Space
@@ -23,7 +23,7 @@ def open_all(
         content = read_sealed(held, ring, arrived.entry, hidden_spaces)
         if not isinstance(content, Unread):
             entry = replace(arrived.entry, kind=content.kind, refs=content.refs, space=None, body=content.body)
-            key = key_of_body(held, ring, arrived.entry, hidden_spaces) if entry.id in held.handed else None
+            key = find_body_key(held, ring, arrived.entry, hidden_spaces) if entry.id in held.handed else None
             arrival = max(arrived.arrival, key.grant.arrival) if key and key.grant else arrived.arrival
             decrypted.append(Arrived(arrival, entry, arrived.disputed, arrived.entry.space))
     return decrypted

@@ -2,7 +2,7 @@
 
 from keys.errors import LocalError
 from ledger.compartments.catalogue import Catalogue
-from ledger.compartments.encryption import key_of_body
+from ledger.compartments.encryption import find_body_key
 from ledger.compartments.ring import Ring
 from protocol.compartment import Space
 from protocol.entry import Entry
@@ -17,6 +17,6 @@ def seal_of(held: Catalogue, ring: Ring, entry: Entry) -> Seal:
     definition = held.definitions.get(Space(entry.space or b""))
     if definition is None:
         raise LocalError("the list of readers of entry {id} has not arrived yet", id=entry.id.hex()[:12])
-    key = key_of_body(held, ring, entry)
+    key = find_body_key(held, ring, entry)
     assert key is not None, "the ring opens it"
     return Seal(key.key, definition.raw)

@@ -4,12 +4,12 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 
 from keys.errors import FormatError
-from keys.sealing import SealingPair, SealingPublic, Secret, carry, seal_secret, sealing_public
+from keys.sealing import SealingPair, SealingPublic, Secret, mask_secret, seal_secret, sealing_public
 from keys.signing import PublicKey, SigningKey
 from ledger.compartments.catalogue import Catalogue, GrantEntry, KeyOffer
 from protocol.compartment import Space
 from protocol.entry import EntryId
-from protocol.grant import handed_keys
+from protocol.grant import split_granted_keys
 from protocol.sealed_body import body_key, context_of, open_content
 from protocol.sealed_keys import EPOCH_BYTES, Keys, circle_pair, epoch_name, proof_of
 
@@ -51,7 +51,9 @@ class Ring:
         ):
             context, sealed = context_of(catalogue.network_id, grant_entry.author, space), grant_entry.grant.keys
             try:
-                keys = handed_keys(grant_entry.grant, open_content(sealed, body_key(sealed, secret, context), context))
+                keys = split_granted_keys(
+                    grant_entry.grant, open_content(sealed, body_key(sealed, secret, context), context)
+                )
             except FormatError:
                 keys = {}  # an audit with this key reports it
             self._granted_keys[grant_entry.id] = keys
@@ -96,7 +98,7 @@ class Ring:
             carried_names[offer.keys.key].update(
                 name
                 for name in offer.keys.carries.keys() & secrets.keys()
-                if carry(secrets[name], newer_secret, offer.author, name) == offer.keys.carries[name]
+                if mask_secret(secrets[name], newer_secret, offer.author, name) == offer.keys.carries[name]
             )
         return carried_names
 
@@ -133,7 +135,9 @@ class Ring:
                     if (offer.id, older) not in self._tried:
                         self._tried.add((offer.id, older))
                         self.add(
-                            space, older, carry(Secret(offer.keys.carries[older]), secrets[name], offer.author, older)
+                            space,
+                            older,
+                            mask_secret(Secret(offer.keys.carries[older]), secrets[name], offer.author, older),
                         )
                         if older in secrets:
                             pending_names.append(older)

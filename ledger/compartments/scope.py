@@ -13,7 +13,7 @@ from keys.signing import PublicKey
 from ledger.compartments.catalogue import Catalogue, ReadersChange
 from protocol.compartment import Addition, Definition, Grantee, Removal, Space, circle_space
 from protocol.entry import EntryId
-from protocol.sealed_keys import Known
+from protocol.sealed_keys import KnownPosition
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,7 +22,7 @@ class Scope:
 
     space: Space
     people: frozenset[PublicKey]
-    left: frozenset[Known]  # the departures that the maker of a key must know
+    left: frozenset[KnownPosition]  # the departures that the maker of a key must know
     persons: frozenset[PublicKey]  # the people who get a box of their own
     circles: tuple["Scope", ...] | None  # the circles that a compartment's keys are sealed to; None if this is a circle
 
@@ -46,7 +46,7 @@ def compartment(held: Catalogue, definition: Definition) -> Scope:
     return Scope(space, persons.union(*(circle_scope.people for circle_scope in circles)), departures, persons, circles)
 
 
-def readers_of(held: Catalogue, definition: Definition) -> tuple[Sequence[Grantee], frozenset[Known]]:
+def readers_of(held: Catalogue, definition: Definition) -> tuple[Sequence[Grantee], frozenset[KnownPosition]]:
     """Return a compartment's present readers, sorted, and the log positions of the valid removals.
 
     Cost: O(readers named in its definition and changes).
@@ -54,12 +54,12 @@ def readers_of(held: Catalogue, definition: Definition) -> tuple[Sequence[Grante
     if definition.owner is None:
         return definition.readers, frozenset()
     granted: dict[Grantee, list[frozenset[EntryId]]] = {reader: [frozenset()] for reader in definition.readers}
-    removals: dict[Grantee, dict[EntryId, Known]] = defaultdict(dict)
+    removals: dict[Grantee, dict[EntryId, KnownPosition]] = defaultdict(dict)
     for reader, entry in effective_changes(held, definition):
         if isinstance(entry.change, Addition):
             granted.setdefault(reader, []).append(frozenset(entry.change.saw))
         else:
-            removals[reader][entry.id] = Known(entry.author, entry.seq)
+            removals[reader][entry.id] = KnownPosition(entry.author, entry.seq)
     readers = [
         reader
         for reader, additions in granted.items()
@@ -73,13 +73,13 @@ def effective_changes(catalogue: Catalogue, definition: Definition) -> Iterator[
     for entry in (
         catalogue.changes.get(definition.space(catalogue.network_id), ()) if definition.owner is not None else ()
     ):
-        by_owner = is_of_owner(catalogue, definition, entry.author)
+        by_owner = belongs_to_owner(catalogue, definition, entry.author)
         for reader in entry.change.readers:
-            if by_owner or (isinstance(entry.change, Removal) and may_leave(catalogue, entry.author, reader)):
+            if by_owner or (isinstance(entry.change, Removal) and may_remove_reader(catalogue, entry.author, reader)):
                 yield reader, entry
 
 
-def grantees_ever(catalogue: Catalogue, definition: Definition) -> set[Grantee]:
+def list_all_time_readers(catalogue: Catalogue, definition: Definition) -> set[Grantee]:
     """Return the present and former readers of a compartment."""
     added = [reader for reader, entry in effective_changes(catalogue, definition) if isinstance(entry.change, Addition)]
     return {*definition.readers, *added}
@@ -100,7 +100,7 @@ def why_not_write(held: Catalogue, definition: Definition, scope: Scope, key: Pu
     return None if key in scope.people else "no-reader"
 
 
-def is_of_owner(catalogue: Catalogue, definition: Definition, author: PublicKey) -> bool:
+def belongs_to_owner(catalogue: Catalogue, definition: Definition, author: PublicKey) -> bool:
     """Return True if `author` is or was an officer, an admin or a root key of the compartment's owner.
 
     An entry that counts keeps its effect even if its author's key has ended since.
@@ -109,7 +109,7 @@ def is_of_owner(catalogue: Catalogue, definition: Definition, author: PublicKey)
     return standing is not None and standing.rank != "node" and catalogue.people.agency(author) == definition.owner
 
 
-def may_leave(catalogue: Catalogue, author: PublicKey, reader: Grantee) -> bool:
+def may_remove_reader(catalogue: Catalogue, author: PublicKey, reader: Grantee) -> bool:
     """Return True if `author` may remove `reader` without being the compartment's owner.
 
     Only that person may, or an admin or root key of the reader's agency.

@@ -12,7 +12,7 @@ from ledger.compartments.scope import readers_of
 from protocol.compartment import Grantee, Space
 
 
-def other_users(people: People, node: PublicKey) -> frozenset[PublicKey]:
+def find_other_agency_users(people: People, node: PublicKey) -> frozenset[PublicKey]:
     """Return the keys of the other agencies' people in a node's joint team; none if it is not a joint team's node."""
     standing = people.authority.of(node)
     if (
@@ -26,9 +26,9 @@ def other_users(people: People, node: PublicKey) -> frozenset[PublicKey]:
     return frozenset(key for circle in circles for key in people.of(circle) if not people.authority.is_node(key))
 
 
-def unshown_spaces(catalogue: Catalogue, node: PublicKey) -> frozenset[Space]:
+def find_hidden_spaces(catalogue: Catalogue, node: PublicKey) -> frozenset[Space]:
     """Return the compartments that a node must not show, because one of its users is not known to be a reader."""
-    users = other_users(catalogue.people, node)
+    users = find_other_agency_users(catalogue.people, node)
 
     def is_read_by_all_users(space: Space) -> bool:
         grantees = readers_of(catalogue, catalogue.definitions[space])[0] if space in catalogue.definitions else ()

@@ -17,7 +17,7 @@ from keys.signing import PublicKey, verify
 from ledger.entries.checkpoint_store import Stated, latest
 from ledger.entries.ingest import Offered
 from ledger.entries.ledger import Ledger
-from ledger.entries.rows import held_id, log_of, said_at, seqs_of
+from ledger.entries.rows import held_id, log_of, read_row_content, seqs_of
 from ledger.storage import Reader, Storage
 from ledger.storage.layout import ARRIVAL, PLACE, U32, U64, LogState
 from protocol.checkpoint import State
@@ -52,7 +52,7 @@ def checkpoint_at(reader: Reader, node: PublicKey, time_ms: int) -> Stated | Non
     low, high = 0, log.size if log is not None else 0
     while log is not None and low < high:
         middle = (low + high) // 2
-        if said_at(reader, log, middle).time_ms <= time_ms:
+        if read_row_content(reader, log, middle).time_ms <= time_ms:
             low = middle + 1
         else:
             high = middle

@@ -26,7 +26,7 @@ class CappedLog(NamedTuple):
     lost: int  # entries that are stored here and would count without the limit
 
 
-def capped_logs(ledger: Ledger) -> list[CappedLog]:
+def find_capped_logs(ledger: Ledger) -> list[CappedLog]:
     """Return the logs of certified keys that were proposed as root keys, ordered by key.
 
     Cost: O(council keys), and O(acts) for each log returned.

@@ -1,6 +1,6 @@
 """Checks this machine's clock against the ledger before anything is signed (SPEC.md A.4).
 
-    reason = doubt(ledger, key, now_ms)     # None: the clock is plausible
+    reason = find_clock_problem(ledger, key, now_ms)     # None: the clock is plausible
 
 A clock that is behind contradicts the founding, or the entries of several agencies. A clock that is ahead contradicts
 nothing, because the ledger may have been idle that long; it only grows less likely with the gap. No single agency can
@@ -18,12 +18,11 @@ from ledger.entries.ledger import Ledger
 from protocol.body import time_of
 from protocol.limits import CLOCK_ASLEEP_MS, CLOCK_FIRST_MS, CLOCK_OFF_MS, CLOCK_QUIET_MS, CLOCK_WRONG_MS
 
-_SINGLE_CLOCK_REASONS: Final = frozenset(
-    {"own", "certificate"}
-)  # these rest on one clock, which may itself have been wrong
+# these rest on one clock, which may itself have been wrong
+_SINGLE_CLOCK_REASONS: Final = frozenset({"own", "certificate"})
 
 
-class Doubt(NamedTuple):
+class ClockWarning(NamedTuple):
     """A reason to distrust this machine's clock.
 
     `why` is "charter", "others", "certificate" or "own" if that date is later than the clock, and "quiet" if the newest
@@ -40,11 +39,11 @@ class Doubt(NamedTuple):
         return self.wrong and self.why not in _SINGLE_CLOCK_REASONS
 
 
-def doubt(ledger: Ledger, key: PublicKey, now_ms: int) -> Doubt | None:
+def find_clock_problem(ledger: Ledger, key: PublicKey, now_ms: int) -> ClockWarning | None:
     """Return a reason to distrust the time `now_ms` before `key` signs, or None. Cost: O(logs), 0.2 us each."""
     founded_ms = ledger.charter.founded_ms
     if founded_ms > now_ms + CLOCK_WRONG_MS:
-        return Doubt("charter", founded_ms, wrong=True)
+        return ClockWarning("charter", founded_ms, wrong=True)
     dates = _collect_last_dates(ledger, key)
     agency_medians = [
         median_low(recent_times)
@@ -54,7 +53,7 @@ def doubt(ledger: Ledger, key: PublicKey, now_ms: int) -> Doubt | None:
     consensus_ms = median_low(agency_medians) if agency_medians else None
     agrees = consensus_ms is not None and consensus_ms <= now_ms + CLOCK_OFF_MS
     if consensus_ms is not None and not agrees and len(agency_medians) > 1:
-        return Doubt("others", consensus_ms, consensus_ms > now_ms + CLOCK_WRONG_MS)
+        return ClockWarning("others", consensus_ms, consensus_ms > now_ms + CLOCK_WRONG_MS)
     newest_by_agency = sorted(
         max(past_times) for times in dates.values() if (past_times := _select_until(times, now_ms + CLOCK_OFF_MS))
     )
@@ -62,12 +61,14 @@ def doubt(ledger: Ledger, key: PublicKey, now_ms: int) -> Doubt | None:
     source, last_ms = _find_own_date(ledger, key)
     # A date that is a year after all others was itself the wrong one.
     if last_ms > now_ms + CLOCK_OFF_MS and not agrees:
-        return Doubt(source, last_ms, last_ms > now_ms + CLOCK_WRONG_MS and last_ms <= known_ms + CLOCK_ASLEEP_MS)
+        return ClockWarning(
+            source, last_ms, last_ms > now_ms + CLOCK_WRONG_MS and last_ms <= known_ms + CLOCK_ASLEEP_MS
+        )
     known_ms = max(known_ms, last_ms if last_ms <= now_ms else 0)
     # A date before CLOCK_FIRST_MS means that everything was dated by a clock that had never been set.
     idle_ms = now_ms - known_ms if known_ms >= CLOCK_FIRST_MS else 0
     if idle_ms > (CLOCK_ASLEEP_MS if agrees else CLOCK_QUIET_MS):  # one agency may be the only one that writes
-        return Doubt("quiet", known_ms, idle_ms > CLOCK_ASLEEP_MS)
+        return ClockWarning("quiet", known_ms, idle_ms > CLOCK_ASLEEP_MS)
     return None
 
 

@@ -19,7 +19,7 @@ from ledger.authority.council import ActEntry
 from ledger.authority.erasure_orders import KEYS_MIN, ErasureOrder, agencies_of, agreed
 from ledger.authority.evaluate import Authority
 from ledger.entries.missing_bodies import is_bare, log_numbered
-from ledger.entries.rows import Kept, held_id
+from ledger.entries.rows import StoredEntry, held_id
 from ledger.storage import Reader, Writer
 from ledger.storage.damage import Undamaged
 from ledger.storage.layout import EMPTIED, PLACE, U32, U64, LogState
@@ -55,7 +55,7 @@ def without_body(row: bytes) -> bytes:
     return bytes(pack([kind, time_ms, refs, space, size_and_hash, signature]))
 
 
-def opened(reader: Reader, rows: Iterable[Kept]) -> Iterator[Kept]:
+def hide_closed_texts(reader: Reader, rows: Iterable[StoredEntry]) -> Iterator[StoredEntry]:
     """Yield the rows, with the bodies of closed texts removed."""
     closed = Closed(reader)
     return (row._replace(body=None) if closed.hides(row.id, row.kind, row.refs) else row for row in rows)
@@ -83,7 +83,7 @@ def emptied(reader: Reader) -> int:
     return 0 if packed_count is None else int(U64.unpack(packed_count)[0])
 
 
-def tell_copy(reader: Reader, copy: Writer) -> None:
+def copy_erasure_states(reader: Reader, copy: Writer) -> None:
     """Record in a partial copy of the ledger which of its texts are closed or erased now, but not by whom."""
     for meta_key, status in reader.scan("meta", GONE, _GONE_END):
         entry_id = meta_key[len(GONE) :]
@@ -102,7 +102,7 @@ def erased_records(reader: Reader) -> int:
     return sum(status[:1] == RECORD for _, status in reader.scan("meta", GONE, _GONE_END))
 
 
-def records_gone(reader: Reader, grown: Mapping[int, int]) -> Iterator[tuple[EntryId, str]]:
+def find_recently_erased_records(reader: Reader, grown: Mapping[int, int]) -> Iterator[tuple[EntryId, str]]:
     """Yield (id, "closed" or "erased") for each record that a recent erasure names.
 
     `grown` is a result of `Ledger.grown`, and says which entries are recent.
@@ -372,10 +372,10 @@ def files_to_go(reader: Reader) -> tuple[set[bytes], set[bytes]]:
 
 def attached(reader: Reader) -> set[bytes]:
     """Return the chunk list hashes of all files that unencrypted steps attach. Cost: 1 us an entry."""
-    return {list_hash for list_hash, _place in attachments(reader)}
+    return {list_hash for list_hash, _place in scan_attachments(reader)}
 
 
-def attachments(reader: Reader) -> Iterator[tuple[bytes, bytes]]:
+def scan_attachments(reader: Reader) -> Iterator[tuple[bytes, bytes]]:
     """Yield (chunk list hash, place of the step) for each unencrypted attachment. Cost: 1 us an entry."""
     for place, id_and_row in Undamaged(reader).scan("rows"):
         if id_and_row[33:38] == b"\xa4step" and b"\xa6chunks" in id_and_row:

@@ -4,7 +4,7 @@ from collections import Counter
 from typing import NamedTuple, cast
 
 from keys.signing import PublicKey
-from ledger.entries.eraser import records_gone
+from ledger.entries.eraser import find_recently_erased_records
 from ledger.entries.ledger import Ledger
 from ledger.storage.damage import Undamaged
 from ledger.storage.layout import PLACE
@@ -20,7 +20,7 @@ class LostSteps(NamedTuple):
     steps: int
 
 
-def lost_steps(ledger: Ledger, writer: PublicKey, cursor: int) -> list[LostSteps]:
+def find_lost_steps(ledger: Ledger, writer: PublicKey, cursor: int) -> list[LostSteps]:
     """Return the other agencies' records on which `writer` lost steps to a recent erasure, oldest first.
 
     An erasure is recent if its arrival number is at least `cursor`. Cost: nothing before the first erasure; then
@@ -32,7 +32,7 @@ def lost_steps(ledger: Ledger, writer: PublicKey, cursor: int) -> list[LostSteps
     grown = ledger.grown(cursor)
     counts = Counter[EntryId]()
     with ledger.storage.read() as view:
-        record_states = dict(records_gone(view, grown))
+        record_states = dict(find_recently_erased_records(view, grown))
         rows = (
             Undamaged(view).scan("rows", PLACE.pack(log.number, 0), PLACE.pack(log.number, log.size))
             if record_states

@@ -8,16 +8,16 @@ program leaves that record alone while the arrivals advance.
 from ledger.entries.ingest import Admission
 from ledger.entries.ledger import load
 from ledger.storage import Storage
-from ledger.storage.layout import MEASURED, measured
+from ledger.storage.layout import MEASURED, encode_measured
 
 
-def measure_anew(storage: Storage) -> int:
+def remeasure_logs(storage: Storage) -> int:
     """Measure all logs again, unless this program measured them last. Return how many logs changed.
 
     Cost: nothing if it did; else O(acts), and about 0.1 ms a log.
     """
     with storage.read() as view:
-        if view.get("meta", MEASURED) == measured(view.get("meta", b"arrival") or b""):
+        if view.get("meta", MEASURED) == encode_measured(view.get("meta", b"arrival") or b""):
             return 0
     ledger = load(storage)
     with storage.write() as txn:

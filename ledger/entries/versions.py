@@ -49,7 +49,7 @@ def lacking(
     }
 
 
-def cannot_read(
+def find_nodes_lacking_any(
     ledger: Ledger,
     capabilities: Collection[str],
     own_key: PublicKey | None,

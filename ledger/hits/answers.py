@@ -7,15 +7,15 @@ the next round, which is written in any case.
 from collections.abc import Iterator
 from typing import Final
 
-from ledger.hits.letters import ROWS_AT_ONCE, Letter, day_of, fitting, round_bytes, round_start_ms
+from ledger.hits.letters import ROWS_AT_ONCE, OutgoingHitMessage, day_of, round_bytes, round_start_ms, take_fitting_rows
 from ledger.hits.matching import LINGER_MS, Matcher
 from ledger.hits.papers import Circles, DeskQuestion, OwnTarget, Replies
 from protocol.entry import EntryId
-from protocol.hit import PROOF_BYTES, AnswerBody, DeskReply, Evaluation, Progress, QuestionBody, filled
+from protocol.hit import PROOF_BYTES, AnswerBody, DeskReply, Evaluation, Progress, QuestionBody, pad_round
 from protocol.question import DeskKey
 
-ASKED_MEASURE: Final = 2000  # daily quota of items that one agency may ask about once
-KEPT_MEASURE: Final = 500  # daily quota of items that one agency may begin to keep
+ASKED_QUOTA: Final = 2000  # daily quota of items that one agency may ask about once
+KEPT_QUOTA: Final = 500  # daily quota of items that one agency may begin to keep
 _POINTS_AT_ONCE: Final = 2000  # 0.2 s, 64 KB
 _LATE_PROOFS_MAX: Final = 32  # in one row of a round, so that every row fits in the smallest round
 
@@ -32,7 +32,7 @@ class Answerer:
         # for each key of this desk, the time span in which its questions stand
         self._spans: dict[bytes, tuple[int, int]] = {}
 
-    def due(self, key: DeskKey, now_ms: int) -> Iterator[Letter]:
+    def due(self, key: DeskKey, now_ms: int) -> Iterator[OutgoingHitMessage]:
         """Yield at most one entry for each other desk: the replies and points that are due, or else its round.
 
         `key` is this desk's present key.
@@ -48,7 +48,7 @@ class Answerer:
             }
             points = self._evaluate_blinds(agency, key, newly_admitted, now_ms)
             if replies or points:
-                yield Letter(self._get_readers(agency), AnswerBody(tuple(replies), tuple(points)))
+                yield OutgoingHitMessage(self._get_readers(agency), AnswerBody(tuple(replies), tuple(points)))
             else:
                 yield from self._draft_round(agency, now_ms)
 
@@ -111,7 +111,7 @@ class Answerer:
             else:
                 if body.key not in awaiting_by_key:
                     awaiting_by_key[body.key] = self._find_targets_awaiting_names(agency, body.key, now_ms)
-                is_partly = any(self._papers.stood_with(target, body) for target in awaiting_by_key[body.key])
+                is_partly = any(self._papers.overlaps_in_time(target, body) for target in awaiting_by_key[body.key])
                 progress = Progress.PARTLY if is_partly else Progress.DONE
                 if progress > old_progress:
                     proofs = b"".join(self._collect_proofs(question, now_ms)[: len(body.items)])
@@ -123,7 +123,7 @@ class Answerer:
 
     def _compute_remaining_quota(self, agency: str, day: int) -> dict[bool, int]:
         """Return how many more items `agency` may ask about on `day`: under True kept ones, under False the others."""
-        remaining = {False: ASKED_MEASURE, True: KEPT_MEASURE}
+        remaining = {False: ASKED_QUOTA, True: KEPT_QUOTA}
         for question_id, item_count in self._papers.served.get((agency, day), {}).items():
             if self._papers.first_served[question_id] == day and not self._papers.agreed.get(question_id):
                 remaining[bool(self._get_own_replies(question_id).points)] -= item_count
@@ -205,7 +205,7 @@ class Answerer:
 
     # -- rounds ---------------------------------------------------------------------------------------
 
-    def _draft_round(self, agency: str, now_ms: int) -> Iterator[Letter]:
+    def _draft_round(self, agency: str, now_ms: int) -> Iterator[OutgoingHitMessage]:
         """Yield the round for that agency's desk, if this period has none yet and this desk keeps any target."""
         papers, readers = self._papers, self._get_readers(agency)
         start_ms = round_start_ms(papers, "answer", readers, now_ms)
@@ -230,4 +230,4 @@ class Answerer:
             for start in range(0, len(proofs), _LATE_PROOFS_MAX)
         ]
         size_bytes = round_bytes(kept_count) // 2
-        yield Letter(readers, filled(AnswerBody(tuple(fitting(rows, size_bytes))), size_bytes))
+        yield OutgoingHitMessage(readers, pad_round(AnswerBody(tuple(take_fitting_rows(rows, size_bytes))), size_bytes))

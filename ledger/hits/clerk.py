@@ -16,29 +16,29 @@ from typing import Final
 from keys.entropy import Entropy
 from keys.sealing import SECRET_BYTES, Secret
 from ledger.hits.answers import Answerer
-from ledger.hits.letters import Letter, day_of
+from ledger.hits.letters import OutgoingHitMessage, day_of
 from ledger.hits.matching import Matcher
-from ledger.hits.papers import OwnTarget, Papers
+from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.reports import Reporter
 from protocol.compartment import Grantee
 from protocol.entry import EntryId
 from protocol.hit import NamingBody, Progress
 from protocol.question import DeskKey
 
-OFFICER_MEASURE: Final = 200  # daily quota of selectors for one officer
-KEY_MS: Final = 365 * 86_400_000
+OFFICER_QUOTA: Final = 200  # daily quota of selectors for one officer
+KEY_LIFETIME_MS: Final = 365 * 86_400_000
 _FORMS_AT_ONCE: Final = 500  # 0.2 s
 _SALTS: Final = 4  # how many salts a day's questions are spread over
 
 
-class Clerk:
+class DeskWorker:
     """Does the work of one agency's desk.
 
     `officer_quota` is how many selectors one officer may ask about in a day. Other desks apply their own quotas,
     whatever this one is.
     """
 
-    def __init__(self, papers: Papers, officer_quota: int = OFFICER_MEASURE) -> None:
+    def __init__(self, papers: HitMessages, officer_quota: int = OFFICER_QUOTA) -> None:
         self.papers = papers
         self.matcher = Matcher(papers)
         self.answerer = Answerer(self.matcher)
@@ -46,7 +46,7 @@ class Clerk:
         self._officer_quota = officer_quota
         self._settled: set[EntryId] = set()  # targets that every desk was asked about
 
-    def due(self, now_ms: int, entropy: Entropy) -> list[Letter]:
+    def due(self, now_ms: int, entropy: Entropy) -> list[OutgoingHitMessage]:
         """Return the entries that the desk must write now, or the first batch of them.
 
         `entropy` is used only if the desk needs a new secret.
@@ -56,8 +56,8 @@ class Clerk:
         key = self.key(now_ms)
         if key is None:
             naming = NamingBody(Secret(entropy(SECRET_BYTES)), self.papers.desk.without)
-            return [Letter((self.papers.desk.circle,), naming)]
-        ready, waiting = self.sort_targets(now_ms)
+            return [OutgoingHitMessage((self.papers.desk.circle,), naming)]
+        ready, waiting = self.partition_targets(now_ms)
         if ready:
             return list(self._draft_questions(key, ready, now_ms))
         return [*self.answerer.due(key, now_ms), *self.reporter.due(waiting, now_ms)]
@@ -80,11 +80,13 @@ class Clerk:
         usable_namings = [
             (paper.id, naming.secret)
             for paper, naming in self.papers.namings
-            if paper.author in desk.members and naming.without == desk.without and abs(now_ms - paper.time_ms) < KEY_MS
+            if paper.author in desk.members
+            and naming.without == desk.without
+            and abs(now_ms - paper.time_ms) < KEY_LIFETIME_MS
         ]
         return self.papers.keys[DeskKey(min(usable_namings)[1]).name] if usable_namings else None
 
-    def sort_targets(self, now_ms: int) -> tuple[list[OwnTarget], list[OwnTarget]]:
+    def partition_targets(self, now_ms: int) -> tuple[list[OwnTarget], list[OwnTarget]]:
         """Return the targets to ask about now, and those that wait for the next day or a second person's approval."""
         papers, ready, waiting = self.papers, list[OwnTarget](), list[OwnTarget]()
         unsettled = sorted(
@@ -103,7 +105,7 @@ class Clerk:
                 continue  # its question was erased, or has yet to arrive from the desk's other node
             elif (target.id, target.readers) in papers.dropped:
                 self._settled.add(target.id)
-            elif papers.has_second(target):
+            elif papers.has_second_approval(target):
                 ready.append(target)
             elif stands or results.progress.get(papers.agency) != Progress.WAITS:
                 officer_name = papers.name_of(target.author)
@@ -120,7 +122,9 @@ class Clerk:
         used_quota: dict[str, int] = defaultdict(int)
         for target_id, questions in self.matcher.asked.items():
             target = self.papers.targets[target_id]
-            if day_of(min(question.time_ms for question in questions)) == day and not self.papers.has_second(target):
+            if day_of(min(question.time_ms for question in questions)) == day and not self.papers.has_second_approval(
+                target
+            ):
                 used_quota[self.papers.name_of(target.author)] += len(target.body.selectors)
         return used_quota
 
@@ -129,7 +133,7 @@ class Clerk:
         desks = {desk.circle for desk in self.papers.desks.values()}
         return desks.difference(*(question.readers for question in self.matcher.asked.get(target.id, ())))
 
-    def _draft_questions(self, key: DeskKey, targets: list[OwnTarget], now_ms: int) -> Iterator[Letter]:
+    def _draft_questions(self, key: DeskKey, targets: list[OwnTarget], now_ms: int) -> Iterator[OutgoingHitMessage]:
         """Yield a question for each target, up to a batch of forms.
 
         No form is used twice under one salt, because its items would be equal.
@@ -146,7 +150,7 @@ class Clerk:
             salt = next(salt for salt in salts if forms_by_salt[salt].isdisjoint(target.masks))
             forms_by_salt[salt].update(target.masks)
             body = key.question(target.body, self.matcher.caller(target, key.words(tag)), tag, salt, target.from_ms)
-            yield Letter(tuple(sorted({self.papers.desk.circle, *self._find_desks_to_ask(target)})), body)
+            yield OutgoingHitMessage(tuple(sorted({self.papers.desk.circle, *self._find_desks_to_ask(target)})), body)
             form_count += len(target.masks)
             if form_count >= _FORMS_AT_ONCE:
                 return

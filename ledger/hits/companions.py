@@ -11,7 +11,9 @@ from protocol.entry import EntryId
 from protocol.hit import HeardBody, HitBody, TargetBody, parse_hit
 
 
-def companions(authority: Authority, decrypted: Iterable[Arrived], erased_id: EntryId) -> dict[EntryId, PublicKey]:
+def find_entries_erased_together(
+    authority: Authority, decrypted: Iterable[Arrived], erased_id: EntryId
+) -> dict[EntryId, PublicKey]:
     """Return {id: author} of the entries that must be erased along with a record or a target.
 
     These are the targets that were made from the record, and the questions that were made from those targets or from

@@ -29,7 +29,7 @@ class AgencyDesk:
     without: bytes  # the hash of the keys that have left it
 
 
-def desks_of(people: People, desk_entries: Iterable[Entry]) -> dict[str, AgencyDesk]:
+def find_desks(people: People, desk_entries: Iterable[Entry]) -> dict[str, AgencyDesk]:
     """Return the desks of the council's members, by agency code.
 
     `desk_entries` must be entries that count. Malformed and unauthorised ones are skipped.
@@ -46,10 +46,10 @@ def desks_of(people: People, desk_entries: Iterable[Entry]) -> dict[str, AgencyD
                 and owner_of(desk_body.unit, people.authority.agencies) == code
             ):
                 chosen[code] = max(chosen.get(code, (-1, b"", desk_body)), (desk_body.number, entry.id, desk_body))
-    return {code: desk_at(people, code, desk_body) for code, (_, _, desk_body) in sorted(chosen.items())}
+    return {code: build_desk(people, code, desk_body) for code, (_, _, desk_body) in sorted(chosen.items())}
 
 
-def desk_at(people: People, agency: str, desk_body: DeskBody) -> AgencyDesk:
+def build_desk(people: People, agency: str, desk_body: DeskBody) -> AgencyDesk:
     """Return the desk that `desk_body` defines for `agency`, which must be a member of the council."""
     root = people.member(agency)
     assert root is not None

@@ -63,7 +63,7 @@ def _make_forms(text: str) -> list[str]:
     )
 
 
-def named_in(type_name: str, fields: Mapping[str, Value]) -> list[Selector]:
+def extract_selectors(type_name: str, fields: Mapping[str, Value]) -> list[Selector]:
     """Return the selectors in those fields of a record that are meant for plates, phones, numbers and persons.
 
     Free text is ignored, because it may name a source. Witnesses and victims yield no selectors.

@@ -4,9 +4,9 @@ from bisect import bisect_left
 from collections.abc import Iterable
 from typing import Final, NamedTuple, TypeVar
 
-from ledger.hits.papers import Circles, Papers
+from ledger.hits.papers import Circles, HitMessages
 from protocol.codec import encode
-from protocol.hit import HitBody, plain_row
+from protocol.hit import HitBody, row_to_lists
 
 ROWS_AT_ONCE: Final = 500  # in an entry that is not a round
 _DAY_MS: Final = 86_400_000
@@ -17,7 +17,7 @@ _FRAME_BYTES: Final = 384  # a round's overhead besides its rows: field names, l
 _Row = TypeVar("_Row", bound=tuple[object, ...])
 
 
-class Letter(NamedTuple):
+class OutgoingHitMessage(NamedTuple):
     """The body of an entry that a desk is about to write, and the readers to seal it for."""
 
     readers: Circles
@@ -29,7 +29,7 @@ def day_of(time_ms: int) -> int:
     return time_ms // _DAY_MS
 
 
-def round_start_ms(papers: Papers, kind: str, readers: Circles, now_ms: int) -> int | None:
+def round_start_ms(papers: HitMessages, kind: str, readers: Circles, now_ms: int) -> int | None:
     """Return when the present period began, or None if it already has a round of `kind` for these readers."""
     round_ms = papers.desk.said.round_ms
     start_ms, times = now_ms - now_ms % round_ms, papers.rounds.get((kind, readers), [])
@@ -42,11 +42,11 @@ def round_bytes(kept_count: int) -> int:
     return min(_ROUND_BYTES + _TARGET_BYTES * kept_count, _ROUND_BYTES_MAX)
 
 
-def fitting(rows: Iterable[_Row], size_bytes: int) -> list[_Row]:
+def take_fitting_rows(rows: Iterable[_Row], size_bytes: int) -> list[_Row]:
     """Return the first rows, as many as fit in a round of this size."""
     free_bytes, fitting_rows = size_bytes - _FRAME_BYTES, []
     for row in rows:
-        free_bytes -= len(encode(plain_row(row)))
+        free_bytes -= len(encode(row_to_lists(row)))
         if free_bytes < 0:
             break
         fitting_rows.append(row)

@@ -11,9 +11,19 @@ from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from keys.code_names import POINT_BYTES
-from ledger.hits.papers import DeskQuestion, OwnTarget, Papers
+from ledger.hits.papers import DeskQuestion, HitMessages, OwnTarget
 from protocol.entry import EntryId
-from protocol.hit import TAG_BYTES, AnswerBody, HitBody, Inquirer, NamingBody, Progress, QuestionBody, TargetBody, cut
+from protocol.hit import (
+    TAG_BYTES,
+    AnswerBody,
+    HitBody,
+    Inquirer,
+    NamingBody,
+    Progress,
+    QuestionBody,
+    TargetBody,
+    split_bytes,
+)
 from protocol.limits import ASKER_NAME_BYTES_MAX
 from protocol.question import item_tagger, open_box, proof_of_hit
 
@@ -57,7 +67,7 @@ class _PeerKeyIndex:
 class Matcher:
     """Matches the questions in `papers` with kept targets. Its results are complete once `step` returns False."""
 
-    def __init__(self, papers: Papers) -> None:
+    def __init__(self, papers: HitMessages) -> None:
         self.papers = papers
         self.asked: dict[EntryId, list[DeskQuestion]] = {}  # this desk's questions, by target
         self.target_of: dict[EntryId, OwnTarget] = {}  # by question
@@ -94,7 +104,7 @@ class Matcher:
         """Yield the matches of a question with kept targets that were active at the same time."""
         for target_id, mask, caller, proof in self._matches.get(question.id, ()):
             holder = self.papers.targets[target_id]
-            if self.papers.stood_with(holder, question.body):
+            if self.papers.overlaps_in_time(holder, question.body):
                 yield Match(question, holder, mask, caller, proof)
 
     def all_matches(self, now_ms: int) -> Iterator[Match]:
@@ -214,7 +224,7 @@ class Matcher:
         target, key = self.target_of[question.id], self.papers.keys[question.body.key]
         names = [
             (name, target, target.masks[form])
-            for index, (form, point) in enumerate(zip(target.masks, cut(points, POINT_BYTES), strict=False))
+            for index, (form, point) in enumerate(zip(target.masks, split_bytes(points, POINT_BYTES), strict=False))
             if (name := key.unblind(question.body.tag, index, form, point)) is not None
         ]
         key_index.names += names

@@ -33,8 +33,8 @@ from protocol.hit import (
     Progress,
     QuestionBody,
     TargetBody,
-    cut,
     parse_hit,
+    split_bytes,
 )
 from protocol.limits import ASKED_MS, KEPT_MS
 from protocol.question import DeskKey
@@ -42,7 +42,7 @@ from protocol.question import DeskKey
 Circles: TypeAlias = tuple[Grantee, ...]  # the readers of a compartment, ascending
 
 
-class Paper(NamedTuple):
+class HitMessage(NamedTuple):
     """A decrypted entry about hits that counts."""
 
     id: EntryId
@@ -53,12 +53,12 @@ class Paper(NamedTuple):
     body: bytes
 
 
-def papers_of(catalogue: Catalogue, decrypted: Iterable[Arrived]) -> Iterator[Paper]:
+def select_hit_messages(catalogue: Catalogue, decrypted: Iterable[Arrived]) -> Iterator[HitMessage]:
     """Yield those decrypted entries that are about hits, count, and are sealed for a fixed list of readers."""
     for arrived in decrypted:
         entry, definition = arrived.entry, catalogue.definitions.get(Space(arrived.space or b""))
         if entry.kind in HIT_KINDS and not arrived.disputed and definition is not None and definition.owner is None:
-            yield Paper(entry.id, entry.key, entry.time_ms, definition.readers, entry.kind, entry.body or b"")
+            yield HitMessage(entry.id, entry.key, entry.time_ms, definition.readers, entry.kind, entry.body or b"")
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +103,7 @@ class Replies:
 
 
 @dataclass(slots=True)
-class Tidings:
+class TargetResults:
     """All results that were reported to a unit for one target. The masks are keyed by agency and words."""
 
     questions: set[EntryId] = field(default_factory=set)
@@ -113,7 +113,7 @@ class Tidings:
     inquiries: set[Inquiry] = field(default_factory=set)
 
 
-class Papers:
+class HitMessages:
     """An index of the entries about hits that `agency` can read.
 
     Build a new one when desks or people change, or when an entry is erased or stops counting.
@@ -123,24 +123,24 @@ class Papers:
         self.agency, self.desks, self.who = agency, desks, people
         self.desk = desks[agency]
         self.keys: dict[bytes, DeskKey] = {}  # by name
-        self.namings: list[tuple[Paper, NamingBody]] = []
+        self.namings: list[tuple[HitMessage, NamingBody]] = []
         self.targets: dict[EntryId, OwnTarget] = {}
         self.questions: dict[EntryId, DeskQuestion] = {}  # of all desks
         self.replies: dict[tuple[EntryId, str], Replies] = defaultdict(Replies)  # by question and answering agency
         # Number of items answered per question, by asking agency and day.
         self.served: dict[tuple[str, int], dict[EntryId, int]] = defaultdict(dict)
         self.first_served: dict[EntryId, int] = {}  # the day on which each question was first answered
-        self.tidings: dict[tuple[EntryId, Circles], Tidings] = defaultdict(Tidings)  # by target and readers
+        self.tidings: dict[tuple[EntryId, Circles], TargetResults] = defaultdict(TargetResults)  # by target and readers
         self.rounds: dict[tuple[str, Circles], list[int]] = defaultdict(list)  # their times, by kind and readers
         self.overflow: dict[Circles, tuple[int, int]] = {}  # the last round's time, and its `more`
         self.agreed: dict[EntryId, set[str]] = defaultdict(set)  # the officers who agreed to each target or question
         self.dropped: dict[tuple[EntryId, Circles], int] = {}  # when each target was dropped
         self.last_writer = (0, b"")  # the time and author of this desk's latest entry
-        self.log: list[tuple[Paper, str, HitBody]] = []  # every entry that was accepted, for incremental readers
+        self.log: list[tuple[HitMessage, str, HitBody]] = []  # every entry that was accepted, for incremental readers
         self._seen: set[EntryId] = set()
         self._agency_by_node = {node: code for code, desk in desks.items() for node in desk.nodes}
 
-    def take(self, papers: Iterable[Paper]) -> None:
+    def take(self, papers: Iterable[HitMessage]) -> None:
         """Index these entries, skipping those that were seen before, are malformed, or are not for this desk."""
         for paper in papers:
             if paper.id not in self._seen and self.desk.circle in paper.readers:
@@ -153,15 +153,15 @@ class Papers:
         until_ms = target.from_ms + (KEPT_MS if target.is_kept else ASKED_MS)
         return min(until_ms, self.dropped.get((target.id, target.readers), until_ms))
 
-    def stood_with(self, target: OwnTarget, question: QuestionBody) -> bool:
+    def overlaps_in_time(self, target: OwnTarget, question: QuestionBody) -> bool:
         """Return True if the target and the question were active at the same time."""
         return max(target.from_ms, question.from_ms) < min(self.until_ms(target), question.until_ms)
 
-    def told(self, target: OwnTarget) -> Tidings:
+    def told(self, target: OwnTarget) -> TargetResults:
         """Return the results that were reported to the target's readers."""
         return self.tidings[target.id, target.readers]
 
-    def has_second(self, target: OwnTarget) -> bool:
+    def has_second_approval(self, target: OwnTarget) -> bool:
         """Return True if somebody at the desk, other than its author, has agreed to the target."""
         return bool(self.agreed.get(target.id, set()) - {self.name_of(target.author)})
 
@@ -171,7 +171,7 @@ class Papers:
         standing = self.who.authority.of(key)
         return standing.name if is_ours and standing is not None else ""
 
-    def _add_entry(self, paper: Paper, body: HitBody) -> None:
+    def _add_entry(self, paper: HitMessage, body: HitBody) -> None:
         """Index one parsed entry, if its author and readers are right for its kind."""
         author_agency = self._agency_by_node.get(paper.author, "")
         is_own, is_officer = author_agency == self.agency, bool(self.name_of(paper.author))
@@ -202,7 +202,7 @@ class Papers:
                 insort(self.rounds[paper.kind, paper.readers], paper.time_ms)
         self.log.append((paper, author_agency, body))
 
-    def _add_order(self, paper: Paper, order: OrderBody) -> None:
+    def _add_order(self, paper: HitMessage, order: OrderBody) -> None:
         """Record the order's approvals if its author is at the desk, and its drops if its author is a reader."""
         author_grantees = self.who.grantees(paper.author)
         for entry_id in order.agree if self.desk.circle in author_grantees else ():
@@ -211,7 +211,7 @@ class Papers:
             before_ms = self.dropped.get((entry_id, paper.readers), paper.time_ms)
             self.dropped[entry_id, paper.readers] = min(before_ms, paper.time_ms)
 
-    def _add_answer(self, paper: Paper, author_agency: str, answer: AnswerBody) -> None:
+    def _add_answer(self, paper: HitMessage, author_agency: str, answer: AnswerBody) -> None:
         """Record a desk's replies and points. This desk's own replies also count against the asker's quota."""
         asking_agency = next(
             (code for code, desk in self.desks.items() if code != author_agency and desk.circle in paper.readers), ""
@@ -220,7 +220,7 @@ class Papers:
         for row in answer.replies:
             replies = self.replies[row.question, author_agency]
             replies.progress = max(replies.progress, row.progress)
-            replies.proofs.update(filter(any, cut(row.proofs, PROOF_BYTES)))
+            replies.proofs.update(filter(any, split_bytes(row.proofs, PROOF_BYTES)))
             if (
                 author_agency == self.agency and row.progress >= Progress.PARTLY
             ):  # counted here: the question may be erased
@@ -231,7 +231,7 @@ class Papers:
                 evaluation.points
             )
 
-    def _add_report(self, paper: Paper, heard: HeardBody) -> None:
+    def _add_report(self, paper: HitMessage, heard: HeardBody) -> None:
         """Record what a `heard` entry reported to its readers about their targets."""
         for asked_as in heard.questions:
             self.tidings[asked_as.target, paper.readers].questions.add(asked_as.question)

@@ -8,11 +8,21 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from ledger.hits.letters import ROWS_AT_ONCE, Letter, fitting, round_bytes, round_start_ms
+from ledger.hits.letters import ROWS_AT_ONCE, OutgoingHitMessage, round_bytes, round_start_ms, take_fitting_rows
 from ledger.hits.matching import LINGER_MS, Matcher
 from ledger.hits.papers import Circles, OwnTarget, add_mask
 from protocol.entry import EntryId
-from protocol.hit import WORDS_BYTES, AnswerBody, AskedAs, HeardBody, Inquirer, Inquiry, Progress, Response, filled
+from protocol.hit import (
+    WORDS_BYTES,
+    AnswerBody,
+    HeardBody,
+    Inquirer,
+    Inquiry,
+    Progress,
+    Response,
+    TargetQuestion,
+    pad_round,
+)
 from protocol.question import proof_of_hit
 
 GATHER_MS: Final = 1500  # for this long after a question, its answers are collected so that they share one entry
@@ -32,13 +42,13 @@ class Reporter:
         self.gather_ms = GATHER_MS
         self.gathered_ms = 0
 
-    def due(self, waiting: Iterable[OwnTarget], now_ms: int) -> Iterator[Letter]:
+    def due(self, waiting: Iterable[OwnTarget], now_ms: int) -> Iterator[OutgoingHitMessage]:
         """Yield an entry for each unit that has news. If no unit has any, yield the rounds that are due.
 
         `waiting` has the targets that may not be asked about yet.
         """
         papers, agency = self._papers, self._papers.agency
-        asked_rows: dict[Circles, list[AskedAs]] = defaultdict(list)
+        asked_rows: dict[Circles, list[TargetQuestion]] = defaultdict(list)
         responses: dict[Circles, list[Response]] = defaultdict(list)
         for target in waiting:
             if agency not in papers.told(target).progress and len(responses[target.readers]) < ROWS_AT_ONCE:
@@ -49,14 +59,14 @@ class Reporter:
                     target
                 ).questions
                 asked_rows[target.readers] += [
-                    AskedAs(target.id, question_id) for question_id in sorted(unreported_ids)
+                    TargetQuestion(target.id, question_id) for question_id in sorted(unreported_ids)
                 ]
                 responses[target.readers] += [
                     self._draft_response(target, *agency_progress, now_ms) for agency_progress in new_progress.items()
                 ]
         units_with_news = [readers for readers in sorted(responses) if responses[readers] or asked_rows[readers]]
         yield from (
-            Letter(readers, HeardBody(tuple(asked_rows[readers]), tuple(responses[readers])))
+            OutgoingHitMessage(readers, HeardBody(tuple(asked_rows[readers]), tuple(responses[readers])))
             for readers in units_with_news
         )
         if not units_with_news:
@@ -145,7 +155,7 @@ class Reporter:
         hits = [(words, mask) for (code, words), mask in self.hits(target, now_ms).items() if code == agency]
         return _build_response(target, agency, progress, *min(hits, default=(bytes(WORDS_BYTES), 0)))
 
-    def _draft_rounds(self, now_ms: int) -> Iterator[Letter]:
+    def _draft_rounds(self, now_ms: int) -> Iterator[OutgoingHitMessage]:
         """Yield the round for each unit that has none in this period yet, and has asked about anything recently."""
         papers, round_ms = self._papers, self._papers.desk.said.round_ms
         start_ms, targets_by_unit = now_ms - now_ms % round_ms, defaultdict[Circles, list[OwnTarget]](list)
@@ -171,11 +181,11 @@ class Reporter:
                 if papers.targets[inquiry.target].readers == readers and self._is_unreported(inquiry)
             ]
             size_bytes = round_bytes(sum(target.is_kept for target in targets_by_unit[readers]))
-            sent_rows = fitting(rows, size_bytes)
+            sent_rows = take_fitting_rows(rows, size_bytes)
             responses = tuple(row for row in sent_rows if isinstance(row, Response))
             sent_inquiries = tuple(row for row in sent_rows if isinstance(row, Inquiry))
-            yield Letter(
-                readers, filled(HeardBody((), responses, sent_inquiries, len(rows) - len(sent_rows)), size_bytes)
+            yield OutgoingHitMessage(
+                readers, pad_round(HeardBody((), responses, sent_inquiries, len(rows) - len(sent_rows)), size_bytes)
             )
 
     def _is_unreported(self, inquiry: Inquiry) -> bool:

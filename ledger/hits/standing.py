@@ -5,12 +5,12 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from ledger.hits.papers import OwnTarget, Papers
+from ledger.hits.papers import HitMessages, OwnTarget
 from protocol.entry import EntryId
 from protocol.hit import Inquirer, Inquiry, Progress
 
 
-class Call(NamedTuple):
+class CallRequest(NamedTuple):
     """An agency says "call us" about these selectors."""
 
     agency: str
@@ -29,18 +29,18 @@ class Asker(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class TargetStanding:
+class TargetStatus:
     """The status of one target. `progress` covers every agency that has a desk."""
 
     target: OwnTarget
     until_ms: int
     questions: tuple[EntryId, ...]
     progress: Mapping[str, Progress]
-    calls: tuple[Call, ...]
+    calls: tuple[CallRequest, ...]
     askers: tuple[Asker, ...]
 
 
-def standings(papers: Papers, unreported: Iterable[Inquiry] = ()) -> list[TargetStanding]:
+def list_target_statuses(papers: HitMessages, unreported: Iterable[Inquiry] = ()) -> list[TargetStatus]:
     """Return the status of all targets as reported to their units, earliest first.
 
     `unreported` adds the inquiries that the desk knows of before its round reports them.
@@ -49,10 +49,10 @@ def standings(papers: Papers, unreported: Iterable[Inquiry] = ()) -> list[Target
     for inquiry in unreported:
         unreported_by_target[inquiry.target].add(inquiry)
     targets = sorted(papers.targets.values(), key=lambda target: (target.from_ms, target.id))
-    return [standing_of(papers, target, unreported_by_target.get(target.id, ())) for target in targets]
+    return [get_target_status(papers, target, unreported_by_target.get(target.id, ())) for target in targets]
 
 
-def standing_of(papers: Papers, target: OwnTarget, unreported: Iterable[Inquiry] = ()) -> TargetStanding:
+def get_target_status(papers: HitMessages, target: OwnTarget, unreported: Iterable[Inquiry] = ()) -> TargetStatus:
     """Return the status of one target as reported to its unit, with the inquiries in `unreported` added."""
     results, masks = papers.told(target), defaultdict[tuple[int, str, int, Inquirer], int](int)
     for inquiry in results.inquiries.union(unreported):
@@ -62,11 +62,11 @@ def standing_of(papers: Papers, target: OwnTarget, unreported: Iterable[Inquiry]
         for (time_ms, agency, is_kept, caller), mask in sorted(masks.items())
     )
     calls = tuple(
-        Call(agency, _list_selector_texts(target, mask), words)
+        CallRequest(agency, _list_selector_texts(target, mask), words)
         for (agency, words), mask in sorted(results.hits.items())
     )
     progress = {agency: results.progress.get(agency, Progress.NONE) for agency in papers.desks}
-    return TargetStanding(target, papers.until_ms(target), tuple(sorted(results.questions)), progress, calls, askers)
+    return TargetStatus(target, papers.until_ms(target), tuple(sorted(results.questions)), progress, calls, askers)
 
 
 def _list_selector_texts(target: OwnTarget, mask: int) -> tuple[str, ...]:

@@ -8,7 +8,7 @@ from hashlib import sha256
 from typing import Final
 
 from keys.signing import PublicKey
-from ledger.hits.papers import Papers
+from ledger.hits.papers import HitMessages
 
 TURN_MS: Final = 10_000
 
@@ -21,7 +21,7 @@ class DeskTurn:
         # The desk's latest entry when the wait began, and the time at which it began.
         self._waiting_since: tuple[tuple[int, bytes], int] | None = None
 
-    def wait_ms(self, papers: Papers, mono_ms: int, *, is_due: bool) -> int:
+    def wait_ms(self, papers: HitMessages, mono_ms: int, *, is_due: bool) -> int:
         """Return how much longer this node must leave the due entries to the desk's other nodes.
 
         `mono_ms` is the time on a monotonic clock. If nothing is due, the wait is reset and 0 is returned.

@@ -15,14 +15,14 @@ from typing import Final
 
 from keys.errors import FormatError, LocalError
 from keys.signing import PublicKey, verify
-from ledger.authority.council import ActEntry, in_order, spares
+from ledger.authority.council import ActEntry, in_order, is_within_cutoff
 from ledger.entries.causal_past import read
 from ledger.entries.checkpoint_store import PastRoots, Stated, latest
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import held_id
 from ledger.proof.acts import ProofActs
 from ledger.proof.erased_texts import what_remains
-from ledger.proof.sealed_entries import in_plain
+from ledger.proof.sealed_entries import decrypt_entry
 from ledger.storage import Reader
 from ledger.storage.layout import PLACE, LogState, decode_log
 from protocol.acts import Act, Approve, Propose
@@ -117,7 +117,7 @@ def _load_record_entries(
     """Return the entry that created the record, followed by the steps that count in ascending order of id."""
     creation = _require_entry(ledger, record)
     try:
-        decrypted = in_plain(creation, seals.get(record), ledger.network_id)
+        decrypted = decrypt_entry(creation, seals.get(record), ledger.network_id)
         parse_record(decrypted.body if decrypted.kind == "record" and decrypted.body is not None else b"")
     except FormatError:
         raise LocalError(
@@ -128,7 +128,7 @@ def _load_record_entries(
     valid_steps = [
         entry
         for step, entry in sorted(stored_steps.items())
-        if _is_step(in_plain(entry, seals.get(step), ledger.network_id), record) and ledger.status(entry) == "ok"
+        if _is_step(decrypt_entry(entry, seals.get(step), ledger.network_id), record) and ledger.status(entry) == "ok"
     ]
     if len(valid_steps) >= PROOF_ITEMS_MAX:
         raise LocalError(
@@ -353,7 +353,7 @@ def _collect_passing_votes(ledger: Ledger) -> list[Entry]:
     return [
         _require_entry(ledger, entry.id)
         for entry in passing_votes
-        if spares(ledger.authority.cutoff(entry.key), entry.seq)
+        if is_within_cutoff(ledger.authority.cutoff(entry.key), entry.seq)
     ]
 
 

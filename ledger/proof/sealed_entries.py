@@ -9,7 +9,7 @@ from protocol.proof import Seal
 from protocol.sealed_body import context_of, open_content
 
 
-def in_plain(entry: Entry, seal: Seal | None, network_id: NetworkId) -> Entry:
+def decrypt_entry(entry: Entry, seal: Seal | None, network_id: NetworkId) -> Entry:
     """Return a sealed entry as it would be if written unencrypted. If `seal` is None, return the entry unchanged.
 
     Raises FormatError if the entry is not sealed, or the seal has the wrong readers or key. Cost: 15 us.

@@ -30,10 +30,10 @@ from typing import Final, TypeVar
 
 from keys.errors import FormatError
 from keys.signing import verify
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.authority.erasure_orders import KEYS_MIN
 from ledger.proof.acts import ProofActs
-from ledger.proof.sealed_entries import in_plain
+from ledger.proof.sealed_entries import decrypt_entry
 from protocol.body import parse_record, parse_step
 from protocol.charter import Charter
 from protocol.checkpoint import Checkpoint, note_holds, parse_checkpoint
@@ -156,7 +156,7 @@ def _check_all(proof: Proof, charter: Charter) -> Verdict:
     if proof.network != charter.network_id:
         raise _Refusal(
             "network",
-            told(
+            translatable(
                 "it is of network {network}, the charter of {charter}",
                 network=proof.network.hex()[:12],
                 charter=charter.network_id.hex()[:12],
@@ -174,7 +174,7 @@ def _check_all(proof: Proof, charter: Charter) -> Verdict:
         reason = authority.take(act)
         if reason:
             raise _Refusal(
-                "act", told("act {id} has no effect where it stands: {why}", id=_shorten_id(act), why=reason)
+                "act", translatable("act {id} has no effect where it stands: {why}", id=_shorten_id(act), why=reason)
             )
     _check_standing(authority, acts, entries, attesting)
     decrypted = [_decrypt(entry, item, proof.network) for entry, item in zip(entries, proof.entries, strict=True)]
@@ -198,10 +198,10 @@ def _parse_item(item: Item) -> list[Entry]:
         chain = [open_header(item.header, item.signature, item.body)]
         chain += [open_header(header, signature, None) for header, signature in item.rest]
     except FormatError as error:
-        raise _Refusal("entry", told("entry {id}: {error}", id=item.id.hex()[:12], error=error)) from None
+        raise _Refusal("entry", translatable("entry {id}: {error}", id=item.id.hex()[:12], error=error)) from None
     for previous, entry in pairwise(chain):
         if (entry.key, entry.seq, entry.prev) != (previous.key, previous.seq + 1, previous.id):
-            raise _Refusal("entry", told("what should follow entry {id} does not", id=item.id.hex()[:12]))
+            raise _Refusal("entry", translatable("what should follow entry {id} does not", id=item.id.hex()[:12]))
     return chain
 
 
@@ -209,7 +209,7 @@ def _check_signature(item: Item, chain: list[Entry], network: NetworkId) -> None
     """Refuse the proof unless the last entry of the item's `chain` has a valid signature."""
     last = chain[-1]
     if not verify(last.key, signed_bytes(network, last.header), last.signature):
-        raise _Refusal("signature", told("the signature on entry {id} does not hold", id=item.id.hex()[:12]))
+        raise _Refusal("signature", translatable("the signature on entry {id} does not hold", id=item.id.hex()[:12]))
 
 
 # -- what the proof shows (checks 7 to 11) --------------------------------------------------------
@@ -220,44 +220,46 @@ def _check_standing(authority: ProofActs, acts: list[Entry], entries: list[Entry
     for entry in [*acts, *entries, *attesting]:
         if not authority.counts(entry):
             raise _Refusal(
-                "standing", told("entry {id} lies after the end of its author's log: it is void", id=_shorten_id(entry))
+                "standing",
+                translatable("entry {id} lies after the end of its author's log: it is void", id=_shorten_id(entry)),
             )
     for entry in entries:
         if authority.agency_of(entry.key) is None:
             raise _Refusal(
-                "standing", told("the author of entry {id} is certified by nobody here", id=_shorten_id(entry))
+                "standing", translatable("the author of entry {id} is certified by nobody here", id=_shorten_id(entry))
             )
     for entry in attesting:
         node = authority.certified.get(entry.key)
         if node is None or node.rank != "node":
             raise _Refusal(
-                "standing", told("the key that attests in entry {id} is not certified as a node", id=_shorten_id(entry))
+                "standing",
+                translatable("the key that attests in entry {id} is not certified as a node", id=_shorten_id(entry)),
             )
 
 
 def _decrypt(entry: Entry, item: Item, network: NetworkId) -> Entry:
     """Return `entry` decrypted with the item's seal, if it has one. Refuses the proof if the seal is wrong."""
     try:
-        return in_plain(entry, item.seal, network)
+        return decrypt_entry(entry, item.seal, network)
     except FormatError as error:
-        raise _Refusal("sealed", told("entry {id}: {error}", id=_shorten_id(entry), error=error)) from None
+        raise _Refusal("sealed", translatable("entry {id}: {error}", id=_shorten_id(entry), error=error)) from None
 
 
 def _check_record(proof: Proof, entries: list[Entry]) -> None:
     """Refuse the proof unless the first of `entries` is its record and all others are steps on that record."""
     record, first = proof.record, entries[0]
     if first.id != record or (first.kind != "record" and not proof.erased):
-        raise _Refusal("record", told("the first entry does not create the record that the proof is about"))
+        raise _Refusal("record", translatable("the first entry does not create the record that the proof is about"))
     if not proof.erased:
-        _parse_body(parse_record, first.body, told("the record"))
+        _parse_body(parse_record, first.body, translatable("the record"))
     for entry in entries[1:]:
         step = (
             None
             if entry.body is None
-            else _parse_body(parse_step, entry.body, told("step {id}", id=_shorten_id(entry)))
+            else _parse_body(parse_step, entry.body, translatable("step {id}", id=_shorten_id(entry)))
         )
         if entry.kind != "step" or record not in entry.refs or (step is not None and step.record != record):
-            raise _Refusal("record", told("entry {id} is no step on that record", id=_shorten_id(entry)))
+            raise _Refusal("record", translatable("entry {id} is no step on that record", id=_shorten_id(entry)))
 
 
 def _check_erasures(proof: Proof, authority: ProofActs, entries: list[Entry]) -> dict[EntryId, Erasure]:
@@ -266,16 +268,18 @@ def _check_erasures(proof: Proof, authority: ProofActs, entries: list[Entry]) ->
     for entry in entries[1:]:
         if entry.kind != "erasure":
             continue
-        erasure = _parse_body(parse_erasure, entry.plain, told("erasure {id}", id=_shorten_id(entry)))
+        erasure = _parse_body(parse_erasure, entry.plain, translatable("erasure {id}", id=_shorten_id(entry)))
         if (
             proof.record not in erasure.entries
             or erasure.ground is None
             or not authority.may_erase(entry.key, first.key)
         ):
-            raise _Refusal("record", told("erasure {id} says nothing on that text", id=_shorten_id(entry)))
+            raise _Refusal("record", translatable("erasure {id} says nothing on that text", id=_shorten_id(entry)))
         erasures[entry.id] = erasure
     if first.kind not in ERASABLE or len({entry.key for entry in entries if entry.id in erasures}) < KEYS_MIN:
-        raise _Refusal("record", told("the text is not there, and no two keys of its author's agency erased it"))
+        raise _Refusal(
+            "record", translatable("the text is not there, and no two keys of its author's agency erased it")
+        )
     return erasures
 
 
@@ -284,7 +288,7 @@ def _parse_body(parse: Callable[[bytes], T], body: bytes | None, label: str) -> 
     try:
         return parse(body or b"")
     except FormatError as error:
-        raise _Refusal("record", told("{what} cannot be read: {error}", what=label, error=error)) from None
+        raise _Refusal("record", translatable("{what} cannot be read: {error}", what=label, error=error)) from None
 
 
 def _check_checkpoint(entry: Entry, network: NetworkId) -> Checkpoint:
@@ -293,11 +297,11 @@ def _check_checkpoint(entry: Entry, network: NetworkId) -> Checkpoint:
     try:
         checkpoint = parse_checkpoint(entry.plain or b"")
     except FormatError as error:
-        raise _Refusal("checkpoint", told("{id} is no checkpoint: {error}", id=short_id, error=error)) from None
+        raise _Refusal("checkpoint", translatable("{id} is no checkpoint: {error}", id=short_id, error=error)) from None
     if entry.kind != "checkpoint" or checkpoint.rest:
-        raise _Refusal("checkpoint", told("{id} is no checkpoint, or not the last entry of one", id=short_id))
+        raise _Refusal("checkpoint", translatable("{id} is no checkpoint, or not the last entry of one", id=short_id))
     if not note_holds(entry.key, network, checkpoint):
-        raise _Refusal("checkpoint", told("the note of checkpoint {id} is not signed by its node", id=short_id))
+        raise _Refusal("checkpoint", translatable("the note of checkpoint {id} is not signed by its node", id=short_id))
     return checkpoint
 
 
@@ -312,7 +316,7 @@ def _check_paths(witness: Witness, attestation: Attestation, entries: list[Entry
                 witness.checkpoint.logs, path.leaf, log_leaf(entry.key, path.size, log_root), path.ledger
             )
         if ledger_root != witness.checkpoint.root:
-            message = told(
+            message = translatable(
                 "the path from entry {id} does not lead to the root that checkpoint {checkpoint} attests",
                 id=_shorten_id(entry),
                 checkpoint=_shorten_id(witness.entry),

@@ -7,7 +7,7 @@ from decimal import Decimal, InvalidOperation
 from protocol.codec import Value
 
 
-def message_of(type_name: str, fields: Mapping[str, Value]) -> str:
+def extract_message(type_name: str, fields: Mapping[str, Value]) -> str:
     """Return the full text that an alert or a request (`rfi`) tells its readers, or "" for other record types."""
     if type_name == "rfi":
         return " ".join(names(fields.get("question")))

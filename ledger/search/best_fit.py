@@ -36,15 +36,14 @@ _PATRONYMIC: Final = re.compile(r"(.{3,}?)(?:o|y?e)v(?:ich|na)")
 _FILLERS: Final = frozenset(
     words_of(
         fold(
-            "кличка кличке прозвище года рождения тел телефон паспорт гражданин гражданка laqabi laqabli "
-            "yil yilda tug‘ilgan "
-            "fuqaro alias aka born phone passport the and"
+            "кличка кличке прозвище года рождения тел телефон паспорт гражданин гражданка laqabi laqabli yil yilda "
+            "tug‘ilgan fuqaro alias aka born phone passport the and"
         )
     )
 )
 
 
-class Fit(NamedTuple):
+class PartialMatch(NamedTuple):
     """A partly matching record, and the query's words that it matches. `weak` means that it shares only one word."""
 
     hit: Hit
@@ -62,9 +61,9 @@ class _Clue(NamedTuple):
     weight: int
 
 
-def best_fits(
+def find_partial_matches(
     text: str, query: Query, full_matches: Sequence[Hit], limit: int, find: Callable[[Query, int], list[Hit]]
-) -> list[Fit]:
+) -> list[PartialMatch]:
     """Return up to `limit` records that match part of the query `text`, best first.
 
     `query` is the parsed text, and `full_matches` are its results, which are left out. `find` runs a query with a
@@ -96,7 +95,7 @@ def best_fits(
             (*group, clue) for group in groups if not any(set(member.places) & set(clue.places) for member in group)
         ]
         groups += [(clue,), *filter(search, extended_groups)]
-    fits: list[Fit] = []
+    fits: list[PartialMatch] = []
     seen_ids = {hit.id for hit in full_matches}
     for group in sorted(groups, key=_rank_group, reverse=True):
         strong, weight = _rank_group(group)
@@ -107,7 +106,7 @@ def best_fits(
             matched_words = tuple(clue.text for clue in sorted(group, key=lambda clue: clue.places.start))
             hits = [hit for hit in search(group, limit + len(seen_ids)) if hit.id not in seen_ids]
             seen_ids.update(hit.id for hit in hits)
-            fits += [Fit(replace(hit, alike=False), matched_words, weight, not strong) for hit in hits]
+            fits += [PartialMatch(replace(hit, alike=False), matched_words, weight, not strong) for hit in hits]
     return fits[:limit]
 
 

@@ -6,7 +6,7 @@ from typing import Final
 
 from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
-from ledger.entries.rows import Kept
+from ledger.entries.rows import StoredEntry
 from ledger.records.document import FIELD, Operation, changes
 from ledger.records.handling import document_mark, handling_level
 from ledger.search.index import Index
@@ -58,7 +58,7 @@ def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dic
     return marks
 
 
-def _read_step_mark(row: Kept) -> tuple[bytes, str]:
+def _read_step_mark(row: StoredEntry) -> tuple[bytes, str]:
     """Return the record that a step is on, and the mark that the step sets. Both are empty if it is malformed."""
     try:
         step = parse_step(row.body or b"")

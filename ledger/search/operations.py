@@ -5,7 +5,7 @@ from collections.abc import Container, Iterable, Mapping
 from keys.errors import DamagedError, FormatError
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
-from ledger.entries.rows import Kept
+from ledger.entries.rows import StoredEntry
 from ledger.records.document import Document, Operation
 from protocol.body import parse_record, parse_step, written_ms
 from protocol.codec import Value
@@ -25,7 +25,7 @@ def operation(ledger: Ledger, entry: Entry) -> Operation:
 
 def operation_of(
     ledger: Ledger,
-    entry: Entry | Kept,
+    entry: Entry | StoredEntry,
     step: str,
     fields: Mapping[str, Value],
     acts: Container[EntryId] = (),

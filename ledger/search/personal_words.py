@@ -18,7 +18,7 @@ _LETTERS_MIN: Final = 3
 _STEM_LETTERS_MIN: Final = 5  # such a name is also found with an ending: Qorayevning, Кораева
 
 
-def personal_spans(text: str, records: Iterable[Value], *, prose: bool = True) -> list[tuple[int, int]]:
+def find_personal_spans(text: str, records: Iterable[Value], *, prose: bool = True) -> list[tuple[int, int]]:
     """Return the (start, stop) spans of `text` that hold a name, plate or phone from the records' fields, in order.
 
     With `prose`, a word that is capitalised both in the records' running text and in `text` counts as a name too.

@@ -4,7 +4,7 @@ import sqlite3
 from collections.abc import Container, Iterable
 from itertools import groupby
 
-from ledger.search.likeness import SAME_EVENT, SeizureFacts, added_amounts
+from ledger.search.likeness import SAME_EVENT, SeizureFacts, sum_amounts
 
 
 def read_links(db: sqlite3.Connection, relation: str = SAME_EVENT) -> dict[tuple[bytes, bytes], set[str]]:
@@ -25,7 +25,7 @@ def read_facts(db: sqlite3.Connection, where: list[str], values: list[object], l
         " JOIN authors a ON number = author JOIN items i ON doc = arrival ORDER BY at_ms DESC, record, n"
     )
     return [
-        SeizureFacts(record, agency, unit, at_ms, region, plates.split(), added_amounts(row[6:] for row in rows))
+        SeizureFacts(record, agency, unit, at_ms, region, plates.split(), sum_amounts(row[6:] for row in rows))
         for (record, agency, unit, at_ms, region, plates), rows in groupby(
             db.execute(sql, (*values, limit)), key=lambda row: row[:6]
         )

@@ -6,7 +6,7 @@ from typing import Final
 
 from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
-from ledger.entries.what_if import Moved
+from ledger.entries.what_if import LogChange
 from ledger.records.document import Document, fold
 from ledger.search.index import HISTORY_MAX, Index
 from ledger.search.operations import operation, step_operations
@@ -32,7 +32,7 @@ class Change:
     steps: int = 0  # how many of its steps would not count
 
 
-def entries_of(ledger: Ledger, moved: Moved) -> Iterator[Entry]:
+def entries_of(ledger: Ledger, moved: LogChange) -> Iterator[Entry]:
     """Yield the entries of a log that would stop counting, in order."""
     seq = moved.then
     while seq < moved.now:

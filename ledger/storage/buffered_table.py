@@ -11,7 +11,7 @@ from zlib import crc32
 
 from keys.errors import DamagedError
 from ledger.storage.packed_table import PackedReader, PackedWriter
-from ledger.storage.tiers import Pair, PlainReader, PlainWriter, over, seeing_changes
+from ledger.storage.tiers import Pair, PlainReader, PlainWriter, merge_pairs, seeing_changes
 
 SHARE = 1_024  # the most pairs that the buffer may hold
 FEW = 256  # the most pairs in one write that still go into the buffer
@@ -19,7 +19,7 @@ SMALL = 2_000  # the most bytes of a buffered value: it shares a page with other
 _CHECKSUM_BYTES = 4
 
 
-class GatheredReader:
+class BufferedTableReader:
     """Reads the buffer and the packed table as one table, like `ledger.storage.Reader`.
 
     `gathered` is the name of the buffer table. Every read may raise DamagedError.
@@ -68,7 +68,7 @@ class GatheredReader:
                 if error.first >= start:
                     raise
                 older = iter(()) if error.beyond is None else self._packed.scan(error.beyond, stop)
-        return over(chain((first,), newer), older)
+        return merge_pairs(chain((first,), newer), older)
 
     def _scan_buffer(self, start: bytes, stop: bytes | None) -> Iterator[Pair]:
         """Return an iterator over the buffer's pairs with start <= key < stop, verifying each checksum."""
@@ -118,7 +118,7 @@ class GatheredReader:
         return DamagedError(error.told, error.first, beyond)
 
 
-class GatheredWriter(GatheredReader):
+class BufferedTableWriter(BufferedTableReader):
     """Reads and writes a buffered table in the write transaction, like `ledger.storage.Writer`."""
 
     def __init__(self, plain: PlainWriter, gathered: str, packed: PackedWriter) -> None:
@@ -129,7 +129,9 @@ class GatheredWriter(GatheredReader):
 
     def scan(self, start: bytes = b"", stop: bytes | None = None) -> Iterator[Pair]:
         """Yield the pairs with start <= key < stop. The scan sees changes that are made ahead of its position."""
-        return seeing_changes(lambda key: super(GatheredWriter, self).scan(key, stop), lambda: self._changes, start)
+        return seeing_changes(
+            lambda key: super(BufferedTableWriter, self).scan(key, stop), lambda: self._changes, start
+        )
 
     def put_many(self, pairs: Iterable[Pair]) -> None:
         """Store pairs, in the buffer if they are few and small. If a key occurs twice, the later value wins."""

@@ -5,20 +5,23 @@ from typing import cast
 
 from keys import errors
 from keys.errors import AdmissionError, FormatError, HamkorError, LocalError
-from keys.translatable import joined, parted, told
+from keys.translatable import deserialize_message, serialize_message, translatable
 from protocol.codec import Value
 
 
 def error_value(error: HamkorError) -> dict[str, Value]:
     """Return an error in the form in which it is sent to the client."""
-    message_parts = cast("Value", parted(error.told))
+    message_parts = cast("Value", serialize_message(error.told))
     fields: dict[str, Value] = {"kind": type(error).__name__, "message": str(error), "told": message_parts}
     return fields | {"reason": error.reason} if isinstance(error, AdmissionError) else fields
 
 
-def raised(error: Mapping[str, Value]) -> HamkorError:
+def error_from_value(error: Mapping[str, Value]) -> HamkorError:
     """Rebuild the error that the node reported, with the same class. From a node of 0.1 it cannot be translated."""
-    kind, message = str(error.get("kind")), joined(error.get("told")) or told(str(error.get("message")))
+    kind, message = (
+        str(error.get("kind")),
+        deserialize_message(error.get("told")) or translatable(str(error.get("message"))),
+    )
     error_class = getattr(errors, kind, LocalError)
     if error_class is AdmissionError:
         return AdmissionError(str(error.get("reason", "")), message)

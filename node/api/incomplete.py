@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, ClassVar, Final, cast
 
 from keys.errors import IndexBehindError
-from node.api.table import row_of
+from node.api.table import spec_of
 from protocol.codec import Value
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ class Partial:
 
 def with_missing(op: object, answer: Value, missing: int, why: str) -> "Value | Partial":
     """Add to the answer to `op` how many entries were not searched, if that kind of answer reports it."""
-    spec = row_of(op)
+    spec = spec_of(op)
     if spec.counts and isinstance(answer, dict):
         answer = {**answer, "not_searched": missing}
     return Partial(answer, missing, why) if missing and spec.answers else answer
@@ -51,7 +51,7 @@ def with_missing(op: object, answer: Value, missing: int, why: str) -> "Value | 
 
 def with_coming(op: object, answer: "Value | Partial", coming: dict[str, Value]) -> "Value | Partial":
     """Add to the answer to `op` that more entries are on their way, if they could change it."""
-    spec = row_of(op)
+    spec = spec_of(op)
     if not (spec.index and spec.answers and spec.subject and not spec.action):
         return answer
     partial = answer if isinstance(answer, Partial) else Partial(answer, 0)

@@ -8,7 +8,7 @@ and say how many there are (`node/requests/audit_log/marked_search.py`). `table.
 from collections.abc import Iterable, Mapping
 from typing import Final
 
-from node.api.table import row_of
+from node.api.table import spec_of
 from protocol.codec import Value
 from protocol.ids import EntryId
 
@@ -27,7 +27,7 @@ _LINK_KEYS: Final = ("linked_from", "followed_by", "follows")  # lists in a row 
 
 def content_rows(op: str, answer: Value) -> list[dict[str, Value]]:
     """Return the rows of an answer that have a "marked" key, including the rows of linked records inside them."""
-    rows_key = row_of(op).content
+    rows_key = spec_of(op).content
     if rows_key is None:
         return []
     content = answer.get(rows_key) if rows_key and isinstance(answer, dict) else answer
@@ -48,7 +48,7 @@ def entry_id_of(row: Mapping[str, Value]) -> bytes:
     return entry_id if isinstance(entry_id, bytes) else bytes.fromhex(str(entry_id))
 
 
-def take_counted(answer: Value) -> set[EntryId]:
+def pop_counted_records(answer: Value) -> set[EntryId]:
     """Remove "counted" from an answer and return it: the ids of the marked records that its statistics include."""
     counted = answer.pop("counted", None) if isinstance(answer, dict) else None
     return {EntryId(record) for record in counted if isinstance(record, bytes)} if isinstance(counted, list) else set()

@@ -12,7 +12,7 @@ from keys.entropy import Entropy
 from keys.errors import AdmissionError, LocalError, MarkError, StorageError
 from keys.mark import Mark
 from keys.signing import PublicKey, SigningKey, verify
-from keys.translatable import told, with_advice
+from keys.translatable import translatable, with_advice
 from node.api.calls.writing import SubmitAnswer, SubmitRequest
 from protocol.body import SALT_BYTES, with_acts, with_salt
 from protocol.codec import Value, decode, pack
@@ -106,10 +106,10 @@ def run_request(run: Run) -> dict[str, Value]:
 
 def read_run(request: Mapping[str, Value]) -> Run:
     """Return the run in a "submit" message. Raises FormatError on a wrong shape; admission checks the content."""
-    return run_of(SubmitRequest.parse(request))
+    return submitted_run(SubmitRequest.parse(request))
 
 
-def run_of(request: SubmitRequest) -> Run:
+def submitted_run(request: SubmitRequest) -> Run:
     """Return the signed entries that a request submits."""
     return Run(PublicKey(request.key), request.seq, cast("EntryId | None", request.prev), tuple(request.rows))
 
@@ -128,12 +128,12 @@ def refuse_other_network(mark: Mark, network_id: NetworkId, size: int = 0) -> No
     for run in pending_runs(mark)[:1]:
         entry = open_row(run.rows[0], run.place)
         if not verify(entry.key, signed_bytes(network_id, entry.header), entry.signature):
-            why = told(
+            why = translatable(
                 "key {public} has signed in another network, such as an exercise or an earlier founding. Nothing was "
                 "signed. A key serves one network",
                 public=mark.public.hex()[:12],
             )
-            advice = told("check --home and --key, or make a key for this network")
+            advice = translatable("check --home and --key, or make a key for this network")
             raise other_network_error(mark, size, with_advice(why, advice))
 
 

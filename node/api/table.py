@@ -2,7 +2,8 @@
 
 These are all the ways by which content leaves a node. Marked records are shown only for a purpose, which is logged
 first (SPEC.md 12); without a purpose, no answer may depend on them. `node/requests/audit_log` sees to that for
-requests, and the commands in `BESIDE` do so themselves. The test `test_doors` tries each way with a marked record.
+requests, and the commands in `DIRECT_STORE_READERS` do so themselves. The test `test_doors` tries each way with a
+marked record.
 
 The arguments and answers are in `node/api/calls/`. The functions that answer are in `node/requests/handlers/table.py`.
 """
@@ -12,7 +13,7 @@ from typing import Final
 
 
 @dataclass(frozen=True, slots=True)
-class Asked:
+class RequestSpec:
     """How one kind of request is treated."""
 
     # Where the answer has rows whose "marked" says whether they may be shown: the key of their list; "" if the answer
@@ -35,78 +36,78 @@ class Asked:
 
 
 TABLE: Final = {
-    "show": Asked("", subject="records"),
-    "history": Asked("", subject="records"),
-    "record": Asked("", subject="records", answers=False),
-    "marks": Asked(subject="records", answers=False),
-    "erasure": Asked(subject="erasures"),
-    "void": Asked(subject="erasures"),
-    "gone": Asked(subject="erasures", index=False, answers=False),
-    "find": Asked("hits", subject="search", counts=True, long=True),
-    "watch": Asked(stream=True, rows_of="find"),
-    "stats": Asked(subject="seizures", counts=True, long=True),
-    "same": Asked("rows", subject="seizures", answers=False),
-    "seizure_facts": Asked(subject="seizures", answers=False, long=True),
-    "seizure_briefs": Asked(subject="seizures", answers=False),
-    "seizure_questions": Asked(subject="seizures", long=True),
-    "conflicts": Asked("[]", subject="upkeep"),
-    "review": Asked("rows", subject="upkeep"),
-    "news": Asked("rows", subject="news", long=True),
-    "requests": Asked("rows", subject="teamwork"),
-    "alerts": Asked("rows", subject="teamwork"),
-    "procedures": Asked("rows", subject="teamwork"),
-    "custody": Asked("rows", subject="teamwork"),
-    "operations": Asked("rows", subject="teamwork", long=True),
-    "records": Asked("rows", subject="teamwork"),
-    "waiting": Asked("rows", subject="teamwork", long=True),
-    "progress": Asked(subject="teamwork"),
-    "moves": Asked("[]", subject="teamwork", answers=False),
-    "desks": Asked(subject="hits", index=False, answers=False),
-    "hits": Asked(action=True),
-    "consultations": Asked(subject="readings"),
-    "consult": Asked(subject="readings", answers=False),
-    "signed": Asked(subject="readings", index=False, answers=False),
-    "log": Asked("entries", subject="logs", stream=True, index=False),
-    "arrivals": Asked(stream=True, index=False),
-    "forks": Asked(subject="logs", index=False),
-    "acts": Asked(subject="sealed", index=False, answers=False),
-    "sealed": Asked(subject="sealed", index=False, answers=False),
-    "unread_for": Asked(action=True),
-    "sealed_state": Asked(action=True),
-    "checkpoints": Asked(subject="checkpoints"),
-    "checkpoint": Asked(subject="checkpoints"),
-    "receipts": Asked(subject="checkpoints"),
-    "note": Asked(action=True),
-    "attest": Asked(action=True),
-    "who": Asked(subject="members", index=False),
-    "agencies": Asked(subject="members", index=False, answers=False),
-    "teams": Asked(subject="members", index=False),
-    "units": Asked(subject="members", index=False),
-    "cannot": Asked(subject="members", index=False, answers=False),
-    "visit": Asked(action=True),
-    "prepare": Asked(subject="writing", index=False, answers=False),
-    "submit": Asked(action=True),
-    "sent": Asked(action=True),
-    "import": Asked(action=True, operating=True),
-    "imported": Asked(subject="imports", whole=True, answers=False),
-    "imported_by_0_1": Asked(subject="imports", whole=True, answers=False),
-    "stick": Asked(action=True, operating=True),
-    "stick_key": Asked(action=True, operating=True),
-    "fetch": Asked(action=True),
-    "chunk": Asked(action=True),  # parts of a file, for whoever was shown its hashes
-    "status": Asked(subject="status", action=True),
-    "peers": Asked(action=True),
-    "heard": Asked(action=True),
-    "links": Asked(action=True, operating=True),
-    "unlink": Asked(action=True),
-    "reindex": Asked(action=True, operating=True),
+    "show": RequestSpec("", subject="records"),
+    "history": RequestSpec("", subject="records"),
+    "record": RequestSpec("", subject="records", answers=False),
+    "marks": RequestSpec(subject="records", answers=False),
+    "erasure": RequestSpec(subject="erasures"),
+    "void": RequestSpec(subject="erasures"),
+    "gone": RequestSpec(subject="erasures", index=False, answers=False),
+    "find": RequestSpec("hits", subject="search", counts=True, long=True),
+    "watch": RequestSpec(stream=True, rows_of="find"),
+    "stats": RequestSpec(subject="seizures", counts=True, long=True),
+    "same": RequestSpec("rows", subject="seizures", answers=False),
+    "seizure_facts": RequestSpec(subject="seizures", answers=False, long=True),
+    "seizure_briefs": RequestSpec(subject="seizures", answers=False),
+    "seizure_questions": RequestSpec(subject="seizures", long=True),
+    "conflicts": RequestSpec("[]", subject="upkeep"),
+    "review": RequestSpec("rows", subject="upkeep"),
+    "news": RequestSpec("rows", subject="news", long=True),
+    "requests": RequestSpec("rows", subject="teamwork"),
+    "alerts": RequestSpec("rows", subject="teamwork"),
+    "procedures": RequestSpec("rows", subject="teamwork"),
+    "custody": RequestSpec("rows", subject="teamwork"),
+    "operations": RequestSpec("rows", subject="teamwork", long=True),
+    "records": RequestSpec("rows", subject="teamwork"),
+    "waiting": RequestSpec("rows", subject="teamwork", long=True),
+    "progress": RequestSpec(subject="teamwork"),
+    "moves": RequestSpec("[]", subject="teamwork", answers=False),
+    "desks": RequestSpec(subject="hits", index=False, answers=False),
+    "hits": RequestSpec(action=True),
+    "consultations": RequestSpec(subject="readings"),
+    "consult": RequestSpec(subject="readings", answers=False),
+    "signed": RequestSpec(subject="readings", index=False, answers=False),
+    "log": RequestSpec("entries", subject="logs", stream=True, index=False),
+    "arrivals": RequestSpec(stream=True, index=False),
+    "forks": RequestSpec(subject="logs", index=False),
+    "acts": RequestSpec(subject="sealed", index=False, answers=False),
+    "sealed": RequestSpec(subject="sealed", index=False, answers=False),
+    "unread_for": RequestSpec(action=True),
+    "sealed_state": RequestSpec(action=True),
+    "checkpoints": RequestSpec(subject="checkpoints"),
+    "checkpoint": RequestSpec(subject="checkpoints"),
+    "receipts": RequestSpec(subject="checkpoints"),
+    "note": RequestSpec(action=True),
+    "attest": RequestSpec(action=True),
+    "who": RequestSpec(subject="members", index=False),
+    "agencies": RequestSpec(subject="members", index=False, answers=False),
+    "teams": RequestSpec(subject="members", index=False),
+    "units": RequestSpec(subject="members", index=False),
+    "cannot": RequestSpec(subject="members", index=False, answers=False),
+    "visit": RequestSpec(action=True),
+    "prepare": RequestSpec(subject="writing", index=False, answers=False),
+    "submit": RequestSpec(action=True),
+    "sent": RequestSpec(action=True),
+    "import": RequestSpec(action=True, operating=True),
+    "imported": RequestSpec(subject="imports", whole=True, answers=False),
+    "imported_by_0_1": RequestSpec(subject="imports", whole=True, answers=False),
+    "stick": RequestSpec(action=True, operating=True),
+    "stick_key": RequestSpec(action=True, operating=True),
+    "fetch": RequestSpec(action=True),
+    "chunk": RequestSpec(action=True),  # parts of a file, for whoever was shown its hashes
+    "status": RequestSpec(subject="status", action=True),
+    "peers": RequestSpec(action=True),
+    "heard": RequestSpec(action=True),
+    "links": RequestSpec(action=True, operating=True),
+    "unlink": RequestSpec(action=True),
+    "reindex": RequestSpec(action=True, operating=True),
 }
-UNKNOWN: Final = Asked(index=False)  # any other request, which the node refuses
+UNKNOWN: Final = RequestSpec(index=False)  # any other request, which the node refuses
 REQUESTS: Final = {op: row for op, row in TABLE.items() if row.subject}  # those that a ledger and its index answer
 RUNNING: Final = {op: row.rows_of for op, row in TABLE.items() if not row.subject}  # all others
 OPERATING: Final = frozenset(op for op, row in TABLE.items() if row.operating)
 # The module and function of each command that reads the store itself, and what it reveals of marked records.
-BESIDE: Final = {
+DIRECT_STORE_READERS: Final = {
     "commands.audit.authority:authority": "the entry of --at",
     "commands.trust.stolen:stolen": "what a key signed",
     "commands.import_export.export:export": "bundles, tables and maps",
@@ -117,6 +118,6 @@ BESIDE: Final = {
 }
 
 
-def row_of(op: object) -> Asked:
+def spec_of(op: object) -> RequestSpec:
     """Return the row of a request, or UNKNOWN."""
     return TABLE.get(str(op), UNKNOWN)

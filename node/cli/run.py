@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from itertools import pairwise
 from typing import Final
 
-from keys.translatable import told
+from keys.translatable import translatable
 from node.cli.toplevel.errors import fail
 from node.cli.toplevel.parser import command_in, parse
-from node.text.i18n import spoken, use
+from node.text.i18n import translate, use
 
 _ENDS_WITH_DAY: Final = re.compile(r"(?:^|[:=])\d{4}-\d\d-\d\d$")
 _GC_OBJECTS: Final = 50_000  # new objects between two garbage collections, as in the daemon
@@ -44,7 +44,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         return 0
     except OSError as error:
         _drop_output()
-        return status or fail(spoken(told("the answer could not be written: {strerror}", strerror=error)), 3)
+        return status or fail(translate(translatable("the answer could not be written: {strerror}", strerror=error)), 3)
     return status
 
 
@@ -110,11 +110,13 @@ def _run_command(words: Sequence[str]) -> int:
         if os.environ.get("HAMKOR_DEBUG"):
             raise
         if isinstance(error, HamkorError):
-            return fail(spoken(error.told), error.exit_code)
+            return fail(translate(error.told), error.exit_code)
         from node.app.core.interaction import InputEndedError  # not above: --help needs none of it
 
         if isinstance(error, InputEndedError):
-            return fail(spoken(told("no answer was given; the command has stopped there")), HamkorError.exit_code)
+            return fail(
+                translate(translatable("no answer was given; the command has stopped there")), HamkorError.exit_code
+            )
         what = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
         return fail(f"this should not happen ({what}); HAMKOR_DEBUG=1 shows where", HamkorError.exit_code)
 

@@ -15,7 +15,7 @@ from node.system.accounts import is_machine_home
 
 
 @contextmanager
-def within_reach(home: Home, bundle: Path) -> Iterator[Path]:
+def readable_by_node(home: Home, bundle: Path) -> Iterator[Path]:
     """Yield a path from which the node can read the bundle: its own, or that of a temporary copy in the home.
 
     Commands take turns, so each may remove a copy that a killed command left behind. The node does so too when it

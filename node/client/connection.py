@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Final, Protocol, cast
 
 from keys.errors import BusyError, HomeInUseError
 from keys.signing import PublicKey, Signature
-from keys.translatable import told
-from node.api.errors import not_understood, raised
+from keys.translatable import translatable
+from node.api.errors import error_from_value, not_understood
 from node.api.framing import REQUEST_BYTES_MAX, MessageReader, framed
 from node.api.incomplete import Coverage
 from node.api.request import as_value, send
@@ -26,7 +26,7 @@ from protocol.ids import EntryId
 
 if TYPE_CHECKING:
     from node.api.calls.readings import ConsultRequest
-    from node.requests.audit_log.journal import Noted
+    from node.requests.audit_log.journal import JournalLine
     from protocol.frame import Run
 
 _ANSWER_WAIT_S: Final = 300.0  # importing a large bundle takes long
@@ -74,9 +74,9 @@ class _Daemon:
 
     def ask(self, op: str, **fields: Value) -> Value:
         if op == "import" and isinstance(bundle := fields.get("path"), str):
-            from node.client.bundle_upload import within_reach  # imported late: only imports need it
+            from node.client.bundle_upload import readable_by_node  # imported late: only imports need it
 
-            with within_reach(self._home, Path(bundle)) as readable_path:
+            with readable_by_node(self._home, Path(bundle)) as readable_path:
                 return request(
                     self._path, {"op": op, **fields, "path": str(readable_path)}, self._wait_s, self.coverage
                 )
@@ -91,7 +91,7 @@ class _Daemon:
                 yield answer["item"]
             else:
                 return
-        raise BusyError("the node has stopped", hint=told("to see later entries, run: hamkor log"))
+        raise BusyError("the node has stopped", hint=translatable("to see later entries, run: hamkor log"))
 
 
 def _exchange(
@@ -111,7 +111,7 @@ def _exchange(
                 while True:
                     answer = reader.read(file.read)
                     if isinstance(error := answer.get("error"), dict):
-                        raise raised(error)
+                        raise error_from_value(error)
                     yield answer
                     if "ok" in answer:
                         return
@@ -146,7 +146,7 @@ class _Direct:
         return self._direct.answer(_run_request(run))
 
     def follow(self, op: str, **fields: Value) -> Iterator[Value]:
-        raise BusyError("nothing new arrives while the node is stopped", hint=told("start it with: hamkor run"))
+        raise BusyError("nothing new arrives while the node is stopped", hint=translatable("start it with: hamkor run"))
 
     def close(self) -> None:
         if self._readings is not None:
@@ -164,12 +164,12 @@ class _RemoteReadings:
         self._path = path
         self._open_nodes = ExitStack()  # keeps the node open while a reading waits there to be signed
 
-    def add(self, notes: "Sequence[Noted]") -> None:
+    def add(self, notes: "Sequence[JournalLine]") -> None:
         """Log the readings durably. That node sets their time and account."""
         with open_node(open_home(self._path)) as node:
             send(node, _consult_request(notes))
 
-    def to_sign(self, notes: "Sequence[Noted]", officer: PublicKey) -> dict[str, Value]:
+    def to_sign(self, notes: "Sequence[JournalLine]", officer: PublicKey) -> dict[str, Value]:
         """Return the statement that the officer must sign. The node stays open until `signed` or `close`."""
         node = self._open_nodes.enter_context(open_node(open_home(self._path)))
         answer = send(node, _consult_request(notes, officer))
@@ -193,7 +193,7 @@ class _RemoteReadings:
         """Return all records as one part, because that node splits them itself."""
         return [tuple(sorted(records))] if records else []
 
-    def pending(self) -> "Sequence[Noted]":
+    def pending(self) -> "Sequence[JournalLine]":
         """Return nothing, because pending readings wait at that node."""
         return ()
 
@@ -209,7 +209,7 @@ class _RemoteReadings:
         return {record: str(mark) for record, mark in zip(ids, marks, strict=True) if mark}
 
 
-def _consult_request(notes: "Sequence[Noted]", signer: PublicKey | None = None) -> "ConsultRequest":
+def _consult_request(notes: "Sequence[JournalLine]", signer: PublicKey | None = None) -> "ConsultRequest":
     """Return the request that logs one command's readings. With `signer`, the node first asks for their signature."""
     from node.api.calls.readings import ConsultRequest  # imported late: only `as-of` needs it
 

@@ -16,14 +16,14 @@ from keys.keyfile import COSTS, load_key_file, read_cost, read_owner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from ledger.entries.disk_quota import DiskQuota
 from ledger.entries.ledger import CommitResult, Ledger, load
-from ledger.entries.recount import measure_anew
+from ledger.entries.recount import remeasure_logs
 from ledger.search.index import IndexWriter
 from ledger.search.sqlite.projection import Projection
 from ledger.search.sqlite.sqlite_index import Search
 from ledger.storage import Storage
 from node.api.arguments import Request
 from node.api.incomplete import Coverage, Partial
-from node.api.table import Asked
+from node.api.table import RequestSpec
 from node.files.store import FileStore
 from node.home import Home
 from node.home.blocked_agencies import set_unlinked
@@ -32,12 +32,12 @@ from node.home.lost_store import is_awaited, is_gone
 from node.home.peer_versions import load_hellos, programs
 from node.home.restart import mark_unreadable
 from node.home.scrub import drop_sealed_files, erased_files, scrub
-from node.home.store_repair import mend
+from node.home.store_repair import repair_store
 from node.home.write_check import is_read_only
 from node.requests.audit_log.disclosure import Readings
 from node.requests.audit_log.journal import ReadingJournal
 from node.requests.dispatch import SendItems, dispatch_now, node_is_stopped
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from node.system.accounts import account_name
 from node.system.clock import wall_ms
 from protocol.codec import Value
@@ -56,7 +56,7 @@ if TYPE_CHECKING:
 _BRIEF_LAG_MAX: Final = 5000  # entries; indexing them takes about a second
 
 
-class Direct:
+class StoppedNode:
     """An open store that answers requests. Only one process may have it open at a time; `close` releases it."""
 
     def __init__(
@@ -70,7 +70,7 @@ class Direct:
         self._me = me = read_owner(home.key_path).public if home.key_path.exists() else None
         past = home.past
         self._trouble = ""
-        self.desk = Desk(
+        self.desk = RequestRouter(
             ledger,
             projection,
             me,
@@ -115,7 +115,7 @@ class Direct:
     async def stream(self, request: Request, send_items: SendItems | None) -> None:
         raise node_is_stopped()
 
-    async def catch_up(self, row: Asked) -> int:
+    async def catch_up(self, row: RequestSpec) -> int:
         """Update the index in this process, and return how many entries it still lacks."""
         self._trouble = self._catch_up()
         missing = self.ledger.arrival() - self._projection.cursor() if self._trouble else 0
@@ -126,7 +126,7 @@ class Direct:
     def index_trouble(self) -> str:
         return self._trouble
 
-    async def look_up(self, request: Request, row: Asked) -> Value:
+    async def look_up(self, request: Request, row: RequestSpec) -> Value:
         return self.desk.look_up(request)
 
     async def read_sealed(self, question: Request) -> Mapping[str, Value]:
@@ -136,10 +136,10 @@ class Direct:
     # -- actions: the request classes describe them -----------------------------------------------
 
     def on_submit(self, request: SubmitRequest) -> SubmitAnswer:
-        from node.api.submit import run_of, submit_answer
+        from node.api.submit import submit_answer, submitted_run
         from node.requests.handlers.outbox import UnsentEntries
 
-        run = run_of(request)
+        run = submitted_run(request)
         UnsentEntries(self._home, self.ledger).add(run)
         commit = self.ledger.commit([(run,)], written=(0,))
         self._apply(commit)
@@ -164,9 +164,9 @@ class Direct:
 
     def on_stick(self, request: StickRequest) -> None:
         from node.requests.handlers.outbox import UnsentEntries
-        from node.requests.handlers.stick import note_words
+        from node.requests.handlers.stick import store_stick_reports
 
-        note_words(self._home, request, load_heard(self._home), UnsentEntries(self._home, self.ledger))
+        store_stick_reports(self._home, request, load_heard(self._home), UnsentEntries(self._home, self.ledger))
 
     def on_unlink(self, request: UnlinkRequest) -> UnlinkAnswer:
         return {"unlinked": sorted(set_unlinked(self._home, self.ledger, request.fields()))}
@@ -207,7 +207,7 @@ class Direct:
         status = stopped_status(self.desk, self._home, index_trouble=self._catch_up())
         if self._me is None or not self._projection.sealed(0, 1):
             return status
-        return cast("StatusAnswer", {**status, **self._reader().key_facts(self._me)})
+        return cast("StatusAnswer", {**status, **self._reader().key_warnings(self._me)})
 
     # -- the node's key and index -----------------------------------------------------------------
 
@@ -263,22 +263,22 @@ class Direct:
 
 
 @cache
-def _load_actions() -> dict[str, Handler[Direct]]:
+def _load_actions() -> dict[str, Handler[StoppedNode]]:
     """Return the actions that a stopped node can carry out."""
     from node.api.calls import checkpoints, hits, imports, operating, sealed, status, writing
 
     return dict(
         [
-            status.StatusRequest.answered_by(Direct.on_status),
-            operating.HeardRequest.answered_by(Direct.on_heard),
-            operating.UnlinkRequest.answered_by(Direct.on_unlink),
-            writing.SubmitRequest.answered_by(Direct.on_submit),
-            writing.SentRequest.answered_by(Direct.on_sent),
-            imports.ImportRequest.answered_by(Direct.on_import),
-            imports.StickRequest.answered_by(Direct.on_stick),
-            checkpoints.NoteRequest.answered_by(Direct.on_note),
-            hits.HitsRequest.answered_by(Direct.on_hits),
-            sealed.UnreadForRequest.answered_by(Direct.on_unread_for),
+            status.StatusRequest.answered_by(StoppedNode.on_status),
+            operating.HeardRequest.answered_by(StoppedNode.on_heard),
+            operating.UnlinkRequest.answered_by(StoppedNode.on_unlink),
+            writing.SubmitRequest.answered_by(StoppedNode.on_submit),
+            writing.SentRequest.answered_by(StoppedNode.on_sent),
+            imports.ImportRequest.answered_by(StoppedNode.on_import),
+            imports.StickRequest.answered_by(StoppedNode.on_stick),
+            checkpoints.NoteRequest.answered_by(StoppedNode.on_note),
+            hits.HitsRequest.answered_by(StoppedNode.on_hits),
+            sealed.UnreadForRequest.answered_by(StoppedNode.on_unread_for),
         ]
     )
 
@@ -312,7 +312,7 @@ def check_network(ledger: Ledger, home: Home) -> None:
         )
 
 
-def open_direct(home: Home, journal: Readings | None = None) -> Direct:
+def open_direct(home: Home, journal: Readings | None = None) -> StoppedNode:
     """Open the store of a home. Raises HomeError if another process has it open, or if there is none.
 
     With `journal`, readings of marked records are logged there instead of in the home. A view of the past is opened
@@ -328,9 +328,9 @@ def open_direct(home: Home, journal: Readings | None = None) -> Direct:
         return _open_store(home, journal, readonly=readonly)
 
 
-def _open_store(home: Home, journal: Readings | None, *, readonly: bool) -> Direct:
+def _open_store(home: Home, journal: Readings | None, *, readonly: bool) -> StoppedNode:
     if not readonly:
-        mend(home.store_path)
+        repair_store(home.store_path)
     if not readonly and is_gone(home):
         raise HomeError(
             "the store of {path} is gone",
@@ -340,13 +340,13 @@ def _open_store(home: Home, journal: Readings | None, *, readonly: bool) -> Dire
     storage = home.open_store(readonly=readonly)
     try:
         if not readonly:
-            measure_anew(storage)
+            remeasure_logs(storage)
         ledger = load(storage)
         ledger.awaited = is_awaited(home)
         if not readonly:
             ledger.room = DiskQuota(storage)
         check_network(ledger, home)
-        return Direct(storage, ledger, Projection(home.search_path), home, journal)
+        return StoppedNode(storage, ledger, Projection(home.search_path), home, journal)
     except BaseException:
         storage.close()
         raise

@@ -20,15 +20,15 @@ from keys.errors import FormatError
 from keys.signing import PublicKey, Signature, SigningKey, verify
 from ledger.authority.council import ActEntry
 from ledger.authority.evaluate import evaluate_held
-from ledger.compartments.catalogue import Catalogue, hold
-from ledger.compartments.key_repair import Draft, help_out, lacks_now
+from ledger.compartments.catalogue import Catalogue, empty_catalogue
+from ledger.compartments.key_repair import Draft, draft_missing_keys, list_suppliable_keys
 from ledger.compartments.people import People, people
 from ledger.compartments.ring import Ring
 from ledger.compartments.scope import compartment
 from ledger.compartments.teams import TeamEntry, words
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived
-from ledger.entries.rows import Kept
+from ledger.entries.rows import StoredEntry
 from node.api.arguments import Request
 from node.api.calls.members import TeamsRequest
 from node.api.calls.sealed import ActsRequest, LogPosition, SealedRequest
@@ -37,11 +37,11 @@ from node.api.masking import content_rows, entry_id_of
 from node.api.request import send
 from node.client.connection import Node
 from node.home import Home
-from node.requests.handlers.router import Desk
-from node.requests.sealed.index import Opened
-from node.requests.sealed.key_sharing import Courier
-from node.requests.sealed.merge import joined
-from node.requests.views.reader_names import handed_to, spaces_for
+from node.requests.handlers.router import RequestRouter
+from node.requests.sealed.index import DecryptedIndex
+from node.requests.sealed.key_sharing import KeyDistributor
+from node.requests.sealed.merge import merge_answer
+from node.requests.views.reader_names import granted_entries, spaces_for
 from node.requests.views.same_event import Events
 from protocol.acts import Cutoff
 from protocol.charter import Charter
@@ -49,7 +49,7 @@ from protocol.codec import Value
 from protocol.compartment import Definition, Space, is_for_hits, parse_readers
 from protocol.entry import Entry, EntryId, NetworkId, open_header, signed_bytes
 from protocol.limits import ITEMS_MAX, SEQ_MAX
-from protocol.sealed_keys import Known
+from protocol.sealed_keys import KnownPosition
 
 
 @dataclass(frozen=True)
@@ -72,7 +72,7 @@ class Sealed:
         Either it is a reader of their compartment now, or their key was encrypted for it or for its circle.
         """
         own_spaces = spaces_for(self.held, key, {arrived.entry.space for arrived in self.entries})
-        shared_ids = handed_to(self.held, key)
+        shared_ids = granted_entries(self.held, key)
         return [
             arrived for arrived in self.entries if arrived.entry.space in own_spaces or arrived.entry.id in shared_ids
         ]
@@ -84,15 +84,15 @@ class Sealed:
                 return arrived.entry
         return None
 
-    def open(self, key: SigningKey) -> "Mine":
+    def open(self, key: SigningKey) -> "DecryptedView":
         """Return the entries as `key` reads them. They are decrypted on first use, at 25 us each plus indexing."""
-        return Mine(self, Ring(key))
+        return DecryptedView(self, Ring(key))
 
-    def decrypt(self, ring: Ring, index: Opened | None = None) -> Opened:
+    def decrypt(self, ring: Ring, index: DecryptedIndex | None = None) -> DecryptedIndex:
         """Decrypt the entries into an index for the ring's owner alone, and return it. By default it is a new one."""
         authority = self.held.people.authority
         if index is None:
-            index = Opened(InMemory(self.charter_file, self.charter, authority))
+            index = DecryptedIndex(InMemory(self.charter_file, self.charter, authority))
             index.viewers = frozenset([ring.public])
         index.ledger.authority = authority
         index.decrypt(self.held, ring, self.entries)
@@ -100,19 +100,19 @@ class Sealed:
 
 
 @dataclass(frozen=True)
-class Mine:
+class DecryptedView:
     """The sealed entries as one key decrypts them. `ready` is their index, if that has been built already."""
 
     sealed: Sealed
     ring: Ring
-    ready: Opened | None = None
+    ready: DecryptedIndex | None = None
 
     @cached_property
-    def opened(self) -> Opened:
+    def opened(self) -> DecryptedIndex:
         """The index of the decrypted entries. It logs no readings: that is left to the caller."""
         return self.sealed.decrypt(self.ring) if self.ready is None else self.ready
 
-    def with_more(self, sealed: Sealed) -> "Mine":
+    def extend(self, sealed: Sealed) -> "DecryptedView":
         """Return a view of the result of `fetch_more` that reuses this index. Do not use this view afterwards.
 
         If an older entry can be decrypted only now, the index is built again to keep the order of arrival.
@@ -120,13 +120,14 @@ class Mine:
         index = sealed.decrypt(self.ring, self.opened)
         decrypted = index.records.items
         ids_by_arrival = [arrived.entry.id for arrived in sealed.entries if arrived.entry.id in decrypted]
-        return Mine(sealed, self.ring, index if list(decrypted) == ids_by_arrival else None)
+        return DecryptedView(sealed, self.ring, index if list(decrypted) == ids_by_arrival else None)
 
     def joined(self, request: Request, answer: Value, sealed_question: Request, in_plain: Events) -> Value:
         """Return the node's answer merged with these entries. `sealed_question` comes from `merge.question`.
 
         Marked rows are included, and the caller must log or hide them. A sum cannot be hidden, so marked records are
-        counted only if there is a purpose; `take_counted` then names them. For `in_plain`, see `Opened`.
+        counted only if there is a purpose; `pop_counted_records` then names them. For `decrypt_entry`, see
+        `DecryptedIndex`.
         """
         unread = answer.get("sealed_unread") if isinstance(answer, dict) else None
         still_unread = unread - len(self.opened.records.items) if isinstance(unread, int) else 0
@@ -137,28 +138,28 @@ class Mine:
             )
         finally:
             self.opened.in_plain = None  # it refers to the caller's connections
-        joined_answer = joined(request, answer, {"answer": own_answer, "unread": max(0, still_unread)})
+        joined_answer = merge_answer(request, answer, {"answer": own_answer, "unread": max(0, still_unread)})
         if isinstance(joined_answer, dict) and isinstance(own_answer, dict) and own_answer.get("counted"):
             joined_answer["counted"] = own_answer["counted"]
         return joined_answer
 
-    def own_rows(self, request: Request, answer: Value) -> list[dict[str, Value]]:
+    def decrypted_rows(self, request: Request, answer: Value) -> list[dict[str, Value]]:
         """Return the rows of a joined answer that this key decrypted. The node has disclosed the others itself."""
         return [row for row in content_rows(str(request["op"]), answer) if self.opened.ledger.opened(entry_id_of(row))]
 
-    def help_others(self, entropy: Entropy) -> list[Draft]:
+    def draft_missing_keys(self, entropy: Entropy) -> list[Draft]:
         """Return the entries to sign so that other readers get the keys that they lack."""
         catalogue, ring = self.sealed.held, self.ring
         return [
-            *help_out(catalogue, ring, lacks_now(catalogue, ring), entropy),
+            *draft_missing_keys(catalogue, ring, list_suppliable_keys(catalogue, ring), entropy),
             *self.courier.pay(self.courier.debts(), entropy),
         ]
 
     @cached_property
-    def courier(self) -> Courier:
+    def courier(self) -> KeyDistributor:
         """The helper that shares these entries' keys with other readers."""
         entries = {arrived.entry.id: arrived.entry for arrived in self.sealed.entries}
-        return Courier(self.sealed.held, self.ring, self.opened, entries.get)
+        return KeyDistributor(self.sealed.held, self.ring, self.opened, entries.get)
 
     def reads(self, known: EntryId) -> bool:
         """Return whether this key is a reader of the entry `known` now, even if it cannot decrypt it yet."""
@@ -167,7 +168,7 @@ class Mine:
         return any(self.ring.public in compartment(self.sealed.held, definition).people for definition in definitions)
 
     @property
-    def desk(self) -> Desk:
+    def desk(self) -> RequestRouter:
         """The router whose `look_up` answers requests about the decrypted entries."""
         return self.opened.desk
 
@@ -187,7 +188,9 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None, *, with_hit
         if entry.kind != "sealed" or entry.space not in hit_spaces:
             rows.append((arrival, is_disputed, entry))
     members = fetch_people(charter, node)  # after the rows, so that every act before a named place is among them
-    return _add_verified_rows(Sealed(charter_file, charter, hold(charter.network_id, members), ()), rows, named_entries)
+    return _add_verified_rows(
+        Sealed(charter_file, charter, empty_catalogue(charter.network_id, members), ()), rows, named_entries
+    )
 
 
 def fetch_more(sealed: Sealed, node: Node, only: Sequence[int]) -> Sealed:
@@ -217,7 +220,7 @@ def _add_verified_rows(
     rows = sorted([*sealed.rows, *verified], key=lambda arrived: arrived.arrival)
     usable_ids = {arrived.entry.id for arrived in rows if arrived.entry.body is not None and not arrived.disputed}
     places = [
-        Known(entry.key, entry.seq)
+        KnownPosition(entry.key, entry.seq)
         for entry in named_entries
         if entry.kind not in ("act", "readers") or entry.id in usable_ids  # otherwise its body is withheld
         if _is_signed(entry, charter.network_id)
@@ -248,7 +251,7 @@ def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[Tea
     members = sealed.held.people
     match send(node, TeamsRequest()):
         case {"signed": rows}:
-            counting = counting_entries(sealed, rows)
+            counting = parse_valid_entries(sealed, rows)
         case _:
             raise not_understood()
     return {
@@ -258,7 +261,7 @@ def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[Tea
     }
 
 
-def counting_entries(sealed: Sealed, rows: object) -> list[Entry]:
+def parse_valid_entries(sealed: Sealed, rows: object) -> list[Entry]:
     """Parse rows of header, signature and body, and return the entries that are properly signed and that count."""
     if not isinstance(rows, list):
         raise not_understood()
@@ -337,9 +340,9 @@ def _parse_entry(row: Sequence[object]) -> Entry:
             raise not_understood()
 
 
-def _to_catalogue_row(arrived: Arrived) -> Kept:
+def _to_catalogue_row(arrived: Arrived) -> StoredEntry:
     entry = arrived.entry
-    return Kept(
+    return StoredEntry(
         arrived.arrival,
         EntryId(entry.id),
         entry.key,

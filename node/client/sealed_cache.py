@@ -28,14 +28,14 @@ from keys.entropy import system_entropy
 from keys.errors import HamkorError, LocalError
 from keys.locked_memory import close_to_others
 from keys.signing import SigningKey
-from keys.unlocked_key import opened
+from keys.unlocked_key import find_unlocked_key
 from node.api.calls.sealed import SealedStateRequest, UnreadForRequest
 from node.api.errors import not_understood
 from node.api.framing import framed, read_message
-from node.api.masking import entry_id_of, record_id_of, take_counted
+from node.api.masking import entry_id_of, pop_counted_records, record_id_of
 from node.api.request import send
 from node.client.connection import Node, running_node
-from node.client.sealed_access import Mine, fetch, fetch_more
+from node.client.sealed_access import DecryptedView, fetch, fetch_more
 from node.home import Home, open_home
 from node.requests.handlers.table import load_all_handlers
 from node.requests.sealed.merge import question, sealed_subject
@@ -54,7 +54,7 @@ class OutdatedError(LocalError):
     """The cache may hold a text that was erased or must no longer be shown, so the process has to exit."""
 
 
-class KeptEntries:
+class DecryptedCache:
     """What one key has decrypted at one node. Raises HamkorError if the node does not answer, or OutdatedError."""
 
     def __init__(self, home: Home, node: Node, key: SigningKey) -> None:
@@ -62,7 +62,7 @@ class KeptEntries:
         self._basis = send(node, SealedStateRequest())["basis"]
         self._progress: list[int] | None = None
         self._arrivals = frozenset[int]()
-        self._decrypted: Mine | None = None
+        self._decrypted: DecryptedView | None = None
         self._candidate_ids = frozenset[EntryId]()
         self._owes_keys = False
 
@@ -85,11 +85,11 @@ class KeptEntries:
         if self._decrypted is None or not arrivals >= self._arrivals:  # the node now decrypts some of them
             decrypted = fetch(self._home, self._node, sorted(arrivals)).open(self._key)
         else:
-            decrypted = self._decrypted.with_more(
+            decrypted = self._decrypted.extend(
                 fetch_more(self._decrypted.sealed, self._node, sorted(arrivals - self._arrivals))
             )
         self._candidate_ids = frozenset(arrived.entry.id for arrived in decrypted.sealed.for_key(self._key.public))
-        self._owes_keys = bool(decrypted.help_others(system_entropy))
+        self._owes_keys = bool(decrypted.draft_missing_keys(system_entropy))
         self._decrypted, self._arrivals, self._progress = decrypted, arrivals, progress
         self.check()
 
@@ -104,9 +104,9 @@ class KeptEntries:
         if self._owes_keys or (subject is not None and subject not in decrypted.opened.records.items):
             return {}
         joined_answer = decrypted.joined(request, plain, sealed_question, partial(_ask_same_events, caller))
-        if take_counted(joined_answer):
+        if pop_counted_records(joined_answer):
             return {}
-        own_rows = decrypted.own_rows(request, joined_answer)
+        own_rows = decrypted.decrypted_rows(request, joined_answer)
         marked = {record_id_of(row) for row in own_rows if row["marked"]}
         arrivals = (
             [arrived.arrival for arrived in decrypted.sealed.entries if arrived.entry.id in marked] if marked else []
@@ -125,7 +125,7 @@ def _send(caller: BufferedRWPair, reply: Mapping[str, Value]) -> None:
     caller.flush()
 
 
-def _serve(caller: BufferedRWPair, key: SigningKey, caches: dict[Path, KeptEntries]) -> None:
+def _serve(caller: BufferedRWPair, key: SigningKey, caches: dict[Path, DecryptedCache]) -> None:
     """Answer one command. Raises HamkorError if this process must exit, and EOFError or OSError if the command has."""
     match read_message(caller.read):
         case {"home": bytes() as folder, "request": dict() as request, "answer": plain}:
@@ -135,14 +135,14 @@ def _serve(caller: BufferedRWPair, key: SigningKey, caches: dict[Path, KeptEntri
     if home.path not in caches:
         if len(caches) == _HOMES_MAX:
             raise OutdatedError("what is kept is out of date")
-        caches[home.path] = KeptEntries(home, running_node(home), key)
+        caches[home.path] = DecryptedCache(home, running_node(home), key)
     caches[home.path].follow()
     _send(caller, caches[home.path].answer(request, plain, caller))
 
 
 def _serve_all(keeper: socket.socket, key: SigningKey) -> None:
     """Serve each connection that the keeper passes over its socket, and check the caches in between."""
-    caches: dict[Path, KeptEntries] = {}
+    caches: dict[Path, DecryptedCache] = {}
     next_check_ns = mono_ns() + _CHECK_INTERVAL_NS
     while True:
         if select([keeper], [], [], max(0, next_check_ns - mono_ns()) / 1e9)[0]:
@@ -173,7 +173,7 @@ def main() -> None:
     gc.set_threshold(_GC_OBJECTS)
     load_all_handlers()
     try:
-        if (key := opened()) is not None:
+        if (key := find_unlocked_key()) is not None:
             _serve_all(socket.socket(fileno=0), key)
     finally:
         os._exit(0)  # at once: there is nothing to save, and a waiting command decrypts by itself

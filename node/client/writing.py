@@ -14,15 +14,15 @@ from keys.entropy import system_entropy
 from keys.errors import BusyError, KeyFileError, MarkError
 from keys.mark import Mark, mark_path
 from keys.signing import PublicKey, SigningKey
-from keys.translatable import told
+from keys.translatable import translatable
 from node.api.calls.writing import ClockDoubt, PrepareRequest
 from node.api.errors import not_understood
 from node.api.request import send
 from node.api.submit import BATCH_MAX, batch_size, naming, pending_runs, refuse_other_network, remember, salted
 from node.client.connection import Node
 from node.system.clock import wall_ms
-from node.text.clock_warnings import hold
-from protocol.acts import word_for
+from node.text.clock_warnings import check_clock
+from protocol.acts import required_capability
 from protocol.entry import EntryId, NetworkId, Place
 from protocol.frame import Draft, Run, dated, sign_run
 
@@ -55,15 +55,15 @@ def write(
     """
     if not drafts:
         return []
-    with alone_with(key_path):
+    with lock_key_file(key_path):
         mark = Mark.open(mark_path(key_path), signer.public)
         capabilities = {
             capability
             for draft_kind, body, _ in drafts
-            if draft_kind == "act" and (capability := word_for(body)) is not None
+            if draft_kind == "act" and (capability := required_capability(body)) is not None
         }
         prepared = _flush_pending(node, mark, kind, sorted(capabilities))
-        hold(prepared.doubt, prepared.now_ms, insisted=clock_is_right)
+        check_clock(prepared.doubt, prepared.now_ms, insisted=clock_is_right)
         batches = _sign_batches(prepared, signer, drafts, spaces)
         run, ids = next(batches)
         if len(ids) == len(drafts):
@@ -125,12 +125,12 @@ def resubmit(node: Node, public: PublicKey, key_path: Path, kind: str) -> None:
 
     Call this before reading the ledger to decide what to write next.
     """
-    with alone_with(key_path):
+    with lock_key_file(key_path):
         _flush_pending(node, Mark.open(mark_path(key_path), public), kind)
 
 
 @contextmanager
-def alone_with(key_path: Path) -> Iterator[None]:
+def lock_key_file(key_path: Path) -> Iterator[None]:
     """Lock a key file for signing, waiting for any other process that has it. A process that dies loses its lock."""
     try:
         descriptor = os.open(key_path, os.O_RDWR)  # never written; some file systems lock only what could be
@@ -155,7 +155,7 @@ class _NextPosition:
     acts: tuple[EntryId, ...]
     whole: bool  # the node has caught up with another node, or there is no other
     now_ms: int  # by this machine's clock
-    doubt: ClockDoubt | None  # a reason to distrust that clock, or None: see `node.text.clock_warnings.hold`
+    doubt: ClockDoubt | None  # a reason to distrust that clock, or None: see `node.text.clock_warnings.check_clock`
     awaited: str = ""  # why the node is still getting a lost store back, if it is
 
 
@@ -202,7 +202,7 @@ def _check_mark(mark: Mark, prepared: _NextPosition) -> str:
     if not prepared.whole:
         raise MarkError(
             "the high-water mark {path} is missing, so the key's entries must come from other nodes first",
-            hint=told("run the node, let it link with another (hamkor peers), and try again"),
+            hint=translatable("run the node, let it link with another (hamkor peers), and try again"),
             path=mark.path,
         )
     mark.adopt(place.seq, place.prev)

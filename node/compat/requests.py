@@ -13,7 +13,7 @@ from node.api.calls.sealed import ActsRequest, SealedRequest
 from node.api.calls.seizures import SameRequest
 from node.api.calls.teamwork import MovesRequest, OperationsRequest, RecordsRequest, RfisRequest
 from node.api.calls.upkeep import ReviewRequest
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from node.requests.views.boards import Boards
 from node.requests.views.checkpoints import CheckpointRequests
 from node.requests.views.news import News
@@ -23,10 +23,10 @@ from node.requests.views.sealed_rows import list_acts, list_sealed
 from node.requests.views.witness_note import sign_witness_note
 
 
-def _desk_method(op: str) -> Callable[[Desk, Request], Any]:
-    """Return a method of `Desk` that looks up the answer to one kind of request."""
+def _desk_method(op: str) -> Callable[[RequestRouter, Request], Any]:
+    """Return a method of `RequestRouter` that looks up the answer to one kind of request."""
 
-    def method(self: Desk, request: Request) -> Any:
+    def method(self: RequestRouter, request: Request) -> Any:
         return self.look_up({**request, "op": op})
 
     return method
@@ -49,11 +49,11 @@ stats = _desk_method("stats")
 who = _desk_method("who")
 
 
-def conflicts(self: Desk, _: Request) -> Any:
+def conflicts(self: RequestRouter, _: Request) -> Any:
     return self.look_up({**_, "op": "conflicts"})
 
 
-def forks(self: Desk, _: Request) -> Any:
+def forks(self: RequestRouter, _: Request) -> Any:
     return self.look_up({"op": "forks"})
 
 

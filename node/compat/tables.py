@@ -8,7 +8,7 @@ from ledger.entries.ledger import Ledger
 from node.app.core.session import Session
 from node.app.reading.store import damage_notices
 from node.app.tables.import_rows import ImportOptions, import_rows
-from node.app.tables.table_rows import Brought
+from node.app.tables.table_rows import ImportedRow
 from node.cli.commands.import_export.import_ import print_import
 from node.cli.terminal.prompter import print_notices
 from protocol.frame import Draft
@@ -17,7 +17,7 @@ from protocol.ids import EntryId
 
 def take(
     session: Session,
-    brought: Iterable[Brought],
+    brought: Iterable[ImportedRow],
     header: Sequence[str],
     rows: int,
     name: str,

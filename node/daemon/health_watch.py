@@ -8,12 +8,12 @@ import trio
 from keys.errors import HamkorError
 from node.api.calls.status import ClockStatus
 from node.daemon.driver import Driver
-from node.engine.events import Submitted, TroublesChanged
-from node.home.health import why_silent
-from node.home.write_check import why_closed
+from node.engine.events import FaultsChanged, Submitted
+from node.home.health import why_cannot_sign
+from node.home.write_check import why_unwritable
 from node.requests.views.clocks import clock_view
 from node.system.clock import wall_ms
-from node.text.clock_warnings import is_off
+from node.text.clock_warnings import is_clock_wrong
 
 _POLL_S: Final = 10.0  # between checks, unless the sync interval is shorter
 _SAVE_PEERS_S: Final = 3600.0  # between saves of who is connected, since a power cut leaves no time for one
@@ -27,7 +27,7 @@ async def watch_health(driver: Driver) -> None:
         if driver.ledger.room is not None and driver.ledger.room.full:
             with suppress(HamkorError):  # `status` reports a commit that fails
                 await driver.ask(lambda request: Submitted(request, ()))  # only a commit measures the free space again
-        driver.feed(TroublesChanged(own_troubles(driver)))
+        driver.feed(FaultsChanged(own_troubles(driver)))
         previous_hellos, hellos = hellos, {key: peer.runs for key, peer in driver.engine.peers.items()}
         if hellos != previous_hellos:
             driver.fleet.keep_hellos()
@@ -41,11 +41,11 @@ def own_troubles(driver: Driver) -> frozenset[str]:
     """Return the parts of this node that need attention, by their names in SPEC.md 6."""
     home, ledger = driver.home, driver.ledger
     parts = {
-        "disk": driver.engine.failure or why_closed(home.path),
+        "disk": driver.engine.failure or why_unwritable(home.path),
         "store": ledger.awaited or ledger.damage,
         "index": driver.indexing.trouble(),
-        "signing": not ledger.awaited and (driver.own.failure or why_silent(home, ledger, driver.signer.public)),
-        "clock": is_off(own_clock(driver)),
+        "signing": not ledger.awaited and (driver.own.failure or why_cannot_sign(home, ledger, driver.signer.public)),
+        "clock": is_clock_wrong(own_clock(driver)),
         "program": ledger.authority.unknown,
         "other": driver.services.failures() or driver.dialler.wrong,
     }

@@ -43,9 +43,9 @@ from node.daemon.control.handlers import LiveRequests
 from node.daemon.control.server import serve_control
 from node.daemon.driver import Driver
 from node.daemon.health_watch import watch_health
-from node.daemon.signing.address_watch import Roaming
+from node.daemon.signing.address_watch import AddressWatcher
 from node.daemon.signing.hit_desk import DeskService
-from node.daemon.signing.key_sharing import helping
+from node.daemon.signing.key_sharing import share_missing_keys
 from node.daemon.support.log_file import configure_log
 from node.daemon.support.program_files import load_program
 from node.daemon.support.supervisor import report_failure
@@ -54,7 +54,7 @@ from node.home.layout import is_alive
 from node.home.lost_store import forget_index, load_or_renew
 from node.home.restart import mark_unreadable
 from node.home.scrub import scrub
-from node.home.store_repair import mend
+from node.home.store_repair import repair_store
 from node.requests.handlers.stick import take_met_note
 from node.system.systemd import is_supervised, tell_systemd
 from node.text.i18n import _
@@ -128,7 +128,7 @@ async def _open_store(home: Home) -> LmdbStorage:
     deadline_s = trio.current_time() + _STORE_WAIT_S
     while True:
         try:
-            if repair := mend(home.store_path):
+            if repair := repair_store(home.store_path):
                 log.error("the store was mended", extra={"how": repair})
                 forget_index(home)
             return home.open_store()
@@ -191,7 +191,7 @@ async def _serve(driver: Driver, signer: SigningKey, end: Timer) -> None:
 
 def _services(driver: Driver, transport: Transport) -> dict[str, Callable[[], Awaitable[None]]]:
     """Return the tasks that run beside the engine once the node listens, by the names that the log uses for them."""
-    roaming = Roaming(driver.home, transport, driver.dialler.online.ring)
+    roaming = AddressWatcher(driver.home, transport, driver.dialler.online.ring)
     return {
         "dialler": partial(driver.dialler.run, transport),
         "census": driver.counting,
@@ -212,7 +212,7 @@ def _services(driver: Driver, transport: Transport) -> dict[str, Callable[[], Aw
         "sealed files of others": driver.sealed_copies.take_offers,
         "earlier sealed files": partial(driver.sealed_copies.note_opened, driver.indexing),
         "copies of sealed files": driver.sealed_copies.copies.ask,
-        "keys for newcomers": partial(helping, driver.indexing, driver.projection, driver.own),
+        "keys for newcomers": partial(share_missing_keys, driver.indexing, driver.projection, driver.own),
         "desk": DeskService(driver.ledger, driver.indexing, driver.own, driver.arrived).run,
     }
 

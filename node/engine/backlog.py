@@ -24,7 +24,7 @@ _SAMPLES_MAX: Final = 100  # progress samples, at least a second apart, so the r
 
 
 @dataclass(frozen=True, slots=True)
-class StillToCome:
+class BacklogEstimate:
     """The number of entries known to be missing, and the seconds until all are here (None if nothing is arriving)."""
 
     entries: int
@@ -78,7 +78,7 @@ class Backlog:
         """Stop expecting entries from a peer, because it holds the same as this node."""
         self._requested = {key: request for key, request in self._requested.items() if request[1] != peer}
 
-    def rest(self, mono_ns: int) -> StillToCome | None:
+    def rest(self, mono_ns: int) -> BacklogEstimate | None:
         """Return what is still to be fetched; None if nothing is, or it will take only a moment.
 
         Cost: O(logs behind).
@@ -101,13 +101,17 @@ class Backlog:
             # A busy network always has a few entries on their way.
             seconds = self._estimate_seconds(arriving + unreachable, mono_ns)
             return (
-                StillToCome(arriving + unreachable, seconds)
+                BacklogEstimate(arriving + unreachable, seconds)
                 if seconds is None or seconds * _SECOND_NS >= _BRIEF_NS
                 else None
             )
-        return StillToCome(unreachable, None) if unreachable and self._samples and quiet_ns < _DISCONNECTED_NS else None
+        return (
+            BacklogEstimate(unreachable, None)
+            if unreachable and self._samples and quiet_ns < _DISCONNECTED_NS
+            else None
+        )
 
-    def _estimate_from_hello(self, mono_ns: int) -> StillToCome | None:
+    def _estimate_from_hello(self, mono_ns: int) -> BacklogEstimate | None:
         """Return how many more entries a new peer claimed in its hello; None if that is few or no longer current.
 
         This covers the seconds that finding the logs takes on a slow link.
@@ -117,7 +121,7 @@ class Backlog:
             return None
         extra_entries, room = (peer.entries or 0) - self._ledger.entries, self._ledger.room
         is_due = _SECOND_NS <= mono_ns - hello_ns < _FINDING_NS and not (room is not None and room.full)
-        return StillToCome(extra_entries, None) if is_due and extra_entries >= _MANY_ENTRIES else None
+        return BacklogEstimate(extra_entries, None) if is_due and extra_entries >= _MANY_ENTRIES else None
 
     def _last_progress_ns(self) -> int:
         """Return when an entry last arrived, or else when the fetch began."""

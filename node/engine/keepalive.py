@@ -17,7 +17,7 @@ from node.engine.settings import MS, EngineSettings
 
 
 @dataclass(slots=True)
-class Life:
+class LinkLiveness:
     """The signs of life on one link."""
 
     asked_ns: int | None = None  # mono: since when an answer is expected; None if none is
@@ -40,7 +40,7 @@ class Life:
         if self.asked_ns is not None:
             self.asked_ns = mono_ns
 
-    def must_tell(self) -> bool:
+    def take_ack_due(self) -> bool:
         """Return whether the peer is sending but was sent nothing since the last call. Resets both flags."""
         is_needed = self.brings and not self.told
         self.brings = self.told = False

@@ -31,7 +31,7 @@ _SETTLED_MS: Final = 20_000  # a younger link may not have sent its routes yet
 
 
 @dataclass(frozen=True, slots=True)
-class Census:
+class FleetSummary:
     """The certified nodes, as their logs describe them.
 
     running: how many have ever written. dialable: those that publish addresses. has_older: one of those that have
@@ -67,7 +67,7 @@ class LinkChoice:
     """
 
     def __init__(self, engine: Engine, links: int, given: Sequence[PublicKey], known: Container[PublicKey]) -> None:
-        self.census = Census()
+        self.census = FleetSummary()
         self._engine = engine
         self._links_wanted = links or LINKS
         self._is_metered = is_metered(links)
@@ -79,7 +79,9 @@ class LinkChoice:
         self._probed: dict[PublicKey, int] = {}  # node -> when, mono_ns
         self._probe_ns: int | None = None  # when the next is due
 
-    def to_dial(self, due: Mapping[PublicKey, int], dialling: Collection[PublicKey], now: Now) -> list[PublicKey]:
+    def choose_to_dial(
+        self, due: Mapping[PublicKey, int], dialling: Collection[PublicKey], now: Now
+    ) -> list[PublicKey]:
         """Return the nodes to start dialling.
 
         `due` maps the nodes that may be dialled now to their number of failures.
@@ -125,7 +127,7 @@ class LinkChoice:
         self._probed |= dict.fromkeys(chosen, now.mono_ns)
         return chosen
 
-    def to_end(self, now: Now) -> PublicKey | None:
+    def choose_to_close(self, now: Now) -> PublicKey | None:
         """Return a peer whose link can be closed, or None: any spare link of a metered node, or one made for a file."""
         engine = self._engine
         self._wishes = {key: until for key, until in self._wishes.items() if until > now.mono_ns or key in engine.peers}
@@ -143,7 +145,7 @@ class LinkChoice:
         ]
         return max(spare, key=lambda key: (key in self._wishes, self._tie_breaker(key)), default=None)
 
-    def wish(self, node: PublicKey, now: Now) -> bool:
+    def request_link(self, node: PublicKey, now: Now) -> bool:
         """Ask for a temporary link to a node, to exchange a file. Return False if there are too many such requests."""
         others = sum(self._is_wished(key, now) for key in self._wishes if key != node)
         if others >= (1 if self._is_metered else _WISHES_MAX):

@@ -3,12 +3,14 @@
 | purpose                         | chosen peer                                           | where                |
 |---------------------------------|-------------------------------------------------------|----------------------|
 | a link                          | every node; in a large fleet, a few                   | `link_choice.py`     |
-| making room at a full node      | the one that says it has the most links               | `to_turn_away`       |
+| making room at a full node      | the one that says it has the most links               | `choose_peer_to_evict`
+|
 | the first sync of a link        | each; the node with the smaller key starts it         | `opens`              |
 | every later sync                | one at random                                         | `to_compare_with`    |
 | fetching a log that is behind   | the first to announce it; another if nothing arrives  | `sync.py`            |
 | pushing relayed entries         | a few at random, and those that nobody else pushes to | `make_eager`         |
-| announcing the other entries    | those that have waited longest for an announcement    | `least_told`         |
+| announcing the other entries    | those that have waited longest for an announcement    | `by_oldest_announcement`
+|
 | a temporary ban                 | one that broke rules often, or exceeded a budget      | `engine.py`, `_drop` |
 """
 
@@ -38,7 +40,7 @@ def make_eager(peers: Mapping[PublicKey, Peer], most: int, rng: Random) -> None:
         peers[key].eager = True
 
 
-def to_turn_away(
+def choose_peer_to_evict(
     peers: Mapping[PublicKey, Peer], links_of: Callable[[PublicKey], int | None], settings: EngineSettings
 ) -> Peer | None:
     """Return the peer that a full node should disconnect, or None: the oldest of those with the most links.
@@ -53,6 +55,6 @@ def to_turn_away(
     return best_connected if (links_of(best_connected.key) or 1) > 1 or len(peers) > settings.lone_links_max else None
 
 
-def least_told(peers: Mapping[PublicKey, Peer]) -> list[Peer]:
+def by_oldest_announcement(peers: Mapping[PublicKey, Peer]) -> list[Peer]:
     """Return all peers, those with the oldest last announcement first."""
     return sorted(peers.values(), key=lambda peer: peer.told_ns)

@@ -102,7 +102,7 @@ class RouteTable:
         tags = set[bytes]().union(*(link.received for link in self._links.values()))
         return {self._nodes[tag] for tag in tags & self._nodes.keys()} - self._peers.keys()
 
-    def is_paid_for(self, peer: PublicKey) -> bool:
+    def is_metered_link(self, peer: PublicKey) -> bool:
         """Return whether either end of the link to a peer is metered."""
         return peer in self._metered or self._own_key in self._metered
 
@@ -132,7 +132,7 @@ class RouteTable:
                 for start in range(0, max(len(changes), 1), HEADS_MAX):
                     yield peer, Routes(links, tuple(changes[start : start + HEADS_MAX]))
 
-    def later_ns(self, mono_ns: int) -> int | None:
+    def next_metered_ns(self, mono_ns: int) -> int | None:
         """Return when the first metered peer may be sent what `due` has held back, or None if nothing waits."""
         times = (link.pace.due_ns() for link in self._links.values() if link.unsent)
         return min((at_ns for at_ns in times if at_ns > mono_ns), default=None)

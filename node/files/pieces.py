@@ -7,7 +7,7 @@ from keys.signing import PublicKey
 _PARTS_MAX: Final = 32  # each of at most 256 KiB
 
 
-class Parts:
+class PartialChunks:
     """Partial chunks, each from a single peer, so that a wrong byte can be blamed on its sender."""
 
     def __init__(self) -> None:

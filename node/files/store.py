@@ -20,7 +20,7 @@ from shutil import disk_usage
 from typing import Final
 
 from keys.errors import FormatError, LocalError
-from keys.files import is_abandoned, owned_folder, replace_file, replace_files, written_file
+from keys.files import is_abandoned_temporary, owned_folder, replace_file, replace_files, written_file
 from keys.signing import PublicKey
 from protocol.entry import EntryId
 from protocol.limits import CHUNK_BYTES_MAX, FILE_BYTES_MAX
@@ -38,9 +38,8 @@ _ASKS_PER_S: Final = 500  # per peer: 125 MB/s, a quarter of the rate at which i
 UNDER_WAY_MAX: Final = 32  # chunks requested or not yet saved, which is 8 MiB of memory for files of any size
 SAVED_TOGETHER: Final = UNDER_WAY_MAX // 2  # chunks written at once; the other half arrives meanwhile
 _WANTED_MAX: Final = 16_384  # files that are wanted at a time; one that nobody has costs about 300 bytes
-_SCANNED_MAX: Final = (
-    2 * UNDER_WAY_MAX
-)  # files checked in one step; some of them can always be requested or put to rest
+# files checked in one step; some of them can always be requested or put to rest
+_SCANNED_MAX: Final = 2 * UNDER_WAY_MAX
 ANSWER_WAIT_S: Final = 10.0  # without an answer, and without anything else coming from that peer
 _ANSWER_MAX_S: Final = 3600.0  # the longest wait for an answer even if other data arrives, since entries go first
 _FLOW_BYTES: Final = 256  # bytes per ANSWER_WAIT_S (0.2 kbit/s) that show that an answer may be on its way
@@ -205,7 +204,7 @@ class FileStore:
         """Delete the partial chunks that a killed process left. This lists all chunks, at 1 us each."""
         for folder in self._folder.glob("??"):
             with suppress(OSError):  # the next sweep tries again
-                for name in filter(is_abandoned, os.listdir(folder)):  # noqa: PTH208  a Path costs more than the list
+                for name in filter(is_abandoned_temporary, os.listdir(folder)):  # noqa: PTH208  a Path costs more than the list
                     (folder / name).unlink()
 
     def chunk_sizes(self, list_hash: bytes) -> dict[bytes, int]:

@@ -18,7 +18,7 @@ from hashlib import sha256
 from typing import BinaryIO, Final, cast
 
 from keys.errors import BusyError, LocalError, RemoteError
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.entries.ingest import Offered, Outcome
 from ledger.entries.ledger import CommitResult, Ledger
 from node.system.clock import now
@@ -71,7 +71,7 @@ class Import:
                 result = ledger.commit_whole(self._rounds(file, ledger.network_id, left_out), self._record_outcome)
             except RemoteError as error:
                 if is_bundle(file) and is_damaged(file):  # add to the error what it means for the user
-                    error.args = (told("{damaged} ({found})", damaged=told(DAMAGED), found=error.told),)
+                    error.args = (translatable("{damaged} ({found})", damaged=translatable(DAMAGED), found=error.told),)
                 raise
         total = result.outcomes[0]  # it lists the runs of all rounds, some of which were admitted later
         total.duplicates, total.diverged = left_out.duplicates, left_out.diverged

@@ -12,7 +12,7 @@ from keys.errors import KeyFileError, MarkError
 from keys.keyfile import COSTS, read_cost
 from keys.signing import PublicKey
 from keys.swap import is_swapped
-from keys.translatable import parted, told
+from keys.translatable import serialize_message, translatable
 from ledger.entries.ledger import Ledger
 from node.home.layout import Home
 from node.text.i18n import noted
@@ -24,7 +24,7 @@ _AWAITED = noted("it was lost and made anew: this node waits for a linked node t
 _FORKED = noted("the log of this node's key is forked: make a new key (hamkor rekey) and have its card certified")
 
 
-def unwell(
+def list_failed_parts(
     index: str, signing: str, addresses: Sequence[str] = (), *, disk: str = "", awaited: bool = False
 ) -> list[Value]:
     """Return a row for each failed part, with its reason in English ("why") and in translatable form ("told").
@@ -34,9 +34,12 @@ def unwell(
     """
     parts = [("disk", disk), ("store", _AWAITED if awaited else ""), ("index", index), ("own log", signing)]
     parts += [
-        ("peers", told("{address} in the settings is no address of a node", address=address)) for address in addresses
+        ("peers", translatable("{address} in the settings is no address of a node", address=address))
+        for address in addresses
     ]
-    return [{"part": part, "why": str(why), "told": cast("Value", parted(why))} for part, why in parts if why]
+    return [
+        {"part": part, "why": str(why), "told": cast("Value", serialize_message(why))} for part, why in parts if why
+    ]
 
 
 def has_passphrase(home: Home) -> bool:
@@ -52,7 +55,7 @@ def may_be_swapped(home: Home) -> bool:
     return has_passphrase(home) and is_swapped()
 
 
-def why_silent(home: Home, ledger: Ledger, me: PublicKey | None) -> str:
+def why_cannot_sign(home: Home, ledger: Ledger, me: PublicKey | None) -> str:
     """Return why the node's own key may not sign, or "" if it may. This only reads the ledger and the mark."""
     standing = ledger.authority.of(me) if me is not None else None
     if me is None or standing is None or home.past is not None:
@@ -64,7 +67,7 @@ def why_silent(home: Home, ledger: Ledger, me: PublicKey | None) -> str:
         return _FORKED
     try:
         mark = home.open_mark(me)
-        mark.refuse_lost()
+        mark.check_not_lost()
         mark.refuse_copy(log.size if log is not None else 0)
     except MarkError as error:
         return error.told

@@ -43,7 +43,7 @@ from node.system.accounts import (
     not_served,
     own_home,
 )
-from node.system.clock import CLOCK_FILE, go_by
+from node.system.clock import CLOCK_FILE, follow_clock_file
 from node.system.encodings import decoded
 from node.system.symlink_guard import refuse_foreign_links
 from protocol.ids import EXERCISE
@@ -349,7 +349,7 @@ def open_home(path: Path) -> Home:
         raise HomeError("{path} is a copy of a node's past state; read it with: hamkor as-of", path=path)
     home = Home(path, _parse_settings(values, path / SETTINGS))
     exercise = _exercise_name(home)
-    go_by(parent / CLOCK_FILE if exercise else None)
+    follow_clock_file(parent / CLOCK_FILE if exercise else None)
     return replace(home, exercise=exercise)
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 from keys.files import create_file
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger, create, load
-from ledger.entries.recount import measure_anew
+from ledger.entries.recount import remeasure_logs
 from ledger.storage import Storage
 from node.home.last_seen import load_heard
 from node.home.layout import Home
@@ -37,7 +37,7 @@ def load_or_renew(home: Home, storage: Storage) -> Ledger:
     if is_empty and not is_awaited(home):
         create_file(_marker_path(home), b"")
     if not is_empty:
-        measure_anew(storage)
+        remeasure_logs(storage)
     ledger = create(storage, home.charter_file()) if is_empty else load(storage)
     ledger.awaited = is_awaited(home)
     return ledger

@@ -1,9 +1,9 @@
 """Repairs a store that is partly unreadable: bad sectors, or a file that was cut short.
 
 LMDB maps its file into memory, so a disk error kills the process with SIGBUS. The signal handler marks the store
-(`mark_unreadable`). Before the store is next opened, `mend` copies everything readable into a new file. A lost sector
-becomes a damaged block, which readers skip (`ledger/storage/damage.py`). If too much is lost, the file is set aside and
-the store starts empty.
+(`mark_unreadable`). Before the store is next opened, `repair_store` copies everything readable into a new file. A lost
+sector becomes a damaged block, which readers skip (`ledger/storage/damage.py`). If too much is lost, the file is set
+aside and the store starts empty.
 """
 
 import os
@@ -35,7 +35,7 @@ _META: Final = Struct("=16xII16xI92xQQ")  # of LMDB's first two pages: magic, ve
 _MAGIC: Final = 0xBEEFC0DE
 
 
-def mend(path: Path) -> Literal["", "mended", "lost"]:
+def repair_store(path: Path) -> Literal["", "mended", "lost"]:
     """Repair the store in a folder if it is marked as unreadable. Return "mended", "lost", or "" if not marked.
 
     "lost" means that too little could be read, and that the file was set aside. The repair needs as much free space as
@@ -111,9 +111,8 @@ def _rescue(old: Path, new: Path) -> bool:
         if not _succeeds_in_child(partial(_copy_table, old, new, name, _PAIRS_PER_BATCH)):
             if name not in _USEFUL_IF_PARTIAL:
                 return False
-            _succeeds_in_child(
-                partial(_copy_table, old, new, name, 1)
-            )  # forwards to the lost page, then backwards to it
+            # forwards to the lost page, then backwards to it
+            _succeeds_in_child(partial(_copy_table, old, new, name, 1))
             _succeeds_in_child(partial(_copy_table, old, new, name, 1, backwards=True))
     return _succeeds_in_child(partial(_rebuild_ids_and_gaps, new))
 

@@ -11,7 +11,7 @@ _READ_ONLY: Final = noted("the disk of this home can only be read: nothing can b
 _FULL: Final = noted("the disk of this home is full: nothing can be written here until there is room on it")
 
 
-def why_closed(folder: Path) -> str:
+def why_unwritable(folder: Path) -> str:
     """Return why nothing can be written in a folder now, or "" if it is writable. Usually costs one system call."""
     try:
         disk = os.statvfs(folder)
@@ -44,4 +44,4 @@ def _can_allocate(folder: Path) -> bool:
 
 def is_read_only(folder: Path) -> bool:
     """Return whether a folder is on a read-only file system."""
-    return why_closed(folder) == _READ_ONLY
+    return why_unwritable(folder) == _READ_ONLY

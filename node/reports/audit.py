@@ -14,7 +14,7 @@ from typing import Any, Final, NamedTuple
 
 from node.reports.audit_desks import hit_sections
 from node.text.formatting import safe, when
-from node.text.i18n import _, language, noted, spoken
+from node.text.i18n import _, language, noted, translate
 
 KINDS: Final = {  # in the order in which they should worry the reader
     "unknown-act": noted("act of a newer program"),
@@ -90,13 +90,13 @@ def audit_csv(found: Mapping[str, Any]) -> bytes:
                 "class": "fault",
                 "kind": "container",
                 "source": part.name,
-                "found": spoken(part.report["damaged"]),
+                "found": translate(part.report["damaged"]),
             }
             writer.writerow([_csv_cell(damage_row.get(column)) for column in _COLUMNS])
             continue
         for key, name in (("faults", "fault"), ("notes", "note")):
             for finding in part.report[key]:
-                sentences = {column: spoken(finding[column]) for column in _SENTENCE_COLUMNS}
+                sentences = {column: translate(finding[column]) for column in _SENTENCE_COLUMNS}
                 row = {**finding, **sentences, "class": name, "source": finding.get("source") or part.name}
                 writer.writerow([_csv_cell(row.get(column)) for column in _COLUMNS])
     return out.getvalue().encode("utf-8", "replace")
@@ -251,7 +251,7 @@ def _section(part: AuditPart, network: str) -> str:
         for title, lines in hit_sections(part.report):
             rows.append(f"<h3>{_escaped(title)}</h3><ul>{''.join(f'<li>{_escaped(line)}</li>' for line in lines)}</ul>")
         if "damaged" in part.report:
-            return "\n".join([*rows, f"<p>{_escaped(spoken(part.report['damaged']))}</p>", "</section>"])
+            return "\n".join([*rows, f"<p>{_escaped(translate(part.report['damaged']))}</p>", "</section>"])
     elif part.report["faults"] or part.report["notes"]:
         rows.append(f"<section><h2>{_escaped(_('Side by side:').rstrip(':'))}</h2>")
     else:
@@ -278,7 +278,7 @@ def _table(findings: Sequence[Mapping[str, Any]]) -> str:
                 f"<tr><td>{_escaped(_(KINDS.get(kind, kind)))}<br><code>{_escaped(kind)}</code></td><td>{who}</td>"
                 f'<td class="n">{_escaped(finding["seq"])}</td>'
                 f"<td><code>{_escaped(str(finding['id'] or '')[:12])}</code></td>"
-                + "".join(f"<td>{_escaped(spoken(finding[column]))}</td>" for column in _SENTENCE_COLUMNS)
+                + "".join(f"<td>{_escaped(translate(finding[column]))}</td>" for column in _SENTENCE_COLUMNS)
                 + "</tr>"
             )
     return f"<table><thead><tr>{head}</tr></thead><tbody>{''.join(rows)}</tbody></table>"

@@ -84,9 +84,8 @@ def whole_page(title: str, lang: str, parts: Iterable[str], mark: str = "", netw
 
 def marked_words(mark: str, *, sealed: bool, translate: Callable[[str], str]) -> str:
     """Return the handling mark as it is printed, such as "SEALED TLP:AMBER"; "" if no restriction applies."""
-    mark_text = (
-        mark if mark[:1] in ("", "H") else f"TLP:{mark}"
-    )  # a mark that starts with H has handling codes and no TLP
+    # a mark that starts with H has handling codes and no TLP
+    mark_text = mark if mark[:1] in ("", "H") else f"TLP:{mark}"
     return " ".join(word for word in (translate(_SEALED).upper() if sealed else "", mark_text) if word)
 
 

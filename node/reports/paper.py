@@ -57,7 +57,7 @@ def paper_lines(report: ReportContent) -> list[str]:
     return [*lines, *_notes(report)]
 
 
-def nothing_fits(report: ReportContent) -> str:
+def no_match_warning(report: ReportContent) -> str:
     """Return a warning if the paper is empty and the query's words, not its period, may be why; otherwise ""."""
     if report["agencies"] or not report["selection"]:
         return ""
@@ -86,7 +86,7 @@ def _day_text(day: datetime) -> str:
 def _figures_html(report: ReportContent) -> str:
     """Return the totals, their tables and the map; or a sentence if there is no seizure."""
     agencies = report["agencies"]
-    if warning := nothing_fits(report):
+    if warning := no_match_warning(report):
         return f'<div class="warning" role="note"><strong>{escaped(warning)}</strong></div>'
     if not agencies:
         return f"<p>{escaped(_('No seizure is on record.'))}</p>"

@@ -14,7 +14,7 @@ from node.text.i18n import noted
 from node.text.labels import gist, label, page_lines, type_label, value_text
 from protocol.proof import BEGIN, END
 from protocol.schema import type_names, type_schema
-from protocol.sentences import GROUNDS_TOLD
+from protocol.sentences import GROUND_DESCRIPTIONS
 
 Translate = Callable[[str], str]
 _SHORT_ID_CHARS: Final = 12  # where the full id is not needed
@@ -245,7 +245,7 @@ def _erasures_table(view: Mapping[str, Any], _: Translate) -> str:
         (
             when_of(erasure["time_ms"]),
             escaped(who(erasure, _)),
-            escaped(_(GROUNDS_TOLD[erasure["ground"]])),
+            escaped(_(GROUND_DESCRIPTIONS[erasure["ground"]])),
             escaped(erasure["reason"]),
             _attesting_agencies(erasure),
         )

@@ -41,14 +41,14 @@ class _ExerciseClock:
     pace: Pace | None = None
 
 
-def go_by(path: Path | None) -> None:
+def follow_clock_file(path: Path | None) -> None:
     """Follow the exercise clock in the file `path` from now on, or the machine's clock if `path` is None."""
     if path != _ExerciseClock.path:
         _ExerciseClock.path, _ExerciseClock.version, _ExerciseClock.pace = path, None, None
 
 
 def set_clock(path: Path, pace: Pace) -> None:
-    """Write the clock that `go_by` reads; running programs follow it at once. Raises OSError."""
+    """Write the clock that `follow_clock_file` reads; running programs follow it at once. Raises OSError."""
     replace_file(path, json.dumps(asdict(pace)).encode())
 
 

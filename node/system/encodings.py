@@ -14,9 +14,8 @@ _MARKS: Final = (  # longer marks first, because UTF-32 begins like UTF-16
 )
 _SAMPLE_BYTES: Final = 4096
 _CYRILLIC: Final = "cp1251"
-_EXPECTED_CYRILLIC: Final = re.compile(
-    r"[А-Яа-яЁёЎўЄєІіЇїҐґ№«»“”„‘’–—…°§±·\u00a0]"
-)  # what Windows-1251 is used for here
+# what Windows-1251 is used for here
+_EXPECTED_CYRILLIC: Final = re.compile(r"[А-Яа-яЁёЎўЄєІіЇїҐґ№«»“”„‘’–—…°§±·\u00a0]")
 _EXPECTED_SHARE_MIN: Final = 0.9  # of the letters beyond ASCII
 
 

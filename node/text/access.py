@@ -29,7 +29,7 @@ def reader_lines(view: "SealedAccess") -> Iterator[str]:
             yield f"  {_name_person(person)}: {reason}"
 
 
-def awaited_text(awaited: "KeysAwaited") -> str:
+def describe_awaited_keys(awaited: "KeysAwaited") -> str:
     """Say that the keys of some sealed entries have not reached their reader yet, and what will bring them."""
     if awaited["helpers"]:
         text = _("sealed entries for you: {count}; their key comes when {names} runs and is linked")
@@ -40,14 +40,14 @@ def awaited_text(awaited: "KeysAwaited") -> str:
     return text.format(count=awaited["count"], names=" / ".join((awaited["helpers"] or awaited["people"])[:3]))
 
 
-def sole_reader_text(row: "SoleReader") -> str:
+def describe_sole_reader(row: "SoleReader") -> str:
     """Warn that some sealed entries would be lost with one person's key."""
     ids = ", ".join(entry_id[:7] for entry_id in row["ids"][:_IDS_SHOWN]) + (", …" if row["count"] > _IDS_SHOWN else "")
     text = _("sealed entries that only {name} can still open: {count} ({ids}). To hand one on: hamkor tell ID --to WHO")
     return text.format(name=row["name"], count=row["count"], ids=ids)
 
 
-def crossing_text(row: "CrossedListChange") -> str:
+def describe_crossed_change(row: "CrossedListChange") -> str:
     """Say that one person added a reader to a list while another removed them, and how to settle it."""
     text = _(
         "{list}: {adder} added {reader} while {remover} removed them. The removal holds. To settle it, give"
@@ -62,7 +62,7 @@ def crossing_text(row: "CrossedListChange") -> str:
     )
 
 
-def list_change_text(row: "ListChange") -> str:
+def describe_list_change(row: "ListChange") -> str:
     """Say that somebody put this officer on a list of readers, or took them off it."""
     if row["added"]:
         text = _("{name} put you on the list {list}: you read all that was written for it")

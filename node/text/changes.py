@@ -4,7 +4,15 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
 from node.text.i18n import _
-from node.text.labels import amount_shown, code_label, item_told, label, set_text, step_sentence, value_text
+from node.text.labels import (
+    code_label,
+    describe_item,
+    describe_set_fields,
+    format_amount_for_reader,
+    label,
+    step_sentence,
+    value_text,
+)
 from protocol.codec import Value
 
 if TYPE_CHECKING:
@@ -55,21 +63,21 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
     for position, drug in enumerate(new_items):
         old_drug = old_items[position] if position < len(old_items) else None
         if not isinstance(drug, dict) or not isinstance(old_drug, dict):
-            yield f"+ {item_told(drug)}"
+            yield f"+ {describe_item(drug)}"
             continue
         changed_names = {name for name in (*old_drug, *drug) if old_drug.get(name) != drug.get(name)} - _DERIVED
         if changed_names == {"amount"}:
             unit = str(drug["unit"])
-            before, after = (amount_shown(str(version["amount"]), unit) for version in (old_drug, drug))
+            before, after = (format_amount_for_reader(str(version["amount"]), unit) for version in (old_drug, drug))
             if before == f"{old_drug['amount']} {after.removeprefix(str(drug['amount'])).strip()}":
                 before = str(old_drug["amount"])  # name the unit only once
-            yield f"{item_told({'substance': drug['substance']})} {before} → {after}"
+            yield f"{describe_item({'substance': drug['substance']})} {before} → {after}"
         elif changed_names & {"substance", "form", "unit", "amount"}:
-            yield f"{item_told(old_drug)} → {item_told(drug)}"
+            yield f"{describe_item(old_drug)} → {describe_item(drug)}"
         else:
             for name in sorted(changed_names):
-                yield f"{item_told(drug)}: {label(name)} {old_drug.get(name, '-')} → {drug.get(name, '-')}"
-    yield from (f"− {item_told(drug)}" for drug in old_items[len(new_items) :])
+                yield f"{describe_item(drug)}: {label(name)} {old_drug.get(name, '-')} → {drug.get(name, '-')}"
+    yield from (f"− {describe_item(drug)}" for drug in old_items[len(new_items) :])
 
 
 def dropped(before: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str, int]:
@@ -85,28 +93,32 @@ def dropped(before: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str
     return losses
 
 
-def step_told(step: "EntryView", record: "RecordRow") -> str:
+def describe_step(step: "EntryView", record: "RecordRow") -> str:
     """Return the whole text of a step.
 
     Another agency's correction or retraction is marked as proposed (SPEC.md 10.1).
     """
     agencies = {entry["author"]["agency"] for entry in (step, record)}
     if step["type"] in ("amend", "retract") and len(agencies) > 1:
-        return f"[{_('proposed')}] {set_text(step['fields']) or step_sentence(step['type'], step['fields'])}"
+        return f"[{_('proposed')}] {describe_set_fields(step['fields']) or step_sentence(step['type'], step['fields'])}"
     return step_sentence(step["type"], step["fields"])
 
 
-def take_differences(step: "EntryView | NewsStep") -> list[str]:
-    """Return `difference_lines` for a step that takes an exhibit and has the giving step's fields under "given"."""
+def describe_take_differences(step: "EntryView | NewsStep") -> list[str]:
+    """Return `describe_handover_differences` for a "take" step that has the "give" step under "given"."""
     give_fields = step.get("given") if step["type"] == "take" else None
-    return difference_lines(give_fields, step["fields"]) if isinstance(give_fields, dict) and give_fields else []
+    return (
+        describe_handover_differences(give_fields, step["fields"])
+        if isinstance(give_fields, dict) and give_fields
+        else []
+    )
 
 
-def difference_lines(given: "Fields | CustodyStep", taken: "Fields | CustodyStep") -> list[str]:
+def describe_handover_differences(given: "Fields | CustodyStep", taken: "Fields | CustodyStep") -> list[str]:
     """Say how an exhibit's seal and mass differed between the step that gave it and the step that took it."""
-    from ledger.records.workflow import differences  # imported late: `find` has to start fast
+    from ledger.records.workflow import compare_handover  # imported late: `find` has to start fast
 
-    grams, seal_differs = differences(given, taken)
+    grams, seal_differs = compare_handover(given, taken)
     lines = []
     if seal_differs:
         line = _("the seal differs: given {given}, taken {taken}")
@@ -118,5 +130,5 @@ def difference_lines(given: "Fields | CustodyStep", taken: "Fields | CustodyStep
             else _("{grams} g MORE: given {given} g, taken {taken} g")
         )
         masses = {"grams": f"{abs(grams):f}", "given": given["net_mass_g"], "taken": taken["net_mass_g"]}
-        lines.append(line.format(**{name: amount_shown(str(mass)) for name, mass in masses.items()}))
+        lines.append(line.format(**{name: format_amount_for_reader(str(mass)) for name, mass in masses.items()}))
     return lines

@@ -7,7 +7,7 @@ from keys import translatable
 from keys.errors import ClockError
 from node.text.audience import audience
 from node.text.formatting import span, when
-from node.text.i18n import _, noted, spoken
+from node.text.i18n import _, noted, translate
 from node.text.notices import Notice
 from protocol.limits import CLOCK_FIRST_MS, CLOCK_OFF_MS, CLOCK_WRONG_MS
 
@@ -24,18 +24,18 @@ _CONTRADICTIONS: Final = {
 }
 
 
-def told(doubt: "ClockDoubt", now_ms: int) -> str:
+def describe_clock_doubt(doubt: "ClockDoubt", now_ms: int) -> str:
     """Say why the clock seems wrong, with both times."""
-    return spoken(_describe_doubt(doubt, now_ms))
+    return translate(_describe_doubt(doubt, now_ms))
 
 
 def _describe_doubt(doubt: "ClockDoubt", now_ms: int) -> str:
     """Return the reason to distrust the clock as a message that is not translated yet."""
     template = _CONTRADICTIONS.get(doubt["why"], _CONTRADICTIONS["quiet"])
-    return translatable.told(template, now=when(now_ms), known=when(doubt["known_ms"]))
+    return translatable.translatable(template, now=when(now_ms), known=when(doubt["known_ms"]))
 
 
-def hold(doubt: "ClockDoubt | None", now_ms: int, *, insisted: bool) -> None:
+def check_clock(doubt: "ClockDoubt | None", now_ms: int, *, insisted: bool) -> None:
     """Check the clock before a person signs, and warn the audience if it is merely suspicious.
 
     `doubt` is None if the node has none or runs an older version. `insisted` means that the person vouches for
@@ -48,10 +48,10 @@ def hold(doubt: "ClockDoubt | None", now_ms: int, *, insisted: bool) -> None:
         return
     if doubt["wrong"]:
         raise _refusal(_describe_doubt(doubt, now_ms))
-    audience().notify(Notice("hamkor: " + told(doubt, now_ms)))
+    audience().notify(Notice("hamkor: " + describe_clock_doubt(doubt, now_ms)))
 
 
-def hold_founding(founded_ms: int, now_ms: int, *, insisted: bool) -> None:
+def check_founding_date(founded_ms: int, now_ms: int, *, insisted: bool) -> None:
     """Check a charter's date against this clock before drafting or signing it: later dates are checked against it.
 
     Raises:
@@ -61,18 +61,18 @@ def hold_founding(founded_ms: int, now_ms: int, *, insisted: bool) -> None:
         return
     if founded_ms < CLOCK_FIRST_MS:
         template = noted("this charter is dated {known}, and no network is as old as that")
-        raise _refusal(translatable.told(template, known=when(founded_ms)))
+        raise _refusal(translatable.translatable(template, known=when(founded_ms)))
     if founded_ms > now_ms + CLOCK_WRONG_MS:
         template = noted("this machine's clock says {now}, but this charter is dated {known}")
-        raise _refusal(translatable.told(template, now=when(now_ms), known=when(founded_ms)))
+        raise _refusal(translatable.translatable(template, now=when(now_ms), known=when(founded_ms)))
 
 
 def _refusal(reason: str) -> ClockError:
-    hint = translatable.told("set the clock, or add --clock-is-right if it is right")
+    hint = translatable.translatable("set the clock, or add --clock-is-right if it is right")
     return ClockError("{why}; nothing was signed", why=reason, hint=hint)
 
 
-def is_off(clock: "ClockStatus") -> bool:
+def is_clock_wrong(clock: "ClockStatus") -> bool:
     """Return whether the ledger or the linked nodes contradict this machine's clock."""
     return bool(clock["waits"] or clock["alone"] or clock.get("outvoted"))
 
@@ -84,10 +84,10 @@ def clock_rows(answer: "StatusAnswer") -> Iterator[tuple[str, str]]:
         return
     doubt, ahead_ms = clock["doubt"], clock["alone"]
     if doubt and clock["waits"]:
-        text = told(doubt, clock["now_ms"]) + "; " + _("this node signs nothing until it is set")
+        text = describe_clock_doubt(doubt, clock["now_ms"]) + "; " + _("this node signs nothing until it is set")
         yield _("CLOCK"), translatable.with_advice(text, _("or run it with --clock-is-right"))
     elif doubt:
-        yield _("CLOCK"), told(doubt, clock["now_ms"])
+        yield _("CLOCK"), describe_clock_doubt(doubt, clock["now_ms"])
     elif ahead_ms is not None:
         ahead = _("this machine's clock is {span} ahead of those of the linked nodes")
         behind = _("this machine's clock is {span} behind those of the linked nodes")

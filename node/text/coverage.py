@@ -2,7 +2,7 @@
 
 from typing import TYPE_CHECKING
 
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from node.text.notices import Notice
 
 if TYPE_CHECKING:
@@ -14,9 +14,9 @@ def coverage_warning(coverage: "Coverage") -> Notice | None:
     """Return the warning that not everything was searched, or None if everything was."""
     if coverage.coming is None:
         return None if coverage.behind is None else _lag_notice(coverage.behind)
-    from node.text.transfers import coming_text  # imported late: every command loads this file
+    from node.text.transfers import describe_download  # imported late: every command loads this file
 
-    text = _("not all searched: {why}").format(why=coming_text(coverage.coming))
+    text = _("not all searched: {why}").format(why=describe_download(coverage.coming))
     return _with_cause(text, coverage.behind)
 
 
@@ -32,5 +32,5 @@ def _lag_notice(lag: "IndexLag") -> Notice:
 
 def _with_cause(text: str, lag: "IndexLag | None") -> Notice:
     """Add to a warning why the index lags, if the node has said."""
-    cause = "" if lag is None else spoken(str(lag.get("why") or ""))
+    cause = "" if lag is None else translate(str(lag.get("why") or ""))
     return Notice(f"{text}; {cause}" if cause else text)

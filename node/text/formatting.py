@@ -4,9 +4,9 @@ import re
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
-from keys.translatable import joined
+from keys.translatable import deserialize_message
 from node.text.audience import audience
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from protocol.zone import written
 
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ def moment(time_ms: "Value", now_ms: int) -> str:
     return hour if hour and day == when(now_ms)[:10] else day
 
 
-def short_ids(text: str) -> str:
+def shorten_ids(text: str) -> str:
     """Shorten each whole id in a text to its first seven digits."""
     return re.sub(r"\b([0-9a-f]{7})[0-9a-f]{57}\b", r"\1", text)
 
@@ -99,7 +99,7 @@ def who_of(item: "AnyAuthoredRow") -> str:
     return _one_line(f"{place} {author.get('name') or ''}").rstrip()
 
 
-def place_of(item: "AnyAuthoredRow") -> str:
+def format_author_unit(item: "AnyAuthoredRow") -> str:
     """Return the author of a row as "agency/unit". If the author has no unit, the name or key stands in for it."""
     author = item.get("author")
     if not isinstance(author, Mapping):
@@ -111,7 +111,7 @@ def place_of(item: "AnyAuthoredRow") -> str:
 
 def entry_note(entry: "EntryView") -> str:
     """Return the translated sentence that describes an entry without fields; "" for other entries."""
-    return spoken(joined(entry.get("told")) or str(entry.get("note") or ""))
+    return translate(deserialize_message(entry.get("told")) or str(entry.get("note") or ""))
 
 
 def masked_text(row: "Maskable") -> str:

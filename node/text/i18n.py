@@ -12,7 +12,7 @@ import os
 from pathlib import Path
 from typing import Final
 
-from keys.translatable import Told, filled
+from keys.translatable import TranslatableMessage, filled
 
 LANGUAGES: Final = ("en", "uz", "ru")
 _FOLDER: Final = Path(__file__).parents[1] / "locale"
@@ -78,11 +78,14 @@ def language() -> str:
     return _Language.code or use()
 
 
-def spoken(message: str) -> str:
+def translate(message: str) -> str:
     """Translate a message that `told` may have built. Its values are translated only if they are such messages."""
-    if not isinstance(message, Told):
+    if not isinstance(message, TranslatableMessage):
         return _(message)
-    values = {name: spoken(value) if isinstance(value, Told) else value for name, value in message.values.items()}
+    values = {
+        name: translate(value) if isinstance(value, TranslatableMessage) else value
+        for name, value in message.values.items()
+    }
     return filled(_(message.template), values) if values else _(message.template)
 
 

@@ -188,7 +188,7 @@ def code_label(field: str, value: Value) -> str:
     if field == "region" and isinstance(value, str) and value in region_codes():
         return region_name(value, language())
     if field == "net_mass_g" and isinstance(value, str):
-        return amount_shown(value)
+        return format_amount_for_reader(value)
     return _(_CODE_LABELS.get(value, value)) if field in _CODED_FIELDS and isinstance(value, str) else value_text(value)
 
 
@@ -200,11 +200,13 @@ def is_bookkeeping(field: str) -> bool:
 def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
     """Return the translated name of a step, followed by all its fields."""
     if isinstance(fields.get("set"), dict):
-        return _("corrected: {fields}").format(fields=set_text(fields))
+        return _("corrected: {fields}").format(fields=describe_set_fields(fields))
     if "chunks" in fields:
         return f"{step_label(step)}: {fields.get('name')}"
     if step == "link" and "to" in fields:
-        return tie_text("link", f"{fields.get('relation', '')}:{fields['to']}", gone=bool(fields.get("remove")))
+        return describe_tag_or_link(
+            "link", f"{fields.get('relation', '')}:{fields['to']}", gone=bool(fields.get("remove"))
+        )
     if step == "retract" and fields.get("undo"):
         return _("no longer retracted")
     if step == "retract":
@@ -217,7 +219,7 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
     return f"{step_label(step)}: {', '.join(texts)}" if texts else step_label(step)
 
 
-def set_text(fields: Mapping[str, Value]) -> str:
+def describe_set_fields(fields: Mapping[str, Value]) -> str:
     """List the fields that a correction sets, with their new values; "" if the step sets none."""
     new_values = fields.get("set")
     if not isinstance(new_values, dict):
@@ -228,7 +230,7 @@ def set_text(fields: Mapping[str, Value]) -> str:
     )
 
 
-def tie_text(kind: str, name: str, *, gone: bool) -> str:
+def describe_tag_or_link(kind: str, name: str, *, gone: bool) -> str:
     """Say that a tag or link was added, or with `gone` removed. A link's `name` is "relation:id"."""
     relation, _colon, other_id = name.partition(":")
     text = f"{relation_label(relation)} {other_id[:_ID_DIGITS]}".strip() if kind == "link" else name
@@ -256,7 +258,7 @@ def amount_text(amount: str, unit: str = "") -> str:
     return f"{amount} {_PLURALS[unit] if unit in _PLURALS and amount != '1' else unit_text(unit)}".strip()
 
 
-def amount_shown(amount: str, unit: str = "") -> str:
+def format_amount_for_reader(amount: str, unit: str = "") -> str:
     """Return `amount_text` for a person, and the amount as it is stored for a script that reads English."""
     return f"{amount} {unit_text(unit)}".strip() if shows_codes() else amount_text(amount, unit)
 
@@ -267,10 +269,11 @@ def item_text(item: Value) -> str:
         return str(item)
     name = substance_name(str(item.get("substance", "")), language())
     amount, unit, form = (str(item.get(part, "")) for part in ("amount", "unit", "form"))
-    return " ".join(filter(None, (name, amount_shown(amount, unit), _(form))))  # typed words may lack the amount
+    # typed words may lack the amount
+    return " ".join(filter(None, (name, format_amount_for_reader(amount, unit), _(form))))
 
 
-def item_told(item: Value) -> str:
+def describe_item(item: Value) -> str:
     """Format a seized drug for a sentence. Its form is left out if it is unspecified or repeats the unit."""
     if not isinstance(item, dict):
         return str(item)
@@ -299,11 +302,11 @@ def value_text(value: Value) -> str:
         return ", ".join(filter(None, map(value_text, value)))  # some typed words may have been removed
     if isinstance(value, dict):
         if _is_item(value):
-            return item_told(value)
+            return describe_item(value)
         return ", ".join(
             text
             if name in ("text", "name")
-            else f"{label(name)} {amount_shown(text) if name == 'net_mass_g' else text}"
+            else f"{label(name)} {format_amount_for_reader(text) if name == 'net_mass_g' else text}"
             for name, text in sorted(lines_of(value, ""), key=lambda line: line[0] != "name")
         )
     return str(value)
@@ -372,5 +375,5 @@ def page_lines(field: str, value: Value) -> str:
         other_parts = [
             f"{label(name)} {value_text(element)}" for name, element in value.items() if name not in named_parts
         ]
-        return ", ".join([item_told(value), *other_parts])
+        return ", ".join([describe_item(value), *other_parts])
     return code_label("region" if field == "regions" else field, value)

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from keys.errors import HamkorError
 from keys.translatable import split_advice
-from node.text.i18n import spoken
+from node.text.i18n import translate
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,4 +34,4 @@ class Notice:
 def notice_of(message: str | HamkorError, *, is_alarm: bool = False) -> Notice:
     """Translate an error or a message from the node into a notice, keeping its advice separate."""
     text, advice = split_advice(message.told if isinstance(message, HamkorError) else message)
-    return Notice(spoken(text), spoken(advice), is_alarm=is_alarm)
+    return Notice(translate(text), translate(advice), is_alarm=is_alarm)

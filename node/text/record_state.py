@@ -6,11 +6,11 @@
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from ledger.records.field_values import message_of, time_ms
+from ledger.records.field_values import extract_message, time_ms
 from node.text.audience import notice_text
 from node.text.field_lines import fields_of
 from node.text.formatting import when
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from node.text.notices import Notice
 from protocol.schema import happened
 from protocol.zone import written
@@ -62,7 +62,7 @@ def state_sentences(row: "RecordRow | HistoryAnswer", now_ms: int) -> list[str]:
             if alert["relation"] == "cancels"
             else _("CHANGED BY ANOTHER AGENCY, not confirmed by {unit}")
         )
-        sentences.append(f"{sentence.format(unit=sender(row))}; {_quote_alert(alert, now_ms)}")
+        sentences.append(f"{sentence.format(unit=sender_name(row))}; {_quote_alert(alert, now_ms)}")
     return sentences
 
 
@@ -109,18 +109,18 @@ def fault_notices(entry: "ShowAnswer") -> list[Notice]:
 
 def ground_text(ground: str | None) -> str:
     """Translate the ground of an order to erase a text. An order without one cancels an earlier order."""
-    from protocol.sentences import GROUNDS_TOLD  # imported late: a search does not need it
+    from protocol.sentences import GROUND_DESCRIPTIONS  # imported late: a search does not need it
 
-    return spoken(GROUNDS_TOLD[ground]) if ground else _("taken back")
+    return translate(GROUND_DESCRIPTIONS[ground]) if ground else _("taken back")
 
 
-def message(row: "AnyRecordRow") -> str:
+def message_text(row: "AnyRecordRow") -> str:
     """Return the whole text of an alert or a question, or "" for any other record.
 
     An alert's text begins by saying if it is an exercise, a test, an update or a cancellation.
     """
     fields: Mapping[str, FieldValue] = fields_of(row) or row  # a board's row has the fields among its own keys
-    text = str(row.get("message") or message_of(str(row.get("type")), fields))
+    text = str(row.get("message") or extract_message(str(row.get("type")), fields))
     if row.get("type") != "alert" or not text:
         return text
     earlier_ids = ", ".join(alert["short"] for alert in row.get("follows") or ())
@@ -132,7 +132,7 @@ def message(row: "AnyRecordRow") -> str:
     return f"{prefix}: {text}" if prefix else text
 
 
-def days_of(row: "AnyRecordRow") -> tuple[str, str]:
+def event_and_writing_days(row: "AnyRecordRow") -> tuple[str, str]:
     """Return the day of a record's event and the day when it was written. The second is "" if they are the same."""
     day_written = written(row["time_ms"])[:10]
     stated_time: FieldValue = row.get("happened") or happened(fields_of(row))
@@ -143,7 +143,7 @@ def days_of(row: "AnyRecordRow") -> tuple[str, str]:
     return day, "" if day == day_written else day_written
 
 
-def sender(row: "Authored | HistoryAnswer") -> str:
+def sender_name(row: "Authored | HistoryAnswer") -> str:
     """Return the unit of a row's author, or the agency if the author has no unit."""
     return str(row["author"]["unit"] or row["author"]["agency"] or "?")
 
@@ -164,4 +164,4 @@ def _quote_alert(alert: "RelatedAlert", now_ms: int) -> str:
     if alert.get("masked"):
         advice = _("to read it: hamkor show {id} --why TEXT").format(id=alert["short"])
         text = notice_text(Notice(_("its text is marked"), advice))
-    return f"{clock_time(alert['time_ms'], now_ms)}, {sender(alert)} ({alert['short']}): {text}"
+    return f"{clock_time(alert['time_ms'], now_ms)}, {sender_name(alert)} ({alert['short']}): {text}"

@@ -7,7 +7,7 @@ from node.text.entities import people_in
 from node.text.formatting import masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, summary_text
-from node.text.record_state import message
+from node.text.record_state import message_text
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
@@ -18,7 +18,7 @@ _PEOPLE_MAX: Final = 6
 
 def row_text(row: "AnyRecordRow") -> str:
     """Return the whole text of an alert or a question, and the summary of any other record."""
-    return masked_text(row) or message(row) or summary_text(row)
+    return masked_text(row) or message_text(row) or summary_text(row)
 
 
 def row_marks(row: "AnyRecordRow", *, with_ended: bool = False) -> list[str]:

@@ -28,7 +28,7 @@ def megabytes(size_bytes: int, places: int = 2) -> Decimal:
     return round(Decimal(size_bytes) / 1_000_000, places)
 
 
-def coming_text(coming: "IncomingEntries") -> str:
+def describe_download(coming: "IncomingEntries") -> str:
     """Say how much of the ledger is here during a download, and when the rest will be."""
     progress = _("{count} of {all} entries are here").format(
         count=coming["here"], all=coming["here"] + coming["entries"]
@@ -38,7 +38,7 @@ def coming_text(coming: "IncomingEntries") -> str:
     return f"{progress}; " + (_("the rest is on its way") if coming["linked"] else _("the rest waits for a link"))
 
 
-def file_times(size_bytes: int, peers: Sequence["PeerRow"]) -> Iterator[str]:
+def describe_file_times(size_bytes: int, peers: Sequence["PeerRow"]) -> Iterator[str]:
     """Say how long a file takes over each slow link, the slowest first. `peers` are the rows of the request "peers"."""
     linked_peers = [peer for peer in peers if peer["up"]] or peers
     slow_links = sorted(

@@ -33,9 +33,9 @@ from node.transport.libp2p_patches import (
     LostError,
     NotAllowedError,
     RawStream,
-    hear_question,
     parse_target,
-    tell_answer,
+    read_question,
+    send_answer,
 )
 from node.transport.listen import open_listeners, published_addresses
 from node.transport.wire import REASON_CHARS_MAX, Inbox, Link, Wire
@@ -306,9 +306,9 @@ class Transport:
                 if await self._identity.greet(raw, *((VISIT,) if expects else ())) != VISIT:
                     address = f"/{'ip6' if ':' in host else 'ip4'}/{host}/tcp/{port}"
                     return await self._upgrade(raw, None, address, greeted=True)
-                question = await hear_question(raw, QUESTION_BYTES_MAX)
+                question = await read_question(raw, QUESTION_BYTES_MAX)
             with trio.move_on_after(_VISIT_S):
-                await tell_answer(raw, self._host.answer(question, host) if self._host is not None else b"")
+                await send_answer(raw, self._host.answer(question, host) if self._host is not None else b"")
         except trio.TooSlowError:
             raise LostError("no handshake in time") from None
         finally:

@@ -317,9 +317,8 @@ class RawStream(ReadWriteCloser):  # type: ignore[misc]  # libp2p is not type-ch
         # the kernel forgets its minimum, and then measures our own queue
         self._rtt_s = min(self._rtt_s, min_rtt_us / 1e6)
         received, packets_out, packets_in = unpack_from("=QII", tcp_info, _RECEIVED_AT)
-        sent = (
-            unpack_from("=Q", tcp_info, _SENT_AT)[0] if len(tcp_info) >= _SENT_AT + 8 else acknowledged
-        )  # includes retransmissions
+        # includes retransmissions
+        sent = unpack_from("=Q", tcp_info, _SENT_AT)[0] if len(tcp_info) >= _SENT_AT + 8 else acknowledged
         headers = (packets_out + packets_in) * _HEADER_BYTES[self._stream.socket.family == AF_INET6]
         return FlowMeter(waiting, rate, self._rtt_s, acknowledged, sent + received + headers)
 
@@ -371,7 +370,7 @@ class GatedNoise(Noise):  # type: ignore[misc]
         return session
 
 
-class Turn:
+class FastLock:
     """A lock like trio's that does not yield to the event loop when it is free."""
 
     def __init__(self) -> None:
@@ -484,8 +483,8 @@ class BoundedYamux(Yamux):  # type: ignore[misc]
         self._unread_bytes_max = unread_bytes_max
         self._control: deque[bytes] = deque()
         self._control_waits = trio.Event()
-        self.streams_lock = Turn()
-        self._write_lock = Turn()
+        self.streams_lock = FastLock()
+        self._write_lock = FastLock()
 
     def bring(self, stream_id: int, part: memoryview) -> bool:
         """Deliver bytes to a stream. Return False if there is no such stream, or the buffers are full."""
@@ -578,7 +577,7 @@ class Stream:
 
     def __init__(self, muxer: BoundedYamux, stream: Any) -> None:
         self.inner = stream
-        self.inner.window_lock = Turn()
+        self.inner.window_lock = FastLock()
         self._muxer = muxer
         self._unread: bytearray = muxer.stream_buffers.get(stream.stream_id, bytearray())
         self._window_bytes = 0
@@ -700,7 +699,7 @@ class Identity:
         return key_of(peer_id), muxer
 
 
-async def hear_question(raw: RawStream, size_max: int) -> bytes:
+async def read_question(raw: RawStream, size_max: int) -> bytes:
     """Read the length-prefixed question of a machine that wants to enrol. Raises LostError."""
     try:
         size = int.from_bytes(await raw.read(4), "big")
@@ -714,7 +713,7 @@ async def hear_question(raw: RawStream, size_max: int) -> bytes:
     return question
 
 
-async def tell_answer(raw: RawStream, answer: bytes) -> None:
+async def send_answer(raw: RawStream, answer: bytes) -> None:
     """Send a length-prefixed answer to a machine that wants to enrol. Raises LostError."""
     try:
         await raw.write(len(answer).to_bytes(4, "big") + answer)

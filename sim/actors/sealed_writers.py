@@ -15,10 +15,10 @@ from typing import Final
 from keys.sealing import Secret, seal_secret
 from keys.signing import PublicKey, SigningKey
 from ledger.authority.evaluate import Authority
-from ledger.compartments.catalogue import Catalogue, hold
+from ledger.compartments.catalogue import Catalogue, empty_catalogue
 from ledger.compartments.encryption import prepare
 from ledger.compartments.key_repair import Draft as Sealed
-from ledger.compartments.key_repair import help_out, lacks, lacks_now, state
+from ledger.compartments.key_repair import draft_missing_keys, list_suppliable_keys, schedule_missing_keys, state
 from ledger.compartments.lists import change_list
 from ledger.compartments.people import People, people
 from ledger.compartments.ring import Ring, seal_to
@@ -36,7 +36,7 @@ from protocol.compartment import (
     list_definition,
 )
 from protocol.sealed_body import Content, contents
-from protocol.sealed_keys import Keys, Known, encode_keys, epoch_name, proof_of
+from protocol.sealed_keys import Keys, KnownPosition, encode_keys, epoch_name, proof_of
 from sim.actors.agencies import Agencies
 from sim.actors.writers import Spaced, Writers
 from sim.machines.founding import AGENCIES, Founding, key_of
@@ -177,7 +177,7 @@ class SealedWriters:
         if machine.number not in self._views or self._views[machine.number][0] != state:
             self._views[machine.number] = state, people(*state)
         rows = [row for row in ledger.kept(0, _ROWS)[0] if row.kind in SEALING]
-        return hold(self.network_id, self._views[machine.number][1]).with_rows(rows)
+        return empty_catalogue(self.network_id, self._views[machine.number][1]).with_rows(rows)
 
     def _queue_write(self, person: Person, make: "partial[Sequence[Spaced]]") -> None:
         """Have a person sign what `make` returns at their home machine, if it is idle and their key may write."""
@@ -195,7 +195,9 @@ class SealedWriters:
         catalogue = self.view(machine)
         if self._rng.randrange(3) == 0:
             return self._note_giver(
-                machine, catalogue, help_out(catalogue, ring, lacks_now(catalogue, ring), self._rng.randbytes)
+                machine,
+                catalogue,
+                draft_missing_keys(catalogue, ring, list_suppliable_keys(catalogue, ring), self._rng.randbytes),
             )
         readable = self._list_readable(person, catalogue)
         if not readable:
@@ -279,7 +281,7 @@ class SealedWriters:
         if not machine.alive or machine.outbox or not machine.ledger.authority.may_write(key):
             return
         catalogue, ring = self.view(machine), Ring(machine.key)
-        due, lacking = [], lacks(catalogue, ring)
+        due, lacking = [], schedule_missing_keys(catalogue, ring)
         still_lacking = {(machine.number, lack.scope.space, lack.asked) for lack in lacking}
         self._since = {
             lack_id: when
@@ -292,7 +294,7 @@ class SealedWriters:
             )
             due += [missing_key] if self._stage.now_ns - since >= missing_key.wait_ms * MS else []
         if due:
-            drafts = self._note_giver(machine, catalogue, help_out(catalogue, ring, due, self._rng.randbytes))
+            drafts = self._note_giver(machine, catalogue, draft_missing_keys(catalogue, ring, due, self._rng.randbytes))
             self._stage.faults["helped"] += 1
             self._writers.ask(machine, machine.key, lambda: drafts)
 
@@ -321,7 +323,7 @@ class SealedWriters:
             boxes[self._rng.choice(list(boxes))] = bytes(80)
         elif circles:
             circles[self._rng.choice(list(circles))] = bytes(80)
-        log_positions = tuple(sorted(Known(log, seq) for log, seq in catalogue.last.items()))
+        log_positions = tuple(sorted(KnownPosition(log, seq) for log, seq in catalogue.last.items()))
         offer = Keys(epoch_name(secret, scope.space), boxes, circles, made=log_positions, proof=proof_of(secret, giver))
         self.offered.append((giver, scope.space, offer.key, secret))
         self._stage.faults["offered key"] += 1
@@ -334,7 +336,7 @@ class SealedWriters:
         if not entries:
             return []
         self._stage.faults["copied key"] += 1
-        log_positions = tuple(sorted(Known(log, seq) for log, seq in catalogue.last.items()))
+        log_positions = tuple(sorted(KnownPosition(log, seq) for log, seq in catalogue.last.items()))
         return [
             (
                 "keys",

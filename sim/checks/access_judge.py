@@ -12,12 +12,12 @@ from ledger.audit.authority import AuditedStanding
 from ledger.authority.evaluate import Standing
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.encryption import prepare, read_sealed
-from ledger.compartments.key_repair import Draft, help_out, lacks, lacks_now
-from ledger.compartments.lists import crossings
+from ledger.compartments.key_repair import Draft, draft_missing_keys, list_suppliable_keys, schedule_missing_keys
+from ledger.compartments.lists import find_list_conflicts
 from ledger.compartments.ring import Ring
 from ledger.compartments.scope import compartment
-from ledger.compartments.usable_keys import good
-from ledger.entries.rows import Kept
+from ledger.compartments.usable_keys import find_good_keys
+from ledger.entries.rows import StoredEntry
 from protocol.acts import Certify
 from protocol.compartment import Addition, Definition, Grantee, Removal, parse_readers
 from protocol.entry import EntryId
@@ -89,7 +89,7 @@ class Judge:
     def _check_readers(self, machine: Machine, catalogue: Catalogue, first_catalogue: Catalogue) -> Iterable[str]:
         """Yield how a machine's view of readers and usable keys differs from the model's and the first machine's."""
         crossed = [
-            {crossing.addition.id for crossing in crossings(view, self._sealing.list)}
+            {crossing.addition.id for crossing in find_list_conflicts(view, self._sealing.list)}
             for view in (catalogue, first_catalogue)
         ]
         if crossed[0] != crossed[1]:
@@ -101,7 +101,9 @@ class Judge:
             message = f"invariant 9: machine {machine.number} finds other"
             if scope.people != self._find_final_readers(definition):
                 yield f"{message} readers of compartment {number} than were named"
-            elif good(catalogue, scope) != good(first_catalogue, compartment(first_catalogue, definition)):
+            elif find_good_keys(catalogue, scope) != find_good_keys(
+                first_catalogue, compartment(first_catalogue, definition)
+            ):
                 yield f"{message} keys of compartment {number} good"
 
     def _find_final_readers(self, definition: Definition) -> set[PublicKey]:
@@ -244,7 +246,7 @@ class Judge:
 
     @staticmethod
     def _find_openers(
-        catalogue: Catalogue, rings: Mapping[PublicKey, Ring], row: Kept, content: Content, problems: list[str]
+        catalogue: Catalogue, rings: Mapping[PublicKey, Ring], row: StoredEntry, content: Content, problems: list[str]
     ) -> set[PublicKey]:
         """Return the keys that can open an entry, and add a problem unless all get the same content."""
         contents = {key: read_sealed(catalogue, ring, row) for key, ring in rings.items()}
@@ -281,11 +283,11 @@ class Judge:
             has_repaired = False
             for ring in rings:
                 missing_keys = (
-                    lacks(with_void_keys, ring)
+                    schedule_missing_keys(with_void_keys, ring)
                     if with_void_keys.people.authority.is_node(ring.public)
-                    else lacks_now(with_void_keys, ring)
+                    else list_suppliable_keys(with_void_keys, ring)
                 )
-                rows = self._make_rows(ring.public, help_out(with_void_keys, ring, missing_keys, entropy))
+                rows = self._make_rows(ring.public, draft_missing_keys(with_void_keys, ring, missing_keys, entropy))
                 if rows:
                     catalogue, with_void_keys, has_repaired = (
                         catalogue.with_rows(rows),
@@ -296,14 +298,14 @@ class Judge:
                 return catalogue
         return None
 
-    def _make_rows(self, author: PublicKey, drafts: Iterable[Draft]) -> list[Kept]:
+    def _make_rows(self, author: PublicKey, drafts: Iterable[Draft]) -> list[StoredEntry]:
         """Turn drafts into catalogue rows by `author`, with made-up ids and seqs after all real ones."""
         rows = []
         for draft in drafts:
             self._last_made_seq += 1  # as an id, and as a seq that comes after all others
             entry_id = EntryId(self._last_made_seq.to_bytes(32, "big"))
             rows.append(
-                Kept(
+                StoredEntry(
                     0,
                     entry_id,
                     author,
@@ -320,8 +322,8 @@ class Judge:
         return rows
 
     @staticmethod
-    def _to_row(entry: Written, *, counts: bool) -> Kept:
-        return Kept(
+    def _to_row(entry: Written, *, counts: bool) -> StoredEntry:
+        return StoredEntry(
             0,
             entry.id,
             entry.key,

@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Final
 from keys.errors import LocalError, UsageError
 from node.app.core.interaction import can_ask
 from node.cli.parsing.arguments import Commands, add_parser, command, subcommands
-from node.cli.terminal.output import bold, note, print_json, room, say, table, wrapped
+from node.cli.terminal.output import bold, note, print_json, say, table, terminal_width, wrapped
 from node.text.formatting import span, when
 from node.text.i18n import _, language, use
 
@@ -451,10 +451,10 @@ def tell_scores(found: "Debrief", spoken: str) -> None:
     for outcome, state in results:
         points = f"{outcome.points:>3} / {outcome.expected.points:<3}" if outcome.is_judged else ""
         start = f"  {points:<9} {outcome.expected.by:<10} "
-        for part in wrapped(outcome.expected.say.in_(spoken), room() - len(start)):
+        for part in wrapped(outcome.expected.say.in_(spoken), terminal_width() - len(start)):
             say(start + part)
             start = " " * len(start)
-        for part in wrapped(f"{state}: {sentence(outcome)}", room() - len(start)):
+        for part in wrapped(f"{state}: {sentence(outcome)}", terminal_width() - len(start)):
             say(start + part)
     if len(results) < len(found.came):
         say("  " + _("expectations whose inject was never sent: {count}").format(count=len(found.came) - len(results)))

@@ -19,7 +19,7 @@ from sim.exercise.case import Case, Inject, Move, Text, When, spoken_in, with_id
 from sim.exercise.course import Course
 from sim.exercise.network import CHECKPOINT_S, Network, until
 from sim.exercise.remote_teams import CLOCK
-from sim.exercise.score import Came, came_of
+from sim.exercise.score import ExpectationResult, came_of
 
 BY_HAND: Final = "by-hand-"  # with a number, names an inject that the instructor improvises
 ENDED: Final = "exercise.end"  # no inject can have this name, because it contains a dot
@@ -35,7 +35,7 @@ class Conductor:
     def __init__(self, network: Network, case: Case, language: str, *, played: bool) -> None:
         self.network, self.case, self.language = network, case, language
         self.course = Course(case, played)
-        self.came: list[Came] = []
+        self.came: list[ExpectationResult] = []
         self.ids: dict[str | tuple[str, str], str] = {}
         self._sent = ""  # the last entry by a team with links, until it is seen at the instructor's node
         self._read: set[tuple[str, str]] = set()  # the injects that a scripted team has opened

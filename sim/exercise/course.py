@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 
 from sim.exercise.board import Board
 from sim.exercise.case import Case, Inject, Move
-from sim.exercise.score import Came
+from sim.exercise.score import ExpectationResult
 
 
 @dataclass(slots=True)
@@ -24,7 +24,7 @@ class Course:
     happened: dict[str, int] = field(default_factory=dict)  # inject, move or expectation -> when
     found: dict[str, int] = field(default_factory=dict)  # search -> when it first found anything
 
-    def look(self, came: Iterable[Came], board: Board) -> None:
+    def look(self, came: Iterable[ExpectationResult], board: Board) -> None:
         """Record which expectations were met and which searches have found a record."""
         for outcome in came:
             if outcome.deed is not None:

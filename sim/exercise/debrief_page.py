@@ -9,8 +9,8 @@ from node.text.i18n import _, noted
 from node.text.labels import in_words
 from protocol.zone import local
 from sim.exercise.case import Text
-from sim.exercise.debrief import Debrief, FactSpread, Happened, Knew
-from sim.exercise.score import Came
+from sim.exercise.debrief import Debrief, FactSpread, TeamKnowledge, TimelineEvent
+from sim.exercise.score import ExpectationResult
 
 _WIDTH_PX, _NAME_PX, _LANE_PX, _TOP_PX = 940, 90, 34, 20
 _MARKS: Final = (  # the field, the shape that is drawn for it, and its label
@@ -56,11 +56,11 @@ def judged(found: Debrief) -> tuple[int, int, list[str]]:
     )
 
 
-def _translated_result(outcome: Came) -> str:
+def _translated_result(outcome: ExpectationResult) -> str:
     return _(_result_label(outcome))
 
 
-def _result_label(outcome: Came) -> str:
+def _result_label(outcome: ExpectationResult) -> str:
     """Return the untranslated label of a result, such as "late" or "in time"."""
     if outcome.told_ms is None:
         return noted("not told")
@@ -95,7 +95,7 @@ def clock(time_ms: int | None) -> str:
 # -- what came ----------------------------------------------------------------------------------------
 
 
-def sentence(came: Came) -> str:
+def sentence(came: ExpectationResult) -> str:
     """Return a sentence that explains the score of one expectation."""
     limit = span(came.expected.within_ms)
     if came.told_ms is None:
@@ -138,7 +138,7 @@ def _render_scores(report: Debrief, language: str) -> str:
 # -- who knew -----------------------------------------------------------------------------------------
 
 
-def stopped(word: FactSpread, knew: Knew) -> str:
+def stopped(word: FactSpread, knew: TeamKnowledge) -> str:
     """Return why a fact did not reach one team's officers, or "" if they read it."""
     if word.deed is None:
         return _("nobody wrote it down")
@@ -231,12 +231,12 @@ def _render_timeline(report: Debrief, language: str) -> str:
     return table(head, rows, ("s", "w", "", "w"))
 
 
-def _render_opened(event: Happened) -> str:
+def _render_opened(event: TimelineEvent) -> str:
     lines = [f"{unit} {clock(time_ms) or '-'}" for unit, time_ms in event.opened_ms.items()]
     return "\n".join(f'<span class="s">{escaped(line)}</span>' for line in lines)
 
 
-def _outcome_line(came: Came, language: str) -> str:
+def _outcome_line(came: ExpectationResult, language: str) -> str:
     expectation_text: Text = came.expected.say
     when = clock(came.deed.time_ms) if came.deed is not None else _translated_result(came)
     return f"{when}  {expectation_text.in_(language)}" + (f" ({_('late')})" if came.late_ms else "")

@@ -15,7 +15,7 @@ from typing import Final
 from keys.errors import BusyError
 from node.cli.terminal.output import print_json
 from node.text.formatting import when
-from node.text.i18n import _, language, spoken, use
+from node.text.i18n import _, language, translate, use
 from protocol.charter import CONTROL
 from sim.demo_data import is_on_disk, scenario_text, seizures
 from sim.exercise.case import Case, Inject, Move, spoken_in
@@ -202,7 +202,7 @@ def _seal(network: Network, narrator: Narrator) -> bool:
         until(lambda: finds("imt-3"), _SAME_WAIT_S, "its reader finds it")
         until(lambda: network.has("imt-1", record), _SAME_WAIT_S, "the others carry it")
     except BusyError as error:
-        narrator.detail(spoken(error.told))
+        narrator.detail(translate(error.told))
         return False
     if finds("imt-1") or is_on_disk(network.nodes["imt-1"].home, INFORMANT):
         narrator.detail(_("imt-1 can read what was sealed for others"))
@@ -221,7 +221,7 @@ def _reach_every_node(network: Network, entry_ids: Sequence[str], narrator: Narr
         for unit, entry_id in product(network.nodes, entry_ids):
             until(partial(network.has, unit, entry_id), _SAME_WAIT_S, f"{unit} has {entry_id[:7]}")
     except BusyError as error:
-        narrator.detail(spoken(error.told))
+        narrator.detail(translate(error.told))
         return False
     return True
 

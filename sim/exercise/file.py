@@ -16,7 +16,7 @@ from typing import Any, Final, NoReturn
 from keys.errors import FormatError, HamkorError, LocalError, UsageError
 from keys.keyfile import KeyOwner
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.search.query import parse_query
 from node.app.forms.normalize import fill_record, fill_step
 from protocol.charter import CONTROL
@@ -90,7 +90,7 @@ class _CaseReader:
         )
         top.done()
         if not injects:
-            top.refuse("", told("nothing happens in this exercise: it has no [[inject]]"))
+            top.refuse("", translatable("nothing happens in this exercise: it has no [[inject]]"))
         teams = tuple(self._teams.values())
         case = Case(
             title,
@@ -111,7 +111,7 @@ class _CaseReader:
     def _read_start_time(self) -> int:
         begins = self._top.take("begins")
         if not isinstance(begins, datetime) or begins.tzinfo is None:
-            self._top.refuse("begins", told("this is a time with its zone, such as 2026-03-14T22:30:00+05:00"))
+            self._top.refuse("begins", translatable("this is a time with its zone, such as 2026-03-14T22:30:00+05:00"))
         return int(begins.timestamp() * 1000)
 
     def _read_agencies(self) -> None:
@@ -120,20 +120,20 @@ class _CaseReader:
             if CODE.fullmatch(name) is None or name == CONTROL:
                 part.refuse(
                     name,
-                    told(
+                    translatable(
                         "a short name has a-z, 0-9 and '-', at most 24 of them, and is not {control}", control=CONTROL
                     ),
                 )
             self._agencies[name] = part.word(name)
         if not self._agencies:
-            self._top.refuse("", told("{key} is missing", key="[agencies]"))
+            self._top.refuse("", translatable("{key} is missing", key="[agencies]"))
 
     def _read_teams(self) -> None:
         teams = self._top.part("teams")
         for unit in teams.values:
             part = teams.part(unit)
             if CODE.fullmatch(unit) is None or unit in self._agencies or unit == CONTROL:
-                part.refuse("", told("a team has a short name of its own, of a-z, 0-9 and '-'"))
+                part.refuse("", translatable("a team has a short name of its own, of a-z, 0-9 and '-'"))
             agency = part.code("agency")
             officers = part.words("officers") or (agency,)
             for name in (agency, *officers):
@@ -146,27 +146,29 @@ class _CaseReader:
             regions = part.words("regions")
             for region in regions:
                 if _REGION.fullmatch(region) is None:
-                    part.refuse("regions", told("{region} is not a region code, such as UZ-SU", region=region))
+                    part.refuse("regions", translatable("{region} is not a region code, such as UZ-SU", region=region))
             self._teams[unit] = ExerciseTeam(
                 unit, agency, part.word("title", unit), tuple(sorted(regions)), officers, admins
             )
             part.done()
         if not 1 < len(self._teams) <= TEAMS_MAX:
-            self._top.refuse("", told("an exercise has 2 to {most} teams: [teams.imt-1] and so on", most=TEAMS_MAX))
+            self._top.refuse(
+                "", translatable("an exercise has 2 to {most} teams: [teams.imt-1] and so on", most=TEAMS_MAX)
+            )
 
     # -- what happens -----------------------------------------------------------------------------
 
     def _register_name(self, part: Part, kind: str, name: str) -> str:
         """Reserve the name of an inject, expectation or move, and return it. A duplicate is refused."""
         if name in self._names:
-            part.refuse("name", told("{name} is the name of something else already", name=name))
+            part.refuse("name", translatable("{name} is the name of something else already", name=name))
         self._names[name] = (kind, part)
         return name
 
     def _read_trigger(self, part: Part) -> When:
         triggers = [key for key in ("at", "upon", "answered", "found") if part.has(key)]
         if len(triggers) != 1:
-            part.refuse("", told("say when, with one of: at, upon, answered, found"))
+            part.refuse("", translatable("say when, with one of: at, upon, answered, found"))
         wait_ms = part.span_ms("wait", "0s")
         latest_ms = part.span_ms("latest") if part.has("latest") else None
         if triggers == ["at"]:
@@ -197,7 +199,9 @@ class _CaseReader:
         when, to = self._read_trigger(part), self._read_units(part, "to")
         cut, back = self._read_units(part, "cut"), self._read_units(part, "back")
         if not to and not cut and not back:
-            part.refuse("", told("nothing happens here: name whom it is told (to), or whose links change (cut, back)"))
+            part.refuse(
+                "", translatable("nothing happens here: name whom it is told (to), or whose links change (cut, back)")
+            )
         inject = Inject(name, when, to, part.text("text", None if to else ""), cut, back)
         part.done()
         return inject
@@ -215,10 +219,10 @@ class _CaseReader:
             self._refuse_unknown(part, "by", agency, people)
         points = part.take("points", 1)
         if type(points) is not int or not 0 <= points <= 1000:
-            part.refuse("points", told("this is a whole number from 0 to 1000"))
+            part.refuse("points", translatable("this is a whole number from 0 to 1000"))
         early = part.take("early", default=False)
         if not isinstance(early, bool):
-            part.refuse("early", told("this is true or false"))
+            part.refuse("early", translatable("this is true or false"))
         expectation = Expected(
             self._register_name(part, "expect", part.code("name")),
             of,
@@ -283,7 +287,7 @@ class _CaseReader:
             if reference and reference not in self._types and not (do == "read" and reference in self._names):
                 self._refuse_unknown(part, key, reference, self._types)
         if (do not in ("add", *ACTS) and not on) or (do == "same" and not other):
-            part.refuse("", told("{key} is missing", key="other" if on else "on"))
+            part.refuse("", translatable("{key} is missing", key="other" if on else "on"))
         move = Move(
             name,
             when,
@@ -318,7 +322,7 @@ class _CaseReader:
         except HamkorError as error:
             part.refuse("type" if move.do == "add" else "step", error.told)
         for problem in problems:
-            part.refuse(f"fields.{problem.field}", told(problem.template, **problem.values))
+            part.refuse(f"fields.{problem.field}", translatable(problem.template, **problem.values))
 
     # -- what waits for what ----------------------------------------------------------------------
 
@@ -337,7 +341,9 @@ class _CaseReader:
             while wanted:
                 if wanted in seen:
                     chain = " < ".join([*seen, wanted])
-                    part.refuse("", told("this never happens, because each waits for the next: {chain}", chain=chain))
+                    part.refuse(
+                        "", translatable("this never happens, because each waits for the next: {chain}", chain=chain)
+                    )
                 seen.append(wanted)
                 next_ = after.get(wanted)
                 wanted = "" if next_ is None or next_.latest_ms is not None else next_.upon or next_.answered
@@ -346,6 +352,6 @@ class _CaseReader:
         """Raise FormatError about an unknown name, suggesting the nearest of `candidates`."""
         near = get_close_matches(word, list(candidates), 1, 0.0)
         if not near:
-            part.refuse(key, told("there is no {word} in this exercise", word=repr(word)))
+            part.refuse(key, translatable("there is no {word} in this exercise", word=repr(word)))
         values = {"word": repr(word), "near": near[0]}
-        part.refuse(key, told("there is no {word} in this exercise; the nearest is {near}", **values))
+        part.refuse(key, translatable("there is no {word} in this exercise; the nearest is {near}", **values))

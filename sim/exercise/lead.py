@@ -6,7 +6,7 @@ from typing import Final
 
 from keys.errors import HamkorError, UsageError
 from node.text.formatting import fit, span
-from node.text.i18n import _, noted, spoken
+from node.text.i18n import _, noted, translate
 from protocol.charter import CONTROL
 from protocol.zone import local
 from sim.exercise.case import Inject, Move
@@ -55,7 +55,7 @@ class Lead:
         try:
             self.tick()
         except HamkorError as error:
-            message = spoken(error.told)
+            message = translate(error.told)
             if not self.log or not self.log[-1].endswith(message):
                 self._append_log(message)
 
@@ -105,7 +105,7 @@ class Lead:
         try:
             handlers[word](rest.strip())
         except HamkorError as error:
-            self._append_log(spoken(error.told))
+            self._append_log(translate(error.told))
 
     def _pause(self, _rest: str) -> None:
         self.paused = True

@@ -8,7 +8,7 @@ from pathlib import Path
 from textwrap import wrap
 from typing import Final
 
-from node.cli.terminal.output import bold, room, say_lines
+from node.cli.terminal.output import bold, say_lines, terminal_width
 
 _COLUMNS_MAX: Final = 79
 _INDENT: Final = "   "
@@ -91,4 +91,4 @@ def program_name() -> str:
 
 
 def _width() -> int:
-    return min(room() - 1, _COLUMNS_MAX)
+    return min(terminal_width() - 1, _COLUMNS_MAX)

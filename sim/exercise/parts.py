@@ -6,7 +6,7 @@ from difflib import get_close_matches
 from typing import Any, Final, NoReturn
 
 from keys.errors import FormatError
-from keys.translatable import Told, told
+from keys.translatable import TranslatableMessage, translatable
 from sim.exercise.case import LANGUAGES, Text
 
 EVENTS_MAX: Final = 1000
@@ -61,11 +61,11 @@ class Part:
     def __init__(self, values: object, file: str, lines: Lines, table: str, at: int = 0) -> None:
         self._file, self._lines, self._table, self._at = file, lines, table, at
         if not isinstance(values, dict):
-            self.refuse("", told("this is a table, with NAME = VALUE on each line"))
+            self.refuse("", translatable("this is a table, with NAME = VALUE on each line"))
         self.values: Mapping[str, Any] = values
         self._read_keys: set[str] = set()
 
-    def refuse(self, key: str, why: Told) -> NoReturn:
+    def refuse(self, key: str, why: TranslatableMessage) -> NoReturn:
         """Raise FormatError about one key, with the file's name and the key's line."""
         what = f"{key}: " if key and "." not in key else ""  # a record's error names its own field
         line = self._lines.of(self._table, self._at, key)
@@ -80,7 +80,9 @@ class Part:
         """Yield each table of the array `[[key]]`."""
         tables = self.take(key, [])
         if not isinstance(tables, list) or len(tables) > EVENTS_MAX:
-            self.refuse(key, told("these are written as [[{key}]], at most {most} of them", key=key, most=EVENTS_MAX))
+            self.refuse(
+                key, translatable("these are written as [[{key}]], at most {most} of them", key=key, most=EVENTS_MAX)
+            )
         for index, table in enumerate(tables):
             yield Part(table, self._file, self._lines, key, index)
 
@@ -88,7 +90,7 @@ class Part:
         """Return the value of `key`, of any type. A missing key is refused unless there is a default."""
         self._read_keys.add(key)
         if key not in self.values and default is None:
-            self.refuse("", told("{key} is missing", key=key))
+            self.refuse("", translatable("{key} is missing", key=key))
         return self.values.get(key, default)
 
     def has(self, key: str) -> bool:
@@ -99,14 +101,14 @@ class Part:
         """Return the non-empty string under `key`, without surrounding space."""
         text = self.take(key, default)
         if not isinstance(text, str) or not (text.strip() or text == default):
-            self.refuse(key, told("this is a text in quotes"))
+            self.refuse(key, translatable("this is a text in quotes"))
         return text.strip()
 
     def code(self, key: str, default: str | None = None) -> str:
         """Return the short name under `key`: at most 24 of a-z, 0-9 and '-'."""
         name = self.word(key, default)
         if name and CODE.fullmatch(name) is None:
-            self.refuse(key, told("a short name has a-z, 0-9 and '-', at most 24 of them"))
+            self.refuse(key, translatable("a short name has a-z, 0-9 and '-', at most 24 of them"))
         return name
 
     def words(self, key: str) -> tuple[str, ...]:
@@ -114,7 +116,7 @@ class Part:
         texts = self.take(key, [])
         texts = [texts] if isinstance(texts, str) else texts
         if not isinstance(texts, list) or not all(isinstance(text, str) for text in texts):
-            self.refuse(key, told('this is a list, such as ["imt-1", "imt-4"]'))
+            self.refuse(key, translatable('this is a list, such as ["imt-1", "imt-4"]'))
         return tuple(dict.fromkeys(texts))
 
     def text(self, key: str, default: str | None = None) -> Text:
@@ -126,7 +128,9 @@ class Part:
             isinstance(translation, str) and translation.strip() for translation in value.values()
         )
         if not texts or not value or not value.keys() <= set(LANGUAGES):
-            self.refuse(key, told('this is a text, or one for each language: { en = "...", uz = "...", ru = "..." }'))
+            self.refuse(
+                key, translatable('this is a text, or one for each language: { en = "...", uz = "...", ru = "..." }')
+            )
         return Text({name: translation.strip() for name, translation in value.items()})
 
     def span_ms(self, key: str, default: str | None = None) -> int:
@@ -134,11 +138,11 @@ class Part:
         text = self.take(key, default)
         match = _SPAN.fullmatch(text.strip()) if isinstance(text, str) and text.strip() else None
         if match is None:
-            self.refuse(key, told('this is a length of time, such as "90s", "15m" or "1h 30m"'))
+            self.refuse(key, translatable('this is a length of time, such as "90s", "15m" or "1h 30m"'))
         days, hours, minutes, seconds = (int(digits or 0) for digits in match.groups())
         span_ms = (((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000
         if span_ms > SPAN_MAX_MS:
-            self.refuse(key, told("an exercise lasts at most {days} days", days=SPAN_MAX_MS // 86_400_000))
+            self.refuse(key, translatable("an exercise lasts at most {days} days", days=SPAN_MAX_MS // 86_400_000))
         return span_ms
 
     def done(self) -> None:
@@ -146,4 +150,4 @@ class Part:
         for key in self.values:
             if key not in self._read_keys:
                 near = get_close_matches(key, sorted(self._read_keys), 1, 0.0)
-                self.refuse(key, told("nothing here has that name; the nearest is {near}", near=near[0]))
+                self.refuse(key, translatable("nothing here has that name; the nearest is {near}", near=near[0]))

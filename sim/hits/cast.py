@@ -6,7 +6,7 @@ from typing import Final, NamedTuple, Protocol
 from keys.signing import PublicKey, SigningKey
 from ledger.compartments.people import People
 from ledger.hits.desks import AgencyDesk
-from ledger.hits.papers import Circles, Paper
+from ledger.hits.papers import Circles, HitMessage
 from protocol.acts import Certify
 from protocol.compartment import Grantee
 from protocol.entry import EntryId
@@ -63,7 +63,7 @@ class HitWorld(Protocol):
     def erase(self, agency: str, ids: Collection[EntryId]) -> None:
         """Have two keys of an agency erase these texts."""
 
-    def opened(self, reader: Actor) -> list[Paper]:
+    def opened(self, reader: Actor) -> list[HitMessage]:
         """Return the hit entries that somebody can read now."""
 
     def known_at_desk(self, agency: str) -> frozenset[EntryId | str]:

@@ -14,15 +14,15 @@ from typing import Final, NamedTuple
 from ledger.authority.council import ActEntry
 from ledger.authority.evaluate import evaluate
 from ledger.compartments.people import People, people
-from ledger.hits.clerk import Clerk
-from ledger.hits.desks import AgencyDesk, desk_at
-from ledger.hits.papers import Circles, Paper, Papers
+from ledger.hits.clerk import DeskWorker
+from ledger.hits.desks import AgencyDesk, build_desk
+from ledger.hits.papers import Circles, HitMessage, HitMessages
 from ledger.hits.turns import DeskTurn
 from protocol.acts import Act, Revoke, encode_act
 from protocol.compartment import Grantee
 from protocol.desk import DeskBody
 from protocol.entry import EntryId
-from protocol.hit import HitBody, encode_hit, kind_of
+from protocol.hit import HitBody, encode_hit, hit_kind_of
 from sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor
 from sim.hits.judge import DAY_MS, Measures
 from sim.hits.story import HitStory
@@ -52,11 +52,11 @@ class _Host:
     is_on: bool = True
     is_linked: bool = True
     is_lost: bool = False
-    outbox: list[Paper | _Notice] = field(default_factory=list)
-    inbox: list[Paper | _Notice] = field(default_factory=list)  # what waits for it to be on and linked
-    held: dict[EntryId, Paper] = field(default_factory=dict)
+    outbox: list[HitMessage | _Notice] = field(default_factory=list)
+    inbox: list[HitMessage | _Notice] = field(default_factory=list)  # what waits for it to be on and linked
+    held: dict[EntryId, HitMessage] = field(default_factory=dict)
     notices: set[_Notice] = field(default_factory=set)
-    clerk: Clerk | None = None
+    clerk: DeskWorker | None = None
     turn: DeskTurn | None = None
     wakes_ns: int | None = None
 
@@ -86,7 +86,7 @@ class DeskWorld:
         self._round_ms = {code: rng.choice((DAY_MS, DAY_MS, DAY_MS // 2)) for code in CODES}
         self._nodes = [_Host(node) for code in CODES for node in NODES[code][: rng.choice((1, 2, 2, 3))]]
         self._posts = {code: _Host(DUTY[code]) for code in CODES}
-        self._sent: list[Paper | _Notice] = []
+        self._sent: list[HitMessage | _Notice] = []
         self._notices: set[_Notice] = set()
         self._last_ms: dict[Actor, int] = {}  # dates never go back along a log
         self._losing: set[str] = set()  # the desks that lose a node in this storm
@@ -126,13 +126,13 @@ class DeskWorld:
         """Have two keys of an agency erase these texts."""
         self._announce(agency, _Notice(erased=frozenset(ids)))
 
-    def opened(self, reader: Actor) -> list[Paper]:
+    def opened(self, reader: Actor) -> list[HitMessage]:
         """Return the entries for this reader that have left their writer's machine and are not erased."""
         circle, erased = Grantee(_ROOTS[reader.agency], reader.unit), _collect_erased(self._notices)
         return [
             entry
             for entry in self._sent
-            if isinstance(entry, Paper) and circle in entry.readers and entry.id not in erased
+            if isinstance(entry, HitMessage) and circle in entry.readers and entry.id not in erased
         ]
 
     def known_at_desk(self, agency: str) -> frozenset[EntryId | str]:
@@ -254,7 +254,7 @@ class DeskWorld:
         """Create a hit entry at a host, and send it if the host is linked."""
         entry_id, time_ms = EntryId(self._rng.randbytes(32)), self._get_signing_time_ms(host, author)
         self._last_ms[author] = time_ms
-        paper = Paper(entry_id, author.key.public, time_ms, readers, kind_of(body), encode_hit(body))
+        paper = HitMessage(entry_id, author.key.public, time_ms, readers, hit_kind_of(body), encode_hit(body))
         self.stage.faults[paper.kind] += 1
         host.outbox.append(paper)
         if host.clerk is not None:
@@ -275,20 +275,20 @@ class DeskWorld:
                     if other is not host:
                         self._carry(other, entry)
 
-    def _carry(self, host: _Host, entry: Paper | _Notice) -> None:
+    def _carry(self, host: _Host, entry: HitMessage | _Notice) -> None:
         """Deliver an entry to a host after a random delay, if it is a notice or the host may read it."""
         if isinstance(entry, _Notice) or Grantee(_ROOTS[host.actor.agency], host.actor.unit) in entry.readers:
             delay_ns = self._rng.randrange(self._delay_ns) if not self.stage.calm else self._rng.randrange(3) * SECOND
             self.stage.at(delay_ns, partial(self._arrive, host, entry))
 
-    def _arrive(self, host: _Host, entry: Paper | _Notice) -> None:
+    def _arrive(self, host: _Host, entry: HitMessage | _Notice) -> None:
         if host.is_on and host.is_linked:
             self._take(host, entry)
             self._schedule_work(host, 50 * MS)
         else:
             host.inbox.append(entry)
 
-    def _take(self, host: _Host, entry: Paper | _Notice) -> None:
+    def _take(self, host: _Host, entry: HitMessage | _Notice) -> None:
         """Store an entry at a host. A notice may erase entries, and makes the host rebuild its clerk."""
         if isinstance(entry, _Notice):
             host.notices.add(entry)
@@ -307,7 +307,9 @@ class DeskWorld:
         """Return who is who, and the desks, as somebody sees them who has these notices."""
         who = _make_people(frozenset(notice.lost for notice in notices if notice.lost))
         codes = sorted(notice.desk for notice in notices if notice.desk)
-        return who, {code: desk_at(who, code, DeskBody(f"{code}-desk", "102", self._round_ms[code])) for code in codes}
+        return who, {
+            code: build_desk(who, code, DeskBody(f"{code}-desk", "102", self._round_ms[code])) for code in codes
+        }
 
     def _schedule_work(self, host: _Host, after_ns: int) -> None:
         at_ns = self.stage.now_ns + after_ns
@@ -336,11 +338,11 @@ class DeskWorld:
             self._crash(self._rng.choice((SECOND, _HOUR)), host)
         self._schedule_work(host, 10 * MS)
 
-    def _get_clerk(self, host: _Host) -> Clerk | None:
+    def _get_clerk(self, host: _Host) -> DeskWorker | None:
         """Return the node's clerk, building it from shuffled entries if needed; None if it knows of no own desk."""
         if host.clerk is None and _Notice(desk=host.actor.agency) in host.notices:
             who, desks = self._derive_people(host.notices)
-            host.clerk = Clerk(Papers(host.actor.agency, desks, who), self._measures.officer)
+            host.clerk = DeskWorker(HitMessages(host.actor.agency, desks, who), self._measures.officer)
             host.clerk.papers.take(self._rng.sample([*host.held.values()], len(host.held)))
         return host.clerk
 

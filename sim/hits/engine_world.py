@@ -13,17 +13,17 @@ from typing import Final
 
 from ledger.audit import audit_storage
 from ledger.audit.state import Options
-from ledger.compartments.catalogue import Catalogue, hold
+from ledger.compartments.catalogue import Catalogue, empty_catalogue
 from ledger.compartments.encryption import prepare
-from ledger.compartments.key_repair import Draft, help_out, lacks_now
+from ledger.compartments.key_repair import Draft, draft_missing_keys, list_suppliable_keys
 from ledger.compartments.people import People, people
 from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
 from ledger.entries.ledger import Arrived
-from ledger.hits.clerk import Clerk
-from ledger.hits.desks import DESK, AgencyDesk, desks_of
-from ledger.hits.letters import Letter
-from ledger.hits.papers import Paper, Papers, papers_of
+from ledger.hits.clerk import DeskWorker
+from ledger.hits.desks import DESK, AgencyDesk, find_desks
+from ledger.hits.letters import OutgoingHitMessage
+from ledger.hits.papers import HitMessage, HitMessages, select_hit_messages
 from ledger.hits.turns import DeskTurn
 from ledger.search.sqlite.index_rows import SEALING
 from protocol.acts import Revoke, encode_act
@@ -31,7 +31,7 @@ from protocol.compartment import hit_definition
 from protocol.desk import DeskBody, encode_desk
 from protocol.entry import Entry, EntryId
 from protocol.erasure import Erasure, encode_erasure
-from protocol.hit import HitBody, encode_hit, kind_of
+from protocol.hit import HitBody, encode_hit, hit_kind_of
 from protocol.sealed_body import contents
 from sim.actors.writers import ALL, Spaced
 from sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor
@@ -56,9 +56,9 @@ class _Reader:
     def __init__(self, actor: Actor, machine: Machine) -> None:
         self.actor, self.machine = actor, machine
         self.ring, self.turn = Ring(actor.key), DeskTurn(actor.key.public)
-        self.papers: list[Paper] = []
+        self.papers: list[HitMessage] = []
         self.desks: dict[str, AgencyDesk] = {}
-        self.clerk: Clerk | None = None
+        self.clerk: DeskWorker | None = None
         self.quiet: tuple[object, int] = (None, 0)  # with this much of the ledger, nothing is due before then
         self._basis: object = None
         self._cursor = 0
@@ -71,18 +71,21 @@ class _Reader:
         ledger = self.machine.ledger
         basis = self.machine.life, len(ledger.acts), ledger.emptied(), len(ledger.late(0, _ROWS)[0])
         if self._catalogue is None or basis != self._basis:
-            self._basis, self._catalogue = basis, hold(ledger.network_id, people(ledger.authority, ledger.acts))
+            self._basis, self._catalogue = (
+                basis,
+                empty_catalogue(ledger.network_id, people(ledger.authority, ledger.acts)),
+            )
             self._cursor, self._unopened, self._desk_entries, self.papers, self.clerk = 0, [], [], [], None
         rows = [row for row in ledger.kept(self._cursor, _ROWS)[0] if row.kind in SEALING]
         fresh, self._cursor = ledger.arrived(self._cursor, _ROWS)
         catalogue = self._catalogue = self._catalogue.with_rows(rows)
         if desk_entries := [arrival.entry for arrival in fresh if arrival.entry.kind == DESK]:
             self._desk_entries, self.clerk = [*self._desk_entries, *desk_entries], None
-            self.desks = desks_of(catalogue.people, self._desk_entries)
+            self.desks = find_desks(catalogue.people, self._desk_entries)
         sealed = [arrival for arrival in fresh if arrival.entry.kind == "sealed"]
         if any(row.kind != "sealed" for row in rows):
             sealed, self._unopened = [*self._unopened, *sealed], []
-        papers = {paper.id: paper for paper in papers_of(catalogue, open_all(catalogue, self.ring, sealed))}
+        papers = {paper.id: paper for paper in select_hit_messages(catalogue, open_all(catalogue, self.ring, sealed))}
         self._unopened += [arrival for arrival in sealed if arrival.entry.id not in papers]
         self.papers += papers.values()
         if self.clerk is not None:
@@ -151,7 +154,7 @@ class EngineWorld:
     def write(self, author: Actor, body: HitBody) -> None:
         """Have an officer seal a hit entry for their desk and their unit, once their machine runs."""
         reader, root = self._readers[author], key_of(self._world.founding.name, author.agency).public
-        self._queue_write(reader, lambda: self._seal_letters(reader, [Letter(author.readers(root), body)]))
+        self._queue_write(reader, lambda: self._seal_letters(reader, [OutgoingHitMessage(author.readers(root), body)]))
 
     def erase(self, agency: str, ids: Collection[EntryId]) -> None:
         """Have two keys of an agency erase these texts."""
@@ -159,7 +162,7 @@ class EngineWorld:
         for machine, signer in self._world.agencies.elders(ALL.index(agency)):
             self._world.writers.ask(machine, signer, lambda: [("erasure", body, ())])
 
-    def opened(self, reader: Actor) -> list[Paper]:
+    def opened(self, reader: Actor) -> list[HitMessage]:
         """Return the hit entries that somebody's own key decrypts at their machine."""
         self._readers[reader].follow()
         return self._readers[reader].papers
@@ -216,7 +219,9 @@ class EngineWorld:
         """Return what a desk's node signs now: its letters if it is its turn, and otherwise keys that others lack."""
         world, machine, catalogue = self._world, reader.machine, reader.follow()
         if reader.clerk is None:
-            reader.clerk = Clerk(Papers(reader.actor.agency, reader.desks, catalogue.people), self._measures.officer)
+            reader.clerk = DeskWorker(
+                HitMessages(reader.actor.agency, reader.desks, catalogue.people), self._measures.officer
+            )
             reader.clerk.papers.take(reader.papers)
         log, wall_ms = machine.ledger.log(reader.ring.public), world.now(machine).wall_ms
         now_ms = max(wall_ms, 0 if log is None else log.time_ms)
@@ -226,14 +231,16 @@ class EngineWorld:
             return self._seal_letters(reader, letters)
         wait_ms = wait_ms or reader.clerk.next_ms(now_ms) - wall_ms
         reader.quiet = (machine.life, machine.ledger.arrival()), world.now_ns + wait_ms * MS
-        return help_out(catalogue, reader.ring, lacks_now(catalogue, reader.ring), self._rng.randbytes)
+        return draft_missing_keys(
+            catalogue, reader.ring, list_suppliable_keys(catalogue, reader.ring), self._rng.randbytes
+        )
 
-    def _seal_letters(self, reader: _Reader, letters: Iterable[Letter]) -> list[Draft]:
+    def _seal_letters(self, reader: _Reader, letters: Iterable[OutgoingHitMessage]) -> list[Draft]:
         """Seal letters into drafts. Stop after a compartment that needed a new key, since the next must know of it."""
         catalogue, drafts = reader.follow(), list[Draft]()
         for readers, group in groupby(letters, lambda letter: letter.readers):
             encryptor = prepare(catalogue, reader.ring, hit_definition(readers), self._rng.randbytes)
-            texts = [contents(kind_of(body), (), encode_hit(body)) for _, body in group]
+            texts = [contents(hit_kind_of(body), (), encode_hit(body)) for _, body in group]
             self._world.faults.update(text.kind for text in texts)
             drafts += [*encryptor.drafts, *map(encryptor.seal, texts)]
             if encryptor.drafts:

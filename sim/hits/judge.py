@@ -11,8 +11,8 @@ from itertools import permutations
 from typing import Final, NamedTuple
 
 from keys.signing import PublicKey
-from ledger.hits.papers import Paper
-from ledger.hits.standing import TargetStanding
+from ledger.hits.papers import HitMessage
+from ledger.hits.standing import TargetStatus
 from protocol.entry import EntryId
 from protocol.hit import AnswerBody, HeardBody, Progress, QuestionBody, parse_hit
 from sim.hits.cast import Actor
@@ -65,7 +65,7 @@ def may_meet(asker: Wish, holder: Wish) -> bool:
 class HitJudge:
     """Compares what units are shown about each target with the model. Violations are sentences."""
 
-    def __init__(self, wishes: Iterable[Wish], shown: Mapping[EntryId, TargetStanding]) -> None:
+    def __init__(self, wishes: Iterable[Wish], shown: Mapping[EntryId, TargetStatus]) -> None:
         self._wishes = [wish for wish in wishes if wish.id is not None]
         self._shown = {wish: shown[wish.id] for wish in self._wishes if wish.id is not None and wish.id in shown}
         self.hits = 0  # pairs that had to meet
@@ -109,7 +109,7 @@ class HitJudge:
                 self.hits += 1
                 yield from self._check_pair_is_told(asker, holder, is_round_over=not before_round)
 
-    def hasty(self, papers: Iterable[Paper]) -> Iterator[str]:
+    def hasty(self, papers: Iterable[HitMessage]) -> Iterator[str]:
         """Yield a violation if a unit heard "done" without the hit, although that desk had long kept the target."""
         done, namings = defaultdict[tuple[EntryId | None, str], list[int]](list), defaultdict[str, set[EntryId]](set)
         for paper in papers:
@@ -162,7 +162,7 @@ def _describe_caller(wish: Wish) -> tuple[object, ...]:
 
 
 def beyond_measure(
-    papers: Iterable[Paper],
+    papers: Iterable[HitMessage],
     wishes: Iterable[Wish],
     agreed: frozenset[EntryId],
     agency_of: Mapping[PublicKey, str],

@@ -21,7 +21,7 @@ _PURE: Final = (
     (question, "unblind"),
     (question, "evaluate"),
     (question, "blind"),
-    (question, "scalar"),
+    (question, "derive_scalar"),
     (papers, "parse_hit"),
     (judge, "parse_hit"),
     (story, "parse_hit"),
@@ -56,7 +56,7 @@ def _patch_for_simulation(measures: Measures) -> Iterator[None]:
     try:
         for module, name, function in real:
             setattr(module, name, cached[function])
-        with patch.multiple(answers, ASKED_MEASURE=measures.asked, KEPT_MEASURE=measures.kept):
+        with patch.multiple(answers, ASKED_QUOTA=measures.asked, KEPT_QUOTA=measures.kept):
             yield
     finally:
         for module, name, function in real:

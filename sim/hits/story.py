@@ -6,8 +6,8 @@ from random import Random
 from typing import Final
 
 from ledger.hits.forms import read_selector
-from ledger.hits.papers import Paper, Papers
-from ledger.hits.standing import TargetStanding, standings
+from ledger.hits.papers import HitMessage, HitMessages
+from ledger.hits.standing import TargetStatus, list_target_statuses
 from protocol.entry import EntryId
 from protocol.hit import KEEP, ONCE, SILENT, OrderBody, Progress, TargetBody, parse_hit
 from sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor, HitWorld
@@ -62,7 +62,7 @@ class HitStory:
         papers = self._load_papers(DUTY[agency])
         targets = [
             standing_row.target
-            for standing_row in standings(papers)
+            for standing_row in list_target_statuses(papers)
             if standing_row.progress[agency] == Progress.WAITS and standing_row.target.body.why not in self._refused
         ]
         ids = {
@@ -110,18 +110,18 @@ class HitStory:
         world.write(officer, TargetBody(tuple(map(_selector, texts)), mode, why))
         return wish
 
-    def _drop(self, officer: Actor, standing: TargetStanding) -> None:
+    def _drop(self, officer: Actor, standing: TargetStatus) -> None:
         self._world.stage.count("drop", f"{officer.name} drops {standing.target.body.why}")
         self._world.write(officer, OrderBody(drop=(standing.target.id,)))
 
-    def _erase(self, officer: Actor, standing: TargetStanding) -> None:
+    def _erase(self, officer: Actor, standing: TargetStatus) -> None:
         for paper in self._world.opened(officer):
             self._learn(paper)
         self._wishes[standing.target.body.why].is_erased = True
         self._world.stage.count("erase", f"{officer.agency} erases {standing.target.body.why}")
         self._world.erase(officer.agency, {standing.target.id, *standing.questions})
 
-    def _learn(self, paper: Paper) -> None:
+    def _learn(self, paper: HitMessage) -> None:
         """Tell the model the id and time with which a target or a drop was signed."""
         body = parse_hit(paper.kind, paper.body) if paper.kind in ("target", "order") else None
         if isinstance(body, TargetBody):
@@ -130,12 +130,12 @@ class HitStory:
             if isinstance(body, OrderBody) and wish.id in body.drop:
                 wish.drops[paper.id] = paper.time_ms
 
-    def _load_papers(self, reader: Actor) -> Papers:
+    def _load_papers(self, reader: Actor) -> HitMessages:
         who, desks = self._world.people()
-        papers = Papers(reader.agency, desks, who)
+        papers = HitMessages(reader.agency, desks, who)
         papers.take(self._world.opened(reader))
         return papers
 
-    def _list_shown_targets(self, officer: Actor) -> list[TargetStanding]:
+    def _list_shown_targets(self, officer: Actor) -> list[TargetStatus]:
         """Return the targets that an officer can read, each with its answers."""
-        return standings(self._load_papers(officer))
+        return list_target_statuses(self._load_papers(officer))

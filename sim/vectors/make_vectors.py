@@ -87,7 +87,7 @@ from protocol.message import (
 )
 from protocol.reconcile import ANSWER, FINGERPRINT, LIST, SKIP, Head, HeadIndex, HeadPrint, Range, cut
 from protocol.version import Version, encode_version
-from sim.vectors.audit.audit import audits
+from sim.vectors.audit.audit import make_audit_vectors
 from sim.vectors.audit.proof import proofs
 from sim.vectors.fixtures.vector_cast import (
     CARDS,
@@ -108,34 +108,34 @@ from sim.vectors.fixtures.vector_cast import (
     plain,
     seeded,
 )
-from sim.vectors.formats.answer import answers
-from sim.vectors.formats.bound import bounds
+from sim.vectors.formats.answer import make_answer_vectors
+from sim.vectors.formats.bound import make_bound_vectors
 from sim.vectors.formats.checkpoint import attesting_bodies, checkpoints, tree_proofs
 from sim.vectors.formats.compartment import compartments
 from sim.vectors.formats.edge import EDGES
 from sim.vectors.formats.file import heads, key_files, marks, sealed_files
-from sim.vectors.formats.hit import hits
+from sim.vectors.formats.hit import make_hit_vectors
 from sim.vectors.formats.reading import readings
-from sim.vectors.formats.stick import sticks
+from sim.vectors.formats.stick import make_stick_vectors
 from sim.vectors.formats.text import texts, visits
-from sim.vectors.network.duty import duties
-from sim.vectors.network.fleet import fleets
-from sim.vectors.network.handshake import handshakes
-from sim.vectors.network.link import links
-from sim.vectors.network.outlook import outlooks
-from sim.vectors.network.stop import stops
-from sim.vectors.network.transfer import transfers
-from sim.vectors.network.upgrade import upgrades
-from sim.vectors.rules.authority import all_ledgers
+from sim.vectors.network.duty import make_duty_vectors
+from sim.vectors.network.fleet import make_fleet_vectors
+from sim.vectors.network.handshake import make_handshake_vectors
+from sim.vectors.network.link import make_link_vectors
+from sim.vectors.network.outlook import make_outlook_vectors
+from sim.vectors.network.stop import make_stop_vectors
+from sim.vectors.network.transfer import make_transfer_vectors
+from sim.vectors.network.upgrade import make_upgrade_vectors
+from sim.vectors.rules.authority import make_ledger_vectors
 from sim.vectors.rules.document import documents
-from sim.vectors.rules.erasing import erasings
-from sim.vectors.rules.erasure import erasures
-from sim.vectors.rules.event import events
-from sim.vectors.rules.handing import handings
-from sim.vectors.rules.opened import openings
-from sim.vectors.rules.readers import readerships
-from sim.vectors.rules.unit import units
-from sim.vectors.rules.workflow import workflows
+from sim.vectors.rules.erasing import make_erasing_vectors
+from sim.vectors.rules.erasure import make_erasure_vectors
+from sim.vectors.rules.event import make_event_vectors
+from sim.vectors.rules.handing import make_handing_vectors
+from sim.vectors.rules.opened import make_opened_vectors
+from sim.vectors.rules.readers import make_readers_vectors
+from sim.vectors.rules.unit import make_unit_vectors
+from sim.vectors.rules.workflow import make_workflow_vectors
 
 FOLDER: Final = Path(__file__).parents[2] / "protocol" / "vectors"
 SPEC: Final = FOLDER.parent / "SPEC.md"
@@ -969,17 +969,52 @@ def bundles() -> tuple[str, list[Case], list[Case]]:
 
 
 FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
-    "act": acts, "answer": answers, "audit": audits, "bound": bounds, "upgrade": upgrades,
-    "body": bodies, "bundle": bundles, "card": cards, "chain": chains, "charter": charters,
-    "checkpoint": checkpoints, "codec": codec, "compartment": compartments, "document": documents,
-    "entry": entries, "erasing": erasings, "erasure": erasures, "event": events, "fleet": fleets, "frame": frames,
-    "handing": handings, "heads": heads, "hit": hits, "keyfile": key_files, "ledger": all_ledgers,
-    "link": links, "mark": marks,
-    "duty": duties, "handshake": handshakes, "opened": openings, "outlook": outlooks,
-    "merkle": merkle, "message": messages, "proof": proofs, "readers": readerships, "reading": readings,
-    "reconcile": reconcile, "sealed_file": sealed_files, "stick": sticks, "stop": stops,
-    "text": texts, "transfer": transfers, "unit": units, "visit": visits, "workflow": workflows,
-}  # fmt: skip
+    "act": acts,
+    "answer": make_answer_vectors,
+    "audit": make_audit_vectors,
+    "bound": make_bound_vectors,
+    "upgrade": make_upgrade_vectors,
+    "body": bodies,
+    "bundle": bundles,
+    "card": cards,
+    "chain": chains,
+    "charter": charters,
+    "checkpoint": checkpoints,
+    "codec": codec,
+    "compartment": compartments,
+    "document": documents,
+    "entry": entries,
+    "erasing": make_erasing_vectors,
+    "erasure": make_erasure_vectors,
+    "event": make_event_vectors,
+    "fleet": make_fleet_vectors,
+    "frame": frames,
+    "handing": make_handing_vectors,
+    "heads": heads,
+    "hit": make_hit_vectors,
+    "keyfile": key_files,
+    "ledger": make_ledger_vectors,
+    "link": make_link_vectors,
+    "mark": marks,
+    "duty": make_duty_vectors,
+    "handshake": make_handshake_vectors,
+    "opened": make_opened_vectors,
+    "outlook": make_outlook_vectors,
+    "merkle": merkle,
+    "message": messages,
+    "proof": proofs,
+    "readers": make_readers_vectors,
+    "reading": readings,
+    "reconcile": reconcile,
+    "sealed_file": sealed_files,
+    "stick": make_stick_vectors,
+    "stop": make_stop_vectors,
+    "text": texts,
+    "transfer": make_transfer_vectors,
+    "unit": make_unit_vectors,
+    "visit": visits,
+    "workflow": make_workflow_vectors,
+}
 
 
 def render(about: str, valid: Iterable[Case], refused: Iterable[Case]) -> str:

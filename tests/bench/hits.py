@@ -27,7 +27,7 @@ class _Holder:
         targets = [self.desks.ask("scc-a", f"01A{number:05}BC", mode=KEEP) for number in range(kept)]
         for at in range(0, kept, 4000):
             self.desks.agree("scc-duty", *targets[at : at + 4000])
-        with patch.object(answers, "KEPT_MEASURE", kept):
+        with patch.object(answers, "KEPT_QUOTA", kept):
             self.keeping_s = _processor_s(self.desks.settle)
         self.desks.settle(DAY_MS)
         self.sizes: list[int] = []

@@ -12,8 +12,8 @@ from keys.entropy import system_entropy
 from keys.keyfile import KeyOwner, create_key_file
 from keys.mark import Mark, mark_path
 from keys.signing import SigningKey
-from ledger.compartments.catalogue import hold
-from ledger.compartments.encryption import Pen, prepare
+from ledger.compartments.catalogue import empty_catalogue
+from ledger.compartments.encryption import Encryptor, prepare
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring
 from ledger.entries.ledger import Ledger, load
@@ -134,14 +134,14 @@ class _World:
             return self._size / (timed(lambda: follow(lambda: reader.follow(ledger))) if self._pen else plain)
 
 
-def _pen(ledger: Ledger, author: SigningKey) -> Pen:
+def _pen(ledger: Ledger, author: SigningKey) -> Encryptor:
     """Seals for the author's own unit."""
     who = people(ledger.authority, ledger.acts)
-    held = hold(ledger.network_id, who).with_rows(ledger.kept(0, BATCH)[0])
+    held = empty_catalogue(ledger.network_id, who).with_rows(ledger.kept(0, BATCH)[0])
     return prepare(held, Ring(author), definition([who.circles(author.public)[0]]), system_entropy)
 
 
-def _drafts(pen: Pen | None, numbers: range, *, first: bool = False) -> tuple[list[Draft], list[bytes | None]]:
+def _drafts(pen: Encryptor | None, numbers: range, *, first: bool = False) -> tuple[list[Draft], list[bytes | None]]:
     """Reports, and where they are sealed; the first time with the keys."""
     if pen is None:
         return [("record", report(at), ()) for at in numbers], []

@@ -17,8 +17,8 @@ import pytest
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.daemon.links.fleet_size import checkpoint_interval_s
-from node.engine.events import Send, Surveyed
-from node.engine.link_choice import LINKS, Census
+from node.engine.events import FleetChanged, Send
+from node.engine.link_choice import LINKS, FleetSummary
 from node.engine.settings import EngineSettings
 from protocol.body import encode_record
 from protocol.frame import encode_frame
@@ -128,7 +128,7 @@ def _packet_bytes(namespace: str) -> int:
 
 def fleet(bench: Bench) -> None:
     """What 60 simulated nodes send, with checkpoints over without."""
-    interval_s = checkpoint_interval_s(CHECKPOINT_S, Census(running=_FLEET))
+    interval_s = checkpoint_interval_s(CHECKPOINT_S, FleetSummary(running=_FLEET))
     without, ours, fixed = (fleet_cost(_FLEET, every_s) for every_s in (0, interval_s, CHECKPOINT_S))
     bench.table.add(Row(
         "fleet", f"{_FLEET} nodes, somebody writes every 30 s", ours / 1000, "KB/h, each", without / 1000,
@@ -154,7 +154,7 @@ def fleet_cost(nodes: int, attest_every_s: int, minutes: int = 0) -> float:
 
     keys = frozenset(machine.key.public for machine in world.machines)
     for machine in world.machines:
-        world.feed(machine, Surveyed(keys))
+        world.feed(machine, FleetChanged(keys))
     work(max(5 * MINUTE, 2 * attest_every_s * SECOND))
     world.links.carry, began_ns = counting, world.now_ns  # type: ignore[method-assign]
     work(began_ns + (minutes * MINUTE or max(10 * MINUTE, attest_every_s * SECOND)))

@@ -12,10 +12,10 @@ from typing import cast
 
 from keys.errors import UsageError
 from keys.sealing import Secret
-from ledger.hits.desks import desk_at
+from ledger.hits.desks import build_desk
 from ledger.hits.forms import read_selector
 from ledger.hits.letters import round_bytes
-from ledger.hits.papers import Circles, Paper
+from ledger.hits.papers import Circles, HitMessage
 from ledger.hits.turns import DeskTurn
 from ledger.search.language.folding import fold
 from ledger.search.language.sounds import sounds
@@ -26,7 +26,6 @@ from protocol.hit import (
     ONCE,
     SILENT,
     AnswerBody,
-    AskedAs,
     DeskReply,
     Evaluation,
     HeardBody,
@@ -35,6 +34,7 @@ from protocol.hit import (
     OrderBody,
     Progress,
     TargetBody,
+    TargetQuestion,
     parse_hit,
 )
 from protocol.question import proof_of_hit
@@ -91,7 +91,7 @@ class Scene(Desks):
     def set_up(self, agencies: Collection[str]) -> None:
         super().set_up(agencies)
         said = {code: DeskBody(f"{code}-desk", "+998 71 000", round_ms=ROUND_MS) for code in self.desks}
-        self.desks = {code: desk_at(self.who, code, body) for code, body in said.items()}
+        self.desks = {code: build_desk(self.who, code, body) for code, body in said.items()}
         people = [
             {"name": one.name, "agency": code, "rank": one.rank, "unit": one.unit, "key": public.hex(),
              "member": one.unit != said[code].unit or public in self.desks[code].members}
@@ -101,7 +101,7 @@ class Scene(Desks):
         desks = {code: {"unit": body.unit, "round_ms": body.round_ms} for code, body in said.items()}
         self.steps.append({"desks": desks, "people": people})
 
-    def entry(self, paper: Paper) -> Case:
+    def entry(self, paper: HitMessage) -> Case:
         parts = re.split(rb"(\x00{33,})", paper.body)
         return {
             "id": paper.id.hex(), "kind": paper.kind, "author": NAMES[paper.author], "time_ms": paper.time_ms,
@@ -412,7 +412,7 @@ def impostors(scene: Scene) -> None:
         scene.write(author, scene.readers("mia-a"), target)
     assert scene.turn("mia") == 0
     asked = scene.ask("mia-a", B)
-    scene.write("mia-duty", scene.readers("mia-a"), HeardBody((AskedAs(asked, EntryId(bytes(32))),)))
+    scene.write("mia-duty", scene.readers("mia-a"), HeardBody((TargetQuestion(asked, EntryId(bytes(32))),)))
     assert scene.turn("mia") == 1
     question = parse_hit("question", scene.papers[-1].body)
     scene.erase(scene.last("question"))

@@ -18,7 +18,7 @@ from keys.errors import BusyError, FormatError
 from keys.sealing import derived, encrypt
 from keys.signing import PublicKey
 from ledger.audit import audit_bundle
-from ledger.entries.capped_logs import capped_logs
+from ledger.entries.capped_logs import find_capped_logs
 from ledger.entries.ledger import create
 from ledger.proof.verdict import verify_file
 from ledger.records.document import fold
@@ -37,7 +37,7 @@ from protocol.frame import Run, decode_frame, encode_frame, sign_run
 from protocol.limits import FRAME_BYTES_TARGET
 from protocol.message import Frame
 from protocol.reconcile import Head, HeadIndex
-from protocol.stick import box_pad, largest_file, open_stick
+from protocol.stick import box_pad, largest_file_size, open_stick
 from protocol.stick_word import unpack_words
 from protocol.verify_proof import check
 from protocol.visit import open_answer
@@ -101,7 +101,7 @@ def check_council(case: Case, _folder: Path) -> None:
             assert (standing and standing.rank) == rank
             assert (log.size if log else 0, ledger.heads.get(key).size) == (size, announced)
             assert name in stage["capped"] or (log.held if log else 0) == announced
-        assert [one.standing.name for one in capped_logs(ledger)] == stage["capped"]
+        assert [one.standing.name for one in find_capped_logs(ledger)] == stage["capped"]
     assert audit_bundle(BytesIO(bundle_of(case)), CHARTER).root == ledger.root()
 
 
@@ -203,7 +203,7 @@ def check_words(case: Case, _folder: Path) -> None:
 
 
 def check_room(case: Case, _folder: Path) -> None:
-    assert largest_file(case["room_bytes"]) == case["file_bytes"]
+    assert largest_file_size(case["room_bytes"]) == case["file_bytes"]
 
 
 CHECKS: dict[str, Callable[[Case, Path], None]] = {

@@ -3,7 +3,7 @@
 import pytest
 
 from keys.errors import FormatError
-from keys.sealing import SealingPair, SealingPublic, Secret, carry, seal_secret, sealing_public
+from keys.sealing import SealingPair, SealingPublic, Secret, mask_secret, seal_secret, sealing_public
 from keys.signing import PublicKey, SigningKey
 from protocol.compartment import (
     Definition,
@@ -15,7 +15,7 @@ from protocol.compartment import (
     parse_readers,
 )
 from protocol.entry import NetworkId
-from protocol.grant import encode_grant, handed_keys, parse_grant
+from protocol.grant import encode_grant, parse_grant, split_granted_keys
 from protocol.sealed_body import Content, body_key, context_of, epoch_of, open_content
 from protocol.sealed_keys import circle_pair, encode_keys, epoch_name, parse_keys, proof_of
 from protocol.team import encode_team, parse_team
@@ -48,7 +48,7 @@ def made(case: Case) -> str:
             return (seal_secret(secret, giver, SealingPublic(raw(case, "public"))) or b"").hex()
         case _:
             under, giver = Secret(raw(case, "under")), PublicKey(raw(case, "giver"))
-            return carry(Secret(raw(case, "secret")), under, giver, raw(case, "key")).hex()
+            return mask_secret(Secret(raw(case, "secret")), under, giver, raw(case, "key")).hex()
 
 
 WHAT = {"space": "space", "circle": "space", "sealing": "public", "pair": "public", "epoch": "epoch"}
@@ -142,7 +142,7 @@ def handed(case: Case, body: bytes) -> bytes:
     assert encode_grant(grant) == body
     content = read(case, grant.keys)
     assert isinstance(content, Content)
-    return b"".join(handed_keys(grant, content).values())
+    return b"".join(split_granted_keys(grant, content).values())
 
 
 @pytest.mark.parametrize("case", cases("valid", "grant"))

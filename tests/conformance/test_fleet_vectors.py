@@ -17,7 +17,7 @@ from node.daemon.links.dialer import Dialler
 from node.daemon.links.fleet_size import checkpoint_interval_s, stated_interval_s
 from node.engine import events
 from node.engine.engine import Engine
-from node.engine.link_choice import Census, LinkChoice
+from node.engine.link_choice import FleetSummary, LinkChoice
 from node.files.store import FileStore
 from node.home.layout import whole_address
 from protocol.message import FULL, Bye, Hello, Message, NodeCall, Routes, encode_message, read_message
@@ -44,9 +44,9 @@ class Node:
     def __init__(self, metered: str = "G", links: int = 0) -> None:
         self.engine = Engine(KEYS["N"], imported(bytes.fromhex(CASES[0]["hex"])), Random(0))
         self.choice = LinkChoice(self.engine, links, (), ())
-        self.choice.census = Census(NODES, len(NODES), NODES, frozenset(KEYS[name] for name in metered))
+        self.choice.census = FleetSummary(NODES, len(NODES), NODES, frozenset(KEYS[name] for name in metered))
         self.outputs: list[events.Output] = []
-        self.handle(events.Surveyed(NODES, self.choice.census.metered))
+        self.handle(events.FleetChanged(NODES, self.choice.census.metered))
 
     def handle(self, event: events.Event, ms: int = 0) -> None:
         self.outputs += self.engine.handle(event, at(ms))
@@ -73,7 +73,7 @@ class Node:
     def ends(self, ms: int) -> str:
         """End the links that can be spared, as the dialler does."""
         ended = ""
-        while (peer := self.choice.to_end(at(ms))) is not None:
+        while (peer := self.choice.choose_to_close(at(ms))) is not None:
             self.handle(events.PeerDown(peer, "spare"), ms)
             ended += NAMES[peer]
         return ended
@@ -115,7 +115,7 @@ def test_who_is_left_alone(case: Case) -> None:
         node.links(KEYS[name])
     for name in case["full"]:
         node.is_turned_away(KEYS[name])
-    chosen = node.choice.to_dial(node.due(), (), at(1000 * case["after_s"]))
+    chosen = node.choice.choose_to_dial(node.due(), (), at(1000 * case["after_s"]))
     assert "".join(sorted(NAMES[key] for key in chosen)) == case["dials"]
 
 
@@ -124,7 +124,7 @@ def test_who_is_looked_for(case: Case) -> None:
     node = with_all_links(case, case["routes"])
     for name in case["full"]:
         node.is_turned_away(KEYS[name])
-    dialled = {key for ms in range(0, 1_800_000, 10_000) for key in node.choice.to_dial(node.due(), (), at(ms))}
+    dialled = {key for ms in range(0, 1_800_000, 10_000) for key in node.choice.choose_to_dial(node.due(), (), at(ms))}
     assert "".join(sorted(NAMES[key] for key in dialled)) == case["dials"]
 
 
@@ -144,8 +144,8 @@ def test_how_long_links_for_files_last(case: Case) -> None:
     node = with_all_links(case, "ACDEFG")
     callers = {KEYS.get(name) or MORE[name]: name for name in case["callers"]}
     for key in callers:
-        node.choice.wish(key, at(0))
-    for key in node.choice.to_dial(dict.fromkeys(callers, 0), (), at(0)):
+        node.choice.request_link(key, at(0))
+    for key in node.choice.choose_to_dial(dict.fromkeys(callers, 0), (), at(0)):
         node.links(key)
         node.choice.used(key, at(1000 * case["used_s"]))
     node.ends(1000 * case["at_s"])
@@ -186,11 +186,11 @@ def test_what_follows_from_a_call(case: Case, tmp_path: Path, monkeypatch: pytes
 
     def wish(key: PublicKey, now: events.Now) -> bool:
         done.append(f"dials {names[key]}")
-        return LinkChoice.wish(node.choice, key, now)
+        return LinkChoice.request_link(node.choice, key, now)
 
-    monkeypatch.setattr(node.choice, "wish", wish)
+    monkeypatch.setattr(node.choice, "request_link", wish)
     monkeypatch.setattr(calls, "now", lambda: at(1000 * clock.current_time()))
-    caller = calls.Calls(node.engine, node.choice, files, send, lambda: done.append("attests"), Random(0))
+    caller = calls.RemoteRequests(node.engine, node.choice, files, send, lambda: done.append("attests"), Random(0))
 
     async def play() -> None:
         for step in case["steps"]:
@@ -208,6 +208,6 @@ def test_what_follows_from_a_call(case: Case, tmp_path: Path, monkeypatch: pytes
 
 @cases("interval")
 def test_interval_of_checkpoints(case: Case) -> None:
-    census = Census(running=case["nodes"], has_older=case["older"])
+    census = FleetSummary(running=case["nodes"], has_older=case["older"])
     assert checkpoint_interval_s(case["setting_s"], census) == case["interval_s"]
     assert stated_interval_s(case["setting_s"], census) == case["stated_s"]

@@ -7,14 +7,14 @@ from typing import Any
 import pytest
 from nacl.bindings import crypto_core_ed25519_from_uniform
 
-from keys.code_names import point_of
+from keys.code_names import hash_to_point
 from keys.errors import FormatError
 from keys.sealing import Secret
 from ledger.compartments.people import people
 from ledger.compartments.teams import entries
-from ledger.hits.clerk import Clerk
-from ledger.hits.desks import DESK, desks_of
-from ledger.hits.papers import Paper
+from ledger.hits.clerk import DeskWorker
+from ledger.hits.desks import DESK, find_desks
+from ledger.hits.papers import HitMessage
 from protocol.desk import encode_desk, parse_desk
 from protocol.entry import EntryId
 from protocol.hit import (
@@ -25,7 +25,7 @@ from protocol.hit import (
     Progress,
     QuestionBody,
     encode_hit,
-    kind_of,
+    hit_kind_of,
     parse_hit,
 )
 from protocol.question import DeskKey
@@ -53,7 +53,7 @@ def test_libsodium_maps_as_it_did(case: Any) -> None:
 
 @pytest.mark.parametrize("case", of_kind("code name"))
 def test_code_name(case: Any) -> None:
-    assert point_of(case["form"].encode()).hex() == case["point"]
+    assert hash_to_point(case["form"].encode()).hex() == case["point"]
     assert DeskKey(Secret(unhex(case["secret"]))).code_name(case["form"]).hex() == case["hex"]
 
 
@@ -84,7 +84,7 @@ class Scene:
         self.desks.world.certify("mia", key("asker"), "officer", name, unit)
         self.desks.set_up(("mia", "scc"))
         self.own, self.other = (self.desks.desks[code] for code in ("mia", "scc"))
-        self.clerk: Clerk = self.desks.clerks["mia"]
+        self.clerk: DeskWorker = self.desks.clerks["mia"]
         self.take("mia-1", NamingBody(Secret(unhex(case["secret"])), self.own.without))
         self.target = parse_hit("target", unhex(case["target"]))
 
@@ -92,7 +92,9 @@ class Scene:
         is_shared = isinstance(body, QuestionBody | AnswerBody)
         readers = tuple(sorted({self.own.circle, self.other.circle if is_shared else self.own.circle}))
         known = EntryId(known or self.desks.random.randbytes(32))
-        self.clerk.papers.take([Paper(known, key(author), self.now_ms, readers, kind_of(body), encode_hit(body))])
+        self.clerk.papers.take(
+            [HitMessage(known, key(author), self.now_ms, readers, hit_kind_of(body), encode_hit(body))]
+        )
         return known
 
     def ask(self, known: bytes = b"") -> QuestionBody:
@@ -109,7 +111,7 @@ def test_these_desks_hold(case: Any) -> None:
     assert case["desks"] == {
         code: {"unit": desk.said.unit, "phone": desk.said.phone, "members": sorted(map(bytes.hex, desk.members)),
                "nodes": sorted(map(bytes.hex, desk.nodes))}
-        for code, desk in desks_of(people(ledger.authority, ledger.acts), entries(ledger, DESK)).items()
+        for code, desk in find_desks(people(ledger.authority, ledger.acts), entries(ledger, DESK)).items()
     }  # fmt: skip
 
 

@@ -11,9 +11,9 @@ import pytest
 
 from keys.errors import UsageError
 from keys.signing import PublicKey, SigningKey
-from ledger.compartments.shared_node import unshown_spaces
+from ledger.compartments.shared_node import find_hidden_spaces
 from node.app.reading.store import open_reader, write_bundle
-from node.app.sealing.parse_readers import directory_of
+from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import write_sealed
 from node.client import open_node
 from node.client.sealed_access import fetch
@@ -44,11 +44,11 @@ def test_whom_a_unit_means_and_what_its_node_opens(case: Case, tmp_path: Path) -
     with open_node(home) as node:
         sealed = fetch(home, node)
         if "readers" in case:
-            directory = directory_of(sealed, node, PublicKey(bytes.fromhex(case["author"])))
+            directory = build_directory(sealed, node, PublicKey(bytes.fromhex(case["author"])))
             readers, lists = directory.resolve([case["unit"]])
             assert (sorted([one.agency.hex(), one.unit] for one in readers), lists) == (case["readers"], [])
         else:
-            opened = sealed.held.epochs.keys() - unshown_spaces(sealed.held, PublicKey(bytes.fromhex(case["node"])))
+            opened = sealed.held.epochs.keys() - find_hidden_spaces(sealed.held, PublicKey(bytes.fromhex(case["node"])))
             assert [space.hex() for space in opened] == [case["space"]] * case["opens"]
 
 

@@ -70,9 +70,9 @@ class Stage:
             self._handle(events.Submitted(0, decode_frame(bytes.fromhex(event["write"]))))
         elif "fleet" in event:
             nodes, metered = (frozenset(KEYS[node] for node in event[name]) for name in ("fleet", "metered"))
-            self._handle(events.Surveyed(nodes, metered))
+            self._handle(events.FleetChanged(nodes, metered))
         elif "unwell" in event:
-            self._handle(events.TroublesChanged(frozenset(event["unwell"])))
+            self._handle(events.FaultsChanged(frozenset(event["unwell"])))
         elif "room" in event:
             self._free_bytes = event["room"] << 40
             disk: Any = SimpleNamespace(size_bytes=int, free_bytes=lambda: self._free_bytes, log_bytes=dict)

@@ -19,7 +19,7 @@ from node.app.reading.store import open_reader
 from node.app.records.erase import _group_into_orders
 from node.app.sealing.share import share_records
 from node.client.sealed_access import fetch
-from node.requests.audit_log.journal import Noted, ReadingJournal
+from node.requests.audit_log.journal import JournalLine, ReadingJournal
 from node.requests.sealed.hit_desk import HitDesk
 from node.requests.sealed.reader import SealedReader
 from protocol.body import Consultation, encode_step, parse_step
@@ -92,7 +92,7 @@ def receipts(_case: Case, holder: Holder) -> Case:
 
 def consults(case: Case, holder: Holder) -> Case:
     def space_of(records: tuple[EntryId, ...]) -> str | None:
-        space = holder.journal.space_of(Noted(0, Consultation(records, "", None, "", ""), own=not records))
+        space = holder.journal.space_of(JournalLine(0, Consultation(records, "", None, "", ""), own=not records))
         return None if space is None else holder.reader.seal(space, "note", b"", Random(0).randbytes)[-1].space.hex()
 
     parts = holder.journal.parts([EntryId(bytes.fromhex(known)) for known in case["read"]])

@@ -13,12 +13,12 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
 from ledger.search.sqlite.projection import Projection
-from node.cli.commands.trust.council import deciding_acts, why_not
+from node.cli.commands.trust.council import deciding_acts, why_not_propose
 from node.client import writing
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from node.requests.views.checkpoints import CheckpointRequests
 from protocol import version
-from protocol.acts import Propose, parse_act, word_for
+from protocol.acts import Propose, parse_act, required_capability
 from protocol.body import encode_record, encode_step
 from protocol.codec import decode
 from protocol.entry import open_row
@@ -38,7 +38,7 @@ def cases(kind: str) -> Any:
 
 
 def prepared(case: Case, folder: Path, **request: Any) -> Any:
-    return Desk(held(case), Projection(folder / "index"), NODE).answer({"op": "prepare", **request})
+    return RequestRouter(held(case), Projection(folder / "index"), NODE).answer({"op": "prepare", **request})
 
 
 @cases("node")
@@ -55,7 +55,7 @@ def test_what_a_node_runs(case: Case) -> None:
 
 @cases("word")
 def test_who_must_know_an_act(case: Case, tmp_path: Path) -> None:
-    word, signs = word_for(bytes.fromhex(case["act"])), True
+    word, signs = required_capability(bytes.fromhex(case["act"])), True
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("ledger.entries.versions.THIS", version.Version("a newer program", ("resume", "suspend")))
         try:
@@ -75,7 +75,7 @@ def test_which_acts_a_writer_names(case: Case, tmp_path: Path) -> None:
 @cases("body")
 def test_what_a_writer_adds_to_a_body(case: Case, tmp_path: Path) -> None:
     ledger, key, kind, runs = held(case), signer("ali"), case["kind"], list[Run]()
-    desk, head = Desk(ledger, Projection(tmp_path / "index"), NODE), ledger.heads.get(key.public)
+    desk, head = RequestRouter(ledger, Projection(tmp_path / "index"), NODE), ledger.heads.get(key.public)
     node: Any = SimpleNamespace(ask=lambda op, **request: desk.answer({"op": op, **request}), submit=runs.append)
     (tmp_path / "key").touch()
     Mark.create(mark_path(tmp_path / "key"), key.public).adopt(head.size, head.id)
@@ -101,7 +101,7 @@ def test_which_heads_are_announced(case: Case) -> None:
 def test_what_a_root_key_proposes(case: Case) -> None:
     ledger, act = held(case), parse_act(bytes.fromhex(case["act"]))
     assert isinstance(act, Propose)
-    assert (why_not(ledger, act.change) is None) == case["signs"]
+    assert (why_not_propose(ledger, act.change) is None) == case["signs"]
     assert sorted(map(bytes.hex, deciding_acts(ledger.authority))) == case["refs"]
 
 

@@ -15,12 +15,12 @@ import pytest
 from keys.signing import SigningKey
 from node.app.reading.store import open_reader
 from node.app.stick.statements import KnownWords
-from node.app.stick.sync import Stop
+from node.app.stick.sync import StickExchange
 from node.files.store import FileStore
 from node.home import Home
 from protocol.frame import decode_frame
 from protocol.stick import UNFINISHED, OpenedStick, PartKind, box_pad, open_stick
-from protocol.stick_word import Word, hashes_in, unpack_words
+from protocol.stick_word import Word, unpack_hashes, unpack_words
 from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.conformance.bundles import Case, first_by_default, name_of
 from tests.support.vector_homes import new_home, take_in
@@ -79,7 +79,7 @@ def opened_by(seed: str, raw: bytes) -> OpenedStick | None:
 
 
 def said(word: Word) -> Case:
-    files = {name: sorted(map(bytes.hex, hashes_in(getattr(word, name)))) for name in ("wants", "offers", "took")}
+    files = {name: sorted(map(bytes.hex, unpack_hashes(getattr(word, name)))) for name in ("wants", "offers", "took")}
     bodies = [[key.hex(), first, end] for key, first, end in word.spans()]
     return {"time_ms": word.time_ms, "serial": word.serial, "signed": word.signed, "bodies": bodies, **files}
 
@@ -111,7 +111,7 @@ def test_what_a_stop_takes_and_leaves(case: Case, tmp_path: Path) -> None:
     prepare(home, key, case)
     with patch.multiple(os, fsync=stick.fsync, statvfs=stick.statvfs), patch("node.app.stick.sync.wall_ms") as clock:
         clock.return_value = case["now_ms"]
-        report = Stop(home, stick.folder, key).run()
+        report = StickExchange(home, stick.folder, key).run()
     new = {path: raw for path, raw in stick.files().items() if path not in before}
     [raw] = new.values() or [b""]
     with open_reader(home) as ledger:

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from ledger.compartments.audiences import audiences_of, hand_over
-from ledger.compartments.encryption import prepare_any
+from ledger.compartments.audiences import draft_grants, find_audiences
+from ledger.compartments.encryption import prepare_for_any_writer
 from ledger.entries.ledger import Arrived
-from node.requests.sealed.open_records import OpenRecords
+from node.requests.sealed.open_records import DecryptedRecords
 from protocol.body import encode_record, encode_step
 from protocol.compartment import Definition, Grantee, definition
 from protocol.entry import EntryId
@@ -34,14 +34,14 @@ def test_the_tells_hold_that_the_scene_names(case: Case) -> None:
     ids, counting = [], dict.fromkeys(keys, 0)
     for one in scene["grants"]:
         key = keys[one["by"]]
-        pen = prepare_any(world.view(None), world.rings[key], circle(one["to"]), world.entropy)
+        pen = prepare_for_any_writer(world.view(None), world.rings[key], circle(one["to"]), world.entropy)
         tell = None if one["continues"] is None else ids[one["continues"]]
-        ids.append(world.sign(key, [*pen.drafts, *hand_over(pen, RECORD, {RECORD: bytes(32)}, tell)])[-1].id)
+        ids.append(world.sign(key, [*pen.drafts, *draft_grants(pen, RECORD, {RECORD: bytes(32)}, tell)])[-1].id)
         counting[one["by"]] = len(world.logs[key]) if one["counts"] else 0
     for name in (name for name, one in scene["people"].items() if one.get("ended")):
         world.revoke("mia", keys[name], counting[name])
     only_by = ROOTS[scene["only_by"]].public if scene["only_by"] else None
-    audiences = audiences_of(world.view(None), RECORD, circle("mia/home"), only_by)
+    audiences = find_audiences(world.view(None), RECORD, circle("mia/home"), only_by)
     assert audiences.tells.keys() == {circle(name).space(NETWORK) for name in scene["holding"]}
 
 
@@ -58,6 +58,6 @@ def test_a_record_is_withdrawn_as_the_scene_says_in_any_order(case: Case) -> Non
         )  # fmt: skip
         items.append(Arrived(0, entry, not step["counts"], b"home" if step["at_home"] else b"away"))
     for order in (items, items[::-1]):
-        records = OpenRecords()
+        records = DecryptedRecords()
         records.add(order)
         assert records.is_withdrawn(world.ledger.authority, record) == case["scene"]["withdrawn"]

@@ -11,10 +11,10 @@ import trio
 from trio.testing import MockClock, wait_all_tasks_blocked, wait_all_threads_completed
 
 from keys.signing import PublicKey
-from node.daemon.files.sealed_replication import SealedCopies, keeping
+from node.daemon.files.sealed_replication import SealedReplicator, replica_peers
 from node.daemon.files.transfer import FileTraffic
-from node.engine.events import ChunkAsked, ChunkBrought, KeepAsked
-from node.engine.flow import Room
+from node.engine.events import ChunkAsked, ChunkBrought, KeepRequested
+from node.engine.flow import SendAllowance
 from node.files.store import FileStore
 from protocol.message import Keep, Piece, read_message
 from protocol.version import Version
@@ -43,8 +43,8 @@ class Link:
 
     received_bytes = queued_bytes
 
-    def pieces(self, _peer: object) -> Room | None:
-        return None if self.piece_bytes is None else Room(self.piece_bytes)
+    def pieces(self, _peer: object) -> SendAllowance | None:
+        return None if self.piece_bytes is None else SendAllowance(self.piece_bytes)
 
 
 def read(digits: str) -> Any:
@@ -100,10 +100,10 @@ async def keep(case: Case, store: FileStore, nursery: trio.Nursery) -> object:
     store.has_room = lambda: case["has_room"]  # type: ignore[method-assign]
     if case["attached_here"]:
         store.pin(offer.hash)
-    copies = SealedCopies(store, ledger, list, Link().send, wanted.append, lambda _: None, Random(0))
+    copies = SealedReplicator(store, ledger, list, Link().send, wanted.append, lambda _: None, Random(0))
     nursery.start_soon(copies.take_offers)
     nursery.start_soon(copies.follow)
-    copies.offered(KeepAsked(PEER, offer.hash, offer.step))
+    copies.offered(KeepRequested(PEER, offer.hash, offer.step))
     await settle(3)
     return case | {"fetches": offer.hash in wanted}
 
@@ -111,7 +111,7 @@ async def keep(case: Case, store: FileStore, nursery: trio.Nursery) -> object:
 async def offer(case: Case, store: FileStore, nursery: trio.Nursery) -> object:
     file, peer, sent = bytes.fromhex(case["file"]), PublicKey(bytes.fromhex(case["peer"])), list[str]()
     theirs = {sha256(chunk).digest(): chunk for chunk in map(bytes.fromhex, case["peer_holds"])}
-    keepers = keeping({peer: Version("a peer", tuple(case["peer_can"]))})
+    keepers = replica_peers({peer: Version("a peer", tuple(case["peer_can"]))})
 
     def send(_peer: object, message: bytes) -> bool:
         if isinstance(one := read(message.hex()), Keep):
@@ -121,12 +121,12 @@ async def offer(case: Case, store: FileStore, nursery: trio.Nursery) -> object:
         return True
 
     ledger = imported(bytes.fromhex(case["hex"]))
-    copies = SealedCopies(store, ledger, lambda: keepers, send, lambda _: None, lambda _: None, Random(0))
+    copies = SealedReplicator(store, ledger, lambda: keepers, send, lambda _: None, lambda _: None, Random(0))
     store.has_room = lambda: True  # type: ignore[method-assign]
     for chunk in case["holds"]:
         store.save(bytes.fromhex(chunk))
     if case["taken_from"]:
-        copies.offered(KeepAsked(PublicKey(bytes.fromhex(case["taken_from"])), file, bytes.fromhex(case["step"])))
+        copies.offered(KeepRequested(PublicKey(bytes.fromhex(case["taken_from"])), file, bytes.fromhex(case["step"])))
     elif case["step"]:
         store.note_step(file, bytes.fromhex(case["step"]))
     for task in (copies.take_offers, copies.follow, copies.copies.ask):

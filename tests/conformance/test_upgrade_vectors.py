@@ -14,7 +14,7 @@ from ledger.search.sqlite.projection import Projection
 from node.app.reading.status import troubles
 from node.home.layout import Settings, create_home
 from node.home.lost_store import load_or_renew
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from node.text.i18n import use
 from protocol.version import Version, encode_version
 from sim.machines.disk import MemoryStorage
@@ -61,7 +61,7 @@ def test_what_a_node_counts_and_tells_as_programs_change(case: Case, tmp_path: P
                 ledger.apply(ledger.commit([(run,)]))
             while index.catch_up(ledger) or index.compare(ledger, 0):
                 continue
-            status: Any = Desk(ledger, index, signer("N").public).ledger_status()
+            status: Any = RequestRouter(ledger, index, signer("N").public).ledger_status()
             labels = {label for label, _ in troubles(status)}
             assert start == start | {
                 "counts": ledger.heads.get(ALI).size, "upgrade": "UPGRADE" in labels,

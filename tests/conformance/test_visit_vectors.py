@@ -21,7 +21,7 @@ from keys.signing import PublicKey, SigningKey
 from node.app.core.session import Session
 from node.cli.commands.enrol import found
 from node.client.enrolment import _serve_visitor
-from node.daemon.links.enrolment import Visitors
+from node.daemon.links.enrolment import EnrolmentService
 from node.daemon.links.enrolment_host import Meeting
 from protocol.card import encode_card_file
 from protocol.charter import decode_charter_file
@@ -53,7 +53,7 @@ def heard(secret: bytes, question: bytes, sealed: bytes | None) -> object:
 
 async def at_node(case: Case, secret: bytes) -> Meeting:
     clock: Any = trio.lowlevel.current_clock()
-    host = Visitors(PublicKey(unhex(case["node"])), lambda: False)
+    host = EnrolmentService(PublicKey(unhex(case["node"])), lambda: False)
     host.control({})
     [meeting] = host._meetings
     meeting.secret = secret

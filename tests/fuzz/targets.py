@@ -36,7 +36,7 @@ from node.api.submit import pending_runs, read_run
 from node.app.reading.bundles import HEADS_BYTES_MAX, read_heads
 from node.app.tables.sheet import is_workbook, sheet_of
 from node.daemon.control.server import REQUEST_BYTES_MAX, Request, _receive_request
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from protocol.acts import Certify, encode_act, parse_act
 from protocol.body import encode_address, encode_record, encode_step, parse_address, parse_record, parse_step
 from protocol.bundle import BundleWriter, read_bundle
@@ -479,14 +479,14 @@ def _ledger() -> Ledger:
 
 
 @cache
-def _desk() -> Desk:
+def _desk() -> RequestRouter:
     """A desk over that ledger."""
     folder = tempfile.mkdtemp(prefix="fuzz-desk-")
     atexit.register(rmtree, folder)
     projection = Projection(Path(folder) / "search.db")
     while projection.catch_up(_ledger(), 3):
         continue
-    return Desk(_ledger(), projection, KEY)
+    return RequestRouter(_ledger(), projection, KEY)
 
 
 TARGETS: Final[dict[str, Target]] = {

@@ -8,11 +8,11 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.search.language.gazetteer import region_codes
-from ledger.search.language.periods import period
+from ledger.search.language.periods import parse_period
 from ledger.search.query import parse_query, with_period
-from node.app.forms.amounts import amount_written
-from node.app.forms.parse_values import checked_item, date_written, place_of, plate_of, time_written
-from node.app.forms.split_answers import items_in, people_in, plate_and_words, plates_in
+from node.app.forms.amounts import parse_amount
+from node.app.forms.parse_values import date_written, parse_item_with_checks, place_of, plate_of, time_written
+from node.app.forms.split_answers import split_items, split_people, split_plate_and_words, split_plates
 
 NOW_MS: Final = 1_797_580_800_000  # 18 December 2026, 13:00 in Tashkent
 EXAMPLES: Final = (
@@ -47,28 +47,28 @@ def _times(text: str) -> None:
 
 
 def _period(text: str) -> None:
-    days = period(text, NOW_MS)
+    days = parse_period(text, NOW_MS)
     assert days is None or days[0] <= days[1]
     parse_query(with_period(text, NOW_MS), NOW_MS)
 
 
 def _amount(text: str) -> None:
-    found = amount_written(text, "g", _last)
+    found = parse_amount(text, "g", _last)
     assert found is None or Decimal(found[0]) >= 0
 
 
 def _items(text: str) -> None:
-    for part in items_in(text):
-        assert Decimal(str(checked_item(part, _last)["amount"])) >= 0
+    for part in split_items(text):
+        assert Decimal(str(parse_item_with_checks(part, _last)["amount"])) >= 0
 
 
 def _plates(text: str) -> None:
-    for part in plates_in(text):
-        assert plate_of(plate_and_words(part)[0])
+    for part in split_plates(text):
+        assert plate_of(split_plate_and_words(part)[0])
 
 
 def _people(text: str) -> None:
-    kept = "".join(people_in(text, _last))
+    kept = "".join(split_people(text, _last))
     assert [char for char in text if char.isdigit()] == [char for char in kept if char.isdigit()]
 
 

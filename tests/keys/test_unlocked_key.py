@@ -18,7 +18,7 @@ from keys.keyfile import KeyOwner, create_key_file
 from keys.locked_memory import Guarded
 from keys.sealing import SealingPair, Secret, seal_secret, sealing_public
 from keys.signing import PublicKey, SigningKey
-from keys.unlocked_key import SOCKET, OpenedKey, opened, own_folder
+from keys.unlocked_key import SOCKET, OpenedKey, find_unlocked_key, own_folder
 from node.cli import main
 from node.cli.commands.trust.unlock import opened_rows, opened_view
 from tests.support.cluster import CHEAP
@@ -38,7 +38,7 @@ def account(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     )  # it would hold for all other tests
     monkeypatch.delenv("HAMKOR_KEY", raising=False)
     yield tmp_path
-    while (left := opened()) is not None:
+    while (left := find_unlocked_key()) is not None:
         left.forget()
 
 
@@ -65,7 +65,7 @@ def hamkor(*words: str, give: bytes = b"") -> int:
 def unlocked(path: Path, *more: str) -> OpenedKey:
     """The key of a file, opened."""
     assert hamkor("unlock", "--key", str(path), *more, give=WORDS) == 0
-    found = opened()
+    found = find_unlocked_key()
     assert found is not None
     return found
 
@@ -101,14 +101,14 @@ def test_it_is_open_until_lock(account: Path, capsys: pytest.CaptureFixture[str]
     with pytest.raises(KeyFileError, match="hamkor unlock"):
         held.sign(b"a")
     until(lambda: not (own_folder() / SOCKET).exists())
-    assert opened() is None
+    assert find_unlocked_key() is None
     assert hamkor("lock") == 1
 
 
 def test_it_ends_after_its_time(account: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("node.cli.commands.trust.unlock._seconds", lambda _: 0.3)
     held = unlocked(key_file(account, "tosheva")[0])
-    until(lambda: opened() is None)
+    until(lambda: find_unlocked_key() is None)
     with pytest.raises(KeyFileError, match="hamkor unlock"):
         held.sign(b"a")
 
@@ -117,13 +117,13 @@ def test_it_ends_after_its_time(account: Path, monkeypatch: pytest.MonkeyPatch) 
 def test_other_times_are_refused(account: Path, words: str) -> None:
     path, _key = key_file(account, "tosheva")
     assert hamkor("unlock", "--key", str(path), f"--for={words}", give=WORDS) == 2
-    assert opened() is None
+    assert find_unlocked_key() is None
 
 
 def test_wrong_passphrase_opens_nothing(account: Path) -> None:
     path, _key = key_file(account, "tosheva")
     assert hamkor("unlock", "--key", str(path), give=b"sit") == 4
-    assert opened() is None
+    assert find_unlocked_key() is None
 
 
 @pytest.mark.parametrize("rank", ["agency", "admin", "node"])
@@ -131,7 +131,7 @@ def test_only_an_officers_key_is_kept(account: Path, rank: str, capsys: pytest.C
     path, _key = key_file(account, "mia", rank)
     assert hamkor("unlock", "--key", str(path), give=WORDS) == 4
     assert "only an officer's key" in capsys.readouterr().err
-    assert opened() is None
+    assert find_unlocked_key() is None
 
 
 @pytest.mark.parametrize("folder", ["", "me", "node"])
@@ -142,7 +142,7 @@ def test_account_of_several_officers_is_refused(account: Path, folder: str, caps
     key_file(account / folder, "karimov")
     assert hamkor("unlock", "--key", str(path), give=WORDS) == 4
     assert "the key of karimov is on this account, too" in capsys.readouterr().err
-    assert opened() is None
+    assert find_unlocked_key() is None
 
 
 def test_another_officer_cannot_open_theirs_meanwhile_and_the_same_one_can(account: Path) -> None:
@@ -199,14 +199,14 @@ def test_key_closes_with_the_terminal_at_which_it_was_opened(account: Path) -> N
     ours, theirs = os.openpty()
     script = f'"$0" -m node.cli unlock --key {path} --passphrase-fd 9 9<{account}/words && read line'
     with subprocess.Popen(["setsid", "--ctty", "--wait", "sh", "-c", script, sys.executable], stdin=theirs) as shell:
-        until(lambda: opened() is not None or shell.poll() is not None)
-        held = opened()
+        until(lambda: find_unlocked_key() is not None or shell.poll() is not None)
+        held = find_unlocked_key()
         signed = held is not None and held.sign(b"a")
         os.write(ours, b"\n")
     os.close(ours)
     os.close(theirs)
     assert signed
-    assert opened() is None
+    assert find_unlocked_key() is None
 
 
 def test_an_opened_secret_is_wiped_once_it_is_sent() -> None:

@@ -10,7 +10,7 @@ import zstandard
 from keys.errors import FormatError
 from keys.signing import SigningKey
 from protocol.limits import STICK_BYTES_MAX, STICK_BYTES_MIN, STICK_WORDS_BYTES_MAX
-from protocol.stick import OpenedStick, StickWriter, box_pad, file_size, largest_file, open_stick
+from protocol.stick import OpenedStick, StickWriter, box_pad, largest_file_size, open_stick, padded_file_size
 from protocol.stick_word import unpack_words
 from tests.support.cluster import seeded
 
@@ -44,7 +44,7 @@ def parts_before_damage(raw: bytes) -> tuple[list[tuple[int, bytes]], bool]:
 def test_each_reader_and_nobody_else_gets_the_parts(size: int) -> None:
     parts = [(2, Random(size).randbytes(size))]
     raw = sealed(parts)
-    assert len(raw) == file_size(len(raw)) <= max(STICK_BYTES_MIN, (size + 500) * 1.12)
+    assert len(raw) == padded_file_size(len(raw)) <= max(STICK_BYTES_MIN, (size + 500) * 1.12)
     assert [list(stick.parts()) if (stick := opened(raw, key)) else None for key in NODES[:4]] == [*[parts] * 3, None]
     assert opened(raw, network=bytes(32)) is None
 
@@ -61,12 +61,12 @@ def test_a_file_fills_its_room_and_never_takes_more(room: int) -> None:
     assert not writer.add(2, bytes(writer.room_bytes + 1))
     assert writer.add(2, bytes(writer.room_bytes))
     assert not writer.add(2, b"")
-    assert room * 0.88 < writer.close() == largest_file(room) <= room
+    assert room * 0.88 < writer.close() == largest_file_size(room) <= room
 
 
 def test_no_file_is_too_large_for_fat() -> None:
-    assert file_size(largest_file(1 << 40)) < 1 << 32
-    assert largest_file(STICK_BYTES_MIN - 1) == 0
+    assert padded_file_size(largest_file_size(1 << 40)) < 1 << 32
+    assert largest_file_size(STICK_BYTES_MIN - 1) == 0
 
 
 def test_damage_is_noticed_and_what_stands_before_it_is_read() -> None:

@@ -6,7 +6,7 @@ from keys.errors import FormatError
 from keys.signing import SigningKey
 from ledger.entries.versions import lacking, versions
 from node.cli import main
-from node.engine.events import Disconnect, PeerUp, Received, TroublesChanged
+from node.engine.events import Disconnect, FaultsChanged, PeerUp, Received
 from node.package.version import build_version
 from protocol.acts import Certify, Revoke
 from protocol.body import encode_address
@@ -45,13 +45,13 @@ def test_troubles_are_told_once_and_never_to_the_first_release(version: int, tol
     wire = Wire()
     link(wire, version)
     wire.pump()
-    peer, troubles = wire.engines[1].peers[NODES[0].public], TroublesChanged(frozenset({"disk", "of-a-later-day"}))
+    peer, troubles = wire.engines[1].peers[NODES[0].public], FaultsChanged(frozenset({"disk", "of-a-later-day"}))
     assert len(wire.feed(0, troubles)) == version - 1
     assert wire.feed(0, troubles) == []
     wire.pump()
     assert peer.runs is not None
     assert troubles_of(peer.runs) == told
-    wire.feed(0, TroublesChanged(frozenset()))
+    wire.feed(0, FaultsChanged(frozenset()))
     wire.pump()
     assert troubles_of(peer.runs) == (told and [])
     assert not peer.counted()

@@ -13,7 +13,7 @@ import pytest
 
 from node.cli import main
 from node.cli.parsing.arguments import Parser
-from node.system.clock import go_by
+from node.system.clock import follow_clock_file
 from sim.exercise.command import add, shipped
 from sim.exercise.network import opened, until
 from tests.support.cluster import Cluster
@@ -99,7 +99,7 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
         assert main(["--home", str(real.path), "status", "--json"]) in (0, 1)
         assert json.loads(capsys.readouterr().out)["entries"] == before
     finally:
-        go_by(None)
+        follow_clock_file(None)
 
 
 @pytest.mark.live
@@ -149,7 +149,7 @@ def test_instructor_leads_leaves_and_goes_on(
     finally:
         for file in files:
             file.close()
-        go_by(None)
+        follow_clock_file(None)
 
 
 @pytest.mark.live
@@ -159,4 +159,4 @@ def test_shipped_case_is_played_to_its_end(name: str, capsys: pytest.CaptureFixt
     try:
         assert exercise("play", name, "--auto", "--json") == 0, capsys.readouterr().err[-2000:]
     finally:
-        go_by(None)
+        follow_clock_file(None)

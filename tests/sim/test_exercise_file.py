@@ -23,7 +23,7 @@ from sim.exercise.lead import Lead
 from sim.exercise.network import ExerciseNode, Network
 from sim.exercise.remote_teams import unpack
 from sim.exercise.schedule import planned
-from sim.exercise.score import Came, came_of
+from sim.exercise.score import ExpectationResult, came_of
 from sim.exercise_scenario import scenario
 from sim.scenario import draw, run_case
 from tests.support.small_exercise import SMALL
@@ -130,7 +130,7 @@ def test_nothing_is_judged_that_was_not_told() -> None:
 @pytest.mark.parametrize(("ended_min", "judged"), [(None, True), (15, True), (14, False)])
 def test_what_had_not_all_its_time_is_not_judged(ended_min: int | None, judged: bool) -> None:
     ended_ms = None if ended_min is None else BEGINS_MS + ended_min * MINUTE_MS
-    came = Came(CASE.expected[0], BEGINS_MS + 5 * MINUTE_MS, None, ended_ms)
+    came = ExpectationResult(CASE.expected[0], BEGINS_MS + 5 * MINUTE_MS, None, ended_ms)
     assert came.is_judged == judged
     assert replace(came, deed=deed()).is_judged
     assert not replace(came, told_ms=None).is_judged
@@ -196,8 +196,8 @@ def happen(course: Course, minute: int) -> list[str]:
     return due
 
 
-def answered(case: Case, minute: int) -> list[Came]:
-    return [Came(case.expected[0], BEGINS_MS, deed(time_ms=BEGINS_MS + minute * MINUTE_MS))]
+def answered(case: Case, minute: int) -> list[ExpectationResult]:
+    return [ExpectationResult(case.expected[0], BEGINS_MS, deed(time_ms=BEGINS_MS + minute * MINUTE_MS))]
 
 
 def test_course_goes_on_when_it_is_answered_or_at_the_latest() -> None:
@@ -233,7 +233,7 @@ def test_clock_of_an_exercise_goes_faster_stands_and_is_left_again(
     monkeypatch.setattr(clock, "machine_ms", lambda: real_ms)
     path = tmp_path / "clock"
     try:
-        clock.go_by(path)
+        clock.follow_clock_file(path)
         assert clock.wall_ms() == real_ms  # nobody has set it yet
         set_clock(path, Pace(real_ms - 1000, BEGINS_MS, 20))
         assert clock.wall_ms() == clock.now().wall_ms == BEGINS_MS + 20_000
@@ -242,7 +242,7 @@ def test_clock_of_an_exercise_goes_faster_stands_and_is_left_again(
         path.write_text("{")
         assert clock.wall_ms() == BEGINS_MS  # what was read last
     finally:
-        clock.go_by(None)
+        clock.follow_clock_file(None)
     assert clock.wall_ms() == real_ms
 
 
@@ -315,7 +315,7 @@ def test_simulator_plays_the_records_and_cuts_of_a_case(tmp_path: Path) -> None:
 @pytest.mark.parametrize("name", ["joint-seizure", "controlled-delivery"])
 def test_instructors_screen_fits_the_terminal(name: str, height: int) -> None:
     case, _raw = case_of(name)
-    came = [Came(one, BEGINS_MS + at * MINUTE_MS, None) for at, one in enumerate(case.expected)]
+    came = [ExpectationResult(one, BEGINS_MS + at * MINUTE_MS, None) for at, one in enumerate(case.expected)]
     network = SimpleNamespace(now_ms=lambda: BEGINS_MS + 20 * MINUTE_MS, nodes={"oct": SimpleNamespace(cut=True)})
     course = Course(case, played=False)
     conductor = SimpleNamespace(case=case, came=came, network=network, course=course, language="ru")

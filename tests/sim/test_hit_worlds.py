@@ -7,7 +7,7 @@ import pytest
 
 from ledger.hits.answers import Answerer
 from ledger.hits.matching import Matcher
-from ledger.hits.papers import OwnTarget, Papers
+from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.reports import Reporter
 from sim.hits.seeds import play_hits
 
@@ -36,13 +36,13 @@ def nothing(*_: object) -> Iterator[Any]:
 
 
 FAULTS: dict[str, tuple[type, str, object, str]] = {
-    "a desk says done without its code names": (Answerer, "_lacking", lambda *_: [], "missed"),
-    "rounds between desks are left out": (Answerer, "_round", nothing, "missed"),
+    "a desk says done without its code names": (Answerer, "_find_targets_awaiting_names", lambda *_: [], "missed"),
+    "rounds between desks are left out": (Answerer, "_draft_round", nothing, "missed"),
     "holders are told nothing": (Reporter, "inquiries", lambda *_: [], "missed"),
-    "units of one agency never meet": (Matcher, "_meet", lambda *_: None, "missed"),
-    "time does not matter": (Papers, "stood_with", lambda *_: True, "invented"),
+    "units of one agency never meet": (Matcher, "_match_within_agency", lambda *_: None, "missed"),
+    "time does not matter": (HitMessages, "overlaps_in_time", lambda *_: True, "invented"),
     "nothing is silent": (OwnTarget, "is_silent", property(lambda _: False), "invented"),
-    "other desks have no measure": (Answerer, "_passes", lambda *_: True, "measure"),
+    "other desks have no measure": (Answerer, "_try_admit", lambda *_: True, "measure"),
 }
 QUICK = ("rounds between desks are left out", "time does not matter")
 

@@ -14,7 +14,7 @@ from ledger.compartments import key_repair, people
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import Scope
-from ledger.entries.rows import Kept
+from ledger.entries.rows import StoredEntry
 from protocol.compartment import Grantee
 from sim.actors.sealed_writers import Heard
 from sim.machines.founding import AGENCIES, key_of
@@ -111,7 +111,7 @@ def test_unit_that_is_open_to_other_agencies_is_found(monkeypatch: pytest.Monkey
 def test_void_removals_that_count_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     honest = Catalogue.with_rows
 
-    def careless(self: Catalogue, rows: Iterable[Kept]) -> Catalogue:
+    def careless(self: Catalogue, rows: Iterable[StoredEntry]) -> Catalogue:
         return honest(self, [row._replace(disputed=row.disputed and row.kind != "readers") for row in rows])
 
     monkeypatch.setattr(Catalogue, "with_rows", careless)

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
-from node.engine.backlog import StillToCome
+from node.engine.backlog import BacklogEstimate
 from sim.machines.stage import MINUTE, SECOND, Machine, Weather
 from sim.world import World
 
@@ -62,7 +62,7 @@ def test_a_node_knows_how_long_the_rest_takes_and_that_it_lacks_it_while_the_lin
     wait(world, lambda: there.ledger.entries > 200)
     world.links.cut_off(frozenset({0}))
     world.run(world.now_ns + 5 * SECOND)
-    assert there.engine.backlog.rest(world.now_ns) == StillToCome(here.ledger.entries - there.ledger.entries, None)
+    assert there.engine.backlog.rest(world.now_ns) == BacklogEstimate(here.ledger.entries - there.ledger.entries, None)
     world.run(world.now_ns + 10 * MINUTE)
     world.links.heal()
     wait(world, lambda: there.ledger.entries > 450)

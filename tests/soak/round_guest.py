@@ -32,7 +32,7 @@ def stop(stick: Path, task: str) -> object:
             while film.write(bytes(1 << 20)):
                 continue
     if task == "pull":
-        patch.object(load.Loader, "put_files", _pull).start()
+        patch.object(load.StickFiller, "put_files", _pull).start()
     status, said = ring.run(at, "stick", stick, "--json")
     answer, _, error = said.partition("\n")
     names = sorted(one.name for one in stick.iterdir())

@@ -13,20 +13,20 @@ from keys.sealing import Secret, seal_secret
 from keys.signing import PublicKey, SigningKey
 from ledger.authority.council import ActEntry
 from ledger.authority.evaluate import Authority, evaluate
-from ledger.compartments.catalogue import Catalogue, hold
+from ledger.compartments.catalogue import Catalogue, empty_catalogue
 from ledger.compartments.encryption import NoWriterError, prepare, read_sealed
-from ledger.compartments.key_repair import Draft, help_out, lacks
+from ledger.compartments.key_repair import Draft, draft_missing_keys, schedule_missing_keys
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import compartment
 from ledger.compartments.usable_keys import recipients
-from ledger.entries.rows import Kept
+from ledger.entries.rows import StoredEntry
 from protocol.acts import Act, Certify, Revoke, encode_act, parse_act
 from protocol.compartment import Addition, Definition, Grantee, Removal, Space, encode_readers
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
 from protocol.sealed_body import Content, contents
-from protocol.sealed_keys import Keys, Known, encode_keys, epoch_name, proof_of
+from protocol.sealed_keys import Keys, KnownPosition, encode_keys, epoch_name, proof_of
 from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
 
 CHARTER = founded().charter
@@ -36,7 +36,7 @@ CHARTER = founded().charter
 class Note:
     """Something that was sealed: what it says, and who had left, as its writer knew."""
 
-    row: Kept
+    row: StoredEntry
     content: Content
     definition: Definition
     gone: frozenset[PublicKey]
@@ -46,7 +46,7 @@ class World:
     def __init__(self, seed: int, definitions: Sequence[Definition]) -> None:
         self.definitions = definitions
         self.random = Random(seed)
-        self.logs: dict[PublicKey, list[Kept]] = {}
+        self.logs: dict[PublicKey, list[StoredEntry]] = {}
         self.names: dict[PublicKey, str] = {}  # of all but root keys
         self.rings: dict[PublicKey, Ring] = {}
         self.has: dict[PublicKey, dict[PublicKey, int]] = {}  # by machine
@@ -67,15 +67,15 @@ class World:
 
     def write(
         self, who: PublicKey, kind: str, body: bytes, space: bytes | None = None, refs: tuple[EntryId, ...] = ()
-    ) -> Kept:  # fmt: skip
+    ) -> StoredEntry:  # fmt: skip
         log = self.logs[who]
         known = EntryId(sha256(who + (log[-1].id if log else b"") + body).digest())
-        row = Kept(0, known, who, len(log), kind, 0, refs, space, body, disputed=False, forked=False)
+        row = StoredEntry(0, known, who, len(log), kind, 0, refs, space, body, disputed=False, forked=False)
         log.append(row)
         self.has[who][who] = len(log)
         return row
 
-    def sign(self, who: PublicKey, drafts: Iterable[Draft]) -> list[Kept]:
+    def sign(self, who: PublicKey, drafts: Iterable[Draft]) -> list[StoredEntry]:
         return [self.write(who, draft.kind, draft.body, draft.space) for draft in drafts]
 
     def certify(
@@ -98,7 +98,7 @@ class World:
 
     # -- what a machine knows ---------------------------------------------------------------------
 
-    def rows(self, machine: PublicKey | None) -> Iterator[Kept]:
+    def rows(self, machine: PublicKey | None) -> Iterator[StoredEntry]:
         for key, log in self.logs.items():
             yield from log if machine is None else log[: self.has[machine].get(key, 0)]
 
@@ -109,7 +109,7 @@ class World:
         authority = evaluate(CHARTER, acts)
         rows = [row._replace(disputed=not counts(authority, row)) for row in rows]
         known = set[PublicKey]().union(*self.forks.values()) if machine is None else self.forks.get(machine, ())
-        return hold(NETWORK, people(authority, acts, dict.fromkeys(known, SEQ_MAX))).with_rows(rows)
+        return empty_catalogue(NETWORK, people(authority, acts, dict.fromkeys(known, SEQ_MAX))).with_rows(rows)
 
     def sync(self, one: PublicKey, other: PublicKey, share: float = 1.0) -> None:
         """Both have what either has, or only some logs of it, in no order at all.
@@ -194,7 +194,7 @@ class World:
         """What a node does unasked; whether there was anything to do."""
         held = self.view(who)
         self.saw(held)
-        found = help_out(held, self.rings[who], lacks(held, self.rings[who]), self.entropy)
+        found = draft_missing_keys(held, self.rings[who], schedule_missing_keys(held, self.rings[who]), self.entropy)
         self.sign(who, found)
         return bool(found)
 
@@ -208,7 +208,7 @@ class World:
         people, circles = recipients(held, scope)
         boxes = {one: bytes(80) if one in wrong else seal_to(secret, who, one) or b"" for one in people}
         groups = {one: seal_secret(secret, who, one) or b"" for one in circles}
-        made = tuple(sorted(Known(log, seq) for log, seq in held.last.items()))
+        made = tuple(sorted(KnownPosition(log, seq) for log, seq in held.last.items()))
         if not boxes and not groups:
             return None
         offered = Keys(epoch_name(secret, scope.space), boxes, groups, made=made, proof=proof_of(secret, who))
@@ -220,7 +220,7 @@ class World:
     def copy(self, who: PublicKey, definition: Definition) -> None:
         """Say of others' keys that they are for this compartment, and one's own; boxes as they were, or damaged."""
         held = self.view(who)
-        made = tuple(sorted(Known(log, seq) for log, seq in held.last.items()))
+        made = tuple(sorted(KnownPosition(log, seq) for log, seq in held.last.items()))
         found = [one.keys for said in held.epochs.values() for one in said]
         for keys in self.random.sample(found, min(3, len(found))):
             people = {key: self.entropy(80) if self.random.random() < 0.3 else box for key, box in keys.people.items()}
@@ -239,7 +239,7 @@ class World:
         return isinstance(found, Content)
 
 
-def counts(authority: Authority, row: Kept) -> bool:
+def counts(authority: Authority, row: StoredEntry) -> bool:
     standing = authority.of(row.key)
     return standing is not None and standing.counts(row.seq)
 

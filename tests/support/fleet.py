@@ -8,8 +8,8 @@ from random import Random
 from keys.signing import PublicKey
 from ledger.entries.ledger import create
 from node.engine.engine import Engine
-from node.engine.events import Disconnect, Event, Now, PeerDown, PeerUp, Received, Send, Surveyed, TimerFired
-from node.engine.link_choice import Census, LinkChoice, is_metered
+from node.engine.events import Disconnect, Event, FleetChanged, Now, PeerDown, PeerUp, Received, Send, TimerFired
+from node.engine.link_choice import FleetSummary, LinkChoice, is_metered
 from node.engine.settings import EngineSettings
 from sim.machines.disk import MemoryStorage
 from sim.machines.founding import found, key_of
@@ -25,7 +25,7 @@ class Fleet:
         self.numbers = {key: number for number, key in enumerate(self.keys)}
         nodes = frozenset(self.keys)
         metered = frozenset(self.keys[number] for number, most in links.items() if is_metered(most))
-        self.census = Census(nodes, size, nodes - {self.keys[number] for number in links}, metered)
+        self.census = FleetSummary(nodes, size, nodes - {self.keys[number] for number in links}, metered)
         self.engines = [Engine(key, ledger, Random(key), EngineSettings(**settings)) for key in self.keys]
         self.choices = [LinkChoice(engine, links.get(at, 0), (), ()) for at, engine in enumerate(self.engines)]
         self.reaches: Callable[[int, int], bool] = lambda _one, _other: True
@@ -37,7 +37,7 @@ class Fleet:
         self._queue: deque[tuple[int, Send | Disconnect]] = deque()
         for number, choice in enumerate(self.choices):
             choice.census = self.census
-            self.feed(number, Surveyed(nodes, metered))
+            self.feed(number, FleetChanged(nodes, metered))
 
     def feed(self, number: int, event: Event) -> None:
         """One event; what follows from it waits for `run`."""
@@ -87,13 +87,13 @@ class Fleet:
     def _dial(self, number: int) -> None:
         engine, choice, failures = self.engines[number], self.choices[number], self._failures[number]
         due = {key: failures[key] for key in self.census.dialable - engine.peers.keys() - {engine.key}}
-        for key in choice.to_dial(due, (), self.now):
+        for key in choice.choose_to_dial(due, (), self.now):
             if self.reaches(number, self.numbers[key]):
                 self.link(number, self.numbers[key])
                 del failures[key]
             else:
                 failures[key] += 1
-        if (spare := choice.to_end(self.now)) is not None:
+        if (spare := choice.choose_to_close(self.now)) is not None:
             self.unlink(number, self.numbers[spare])
 
     def _deliver(self) -> None:

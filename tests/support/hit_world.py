@@ -5,15 +5,15 @@ from random import Random
 
 from keys.signing import PublicKey
 from ledger.compartments.people import People
-from ledger.hits.clerk import OFFICER_MEASURE, Clerk
-from ledger.hits.desks import AgencyDesk, desk_at
+from ledger.hits.clerk import OFFICER_QUOTA, DeskWorker
+from ledger.hits.desks import AgencyDesk, build_desk
 from ledger.hits.forms import read_selector
-from ledger.hits.papers import Circles, Paper, Papers
-from ledger.hits.standing import TargetStanding, standing_of
+from ledger.hits.papers import Circles, HitMessage, HitMessages
+from ledger.hits.standing import TargetStatus, get_target_status
 from protocol.compartment import Grantee
 from protocol.desk import DeskBody
 from protocol.entry import EntryId
-from protocol.hit import ONCE, HitBody, OrderBody, TargetBody, encode_hit, kind_of
+from protocol.hit import ONCE, HitBody, OrderBody, TargetBody, encode_hit, hit_kind_of
 from sim.vectors.fixtures.vector_cast import ROOTS
 from tests.support.compartment_world import World, person
 
@@ -27,8 +27,8 @@ class Desks:
     def __init__(self, seed: int = 0, agencies: Collection[str] = AGENCIES) -> None:
         self.random = Random(seed)
         self.now_ms = 20_000 * DAY_MS + 1000
-        self.papers: list[Paper] = []
-        self.measure = dict.fromkeys(AGENCIES, OFFICER_MEASURE)
+        self.papers: list[HitMessage] = []
+        self.measure = dict.fromkeys(AGENCIES, OFFICER_QUOTA)
         self.world = World(seed, [])
         for code in AGENCIES:
             for name, unit in (("1", "desk"), ("2", "desk"), ("duty", "desk"), ("a", "a"), ("b", "b")):
@@ -40,18 +40,18 @@ class Desks:
         """These agencies have desks from now on; all nodes start anew."""
         self.who: People = self.world.view(None).people
         self.desks: dict[str, AgencyDesk] = {
-            code: desk_at(self.who, code, DeskBody(f"{code}-desk", "+998 71 000")) for code in sorted(agencies)
+            code: build_desk(self.who, code, DeskBody(f"{code}-desk", "+998 71 000")) for code in sorted(agencies)
         }
         self.clerks = {code: self.clerk(code, ()) for code in self.desks}
 
-    def clerk(self, code: str, papers: Iterable[Paper]) -> Clerk:
-        clerk = Clerk(Papers(code, self.desks, self.who), self.measure[code])
+    def clerk(self, code: str, papers: Iterable[HitMessage]) -> DeskWorker:
+        clerk = DeskWorker(HitMessages(code, self.desks, self.who), self.measure[code])
         clerk.papers.take(papers)
         return clerk
 
     def write(self, author: str, readers: Circles, body: HitBody) -> EntryId:
         known = EntryId(self.random.randbytes(32))
-        self.papers.append(Paper(known, key(author), self.now_ms, readers, kind_of(body), encode_hit(body)))
+        self.papers.append(HitMessage(known, key(author), self.now_ms, readers, hit_kind_of(body), encode_hit(body)))
         return known
 
     def readers(self, officer: str) -> Circles:
@@ -86,11 +86,11 @@ class Desks:
             else:
                 raise AssertionError("the desks never fall silent")
 
-    def standing(self, officer: str, target: EntryId) -> TargetStanding:
+    def standing(self, officer: str, target: EntryId) -> TargetStatus:
         """A target as its unit sees it."""
-        papers = Papers(officer.partition("-")[0], self.desks, self.who)
+        papers = HitMessages(officer.partition("-")[0], self.desks, self.who)
         papers.take(paper for paper in self.papers if paper.readers == self.readers(officer))
-        return standing_of(papers, papers.targets[target])
+        return get_target_status(papers, papers.targets[target])
 
 
 def key(name: str) -> PublicKey:

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 from keys.entropy import system_entropy
 from keys.signing import PublicKey, SigningKey
-from ledger.compartments.catalogue import Catalogue, hold
+from ledger.compartments.catalogue import Catalogue, empty_catalogue
 from ledger.compartments.encryption import prepare
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring
@@ -111,7 +111,7 @@ class World:
     def held(self) -> Catalogue:
         """What is held of compartments."""
         who = people(self.ledger.authority, self.ledger.acts)
-        return hold(self.ledger.network_id, who).with_rows(self.ledger.kept(0, 1 << 20)[0])
+        return empty_catalogue(self.ledger.network_id, who).with_rows(self.ledger.kept(0, 1 << 20)[0])
 
     def seal(self, signer: SigningKey, where: Definition, *sealed: Content) -> list[EntryId]:
         """Entries for the readers of a compartment, after the keys that they need; the ids of them alone."""

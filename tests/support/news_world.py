@@ -2,7 +2,7 @@
 
 from ledger.entries.ledger import create
 from ledger.search.sqlite.projection import Projection
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.entry import Place
@@ -21,7 +21,7 @@ class World:
     def __init__(self, folder):
         self.ledger = create(MemoryStorage(), found(NAME))
         self.projection = Projection(folder / "search.db")
-        self.desk = Desk(self.ledger, self.projection, NODE.public, clock=lambda: 100 * HOUR)
+        self.desk = RequestRouter(self.ledger, self.projection, NODE.public, clock=lambda: 100 * HOUR)
         people = (
             (MINE, "officer", "Tosheva", "imt-4"),
             (OTHER, "officer", "Karimov", "hq"),

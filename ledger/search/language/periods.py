@@ -50,7 +50,7 @@ _MONTH_WORD: Final = re.compile(f"(?<=[a-z]) (?:{_UNITS['month']}|oyi(?:da)?)$")
 _CHARS_MAX: Final = 80
 
 
-def period(text: str, now_ms: int) -> Days | None:
+def parse_period(text: str, now_ms: int) -> Days | None:
     """Return the first and last day of the period that a text names, or None if it names none or is ambiguous."""
     if len(text) > _CHARS_MAX:
         return None

@@ -27,12 +27,20 @@ from keys.errors import FormatError
 from keys.signing import PublicKey
 from ledger.entries.checkpoint_store import KIND, PastRoots, stated
 from ledger.entries.ledger import Ledger
-from ledger.entries.rows import held_id, log_of, said_at, seqs_of
+from ledger.entries.rows import held_id, log_of, read_row_content, seqs_of
 from ledger.search.sqlite.checkpoint_tables import state_of_node
 from ledger.search.sqlite.connections import Connection, IndexFile
 from ledger.storage import Reader
 from ledger.storage.layout import LogState
-from protocol.checkpoint import Attested, Checkpoint, CheckpointChain, State, Whole, note_holds, parse_checkpoint
+from protocol.checkpoint import (
+    Attested,
+    Checkpoint,
+    CheckpointChain,
+    CompleteCheckpoint,
+    State,
+    note_holds,
+    parse_checkpoint,
+)
 from protocol.entry import EntryId
 from protocol.merkle import log_leaf, tree_root
 
@@ -242,7 +250,7 @@ class _CheckpointIndexer:
         sql = "SELECT entries, logs, root FROM checkpoints WHERE node = ? AND verdict IS NOT 'malformed'"
         last_row = db.execute(f"{sql} ORDER BY seq DESC LIMIT 1", (node,)).fetchone()
         if last_row is not None:
-            self._chain.whole = Whole(0, last_row[2], last_row[1], last_row[0], (), full=False)
+            self._chain.whole = CompleteCheckpoint(0, last_row[2], last_row[1], last_row[0], (), full=False)
 
     def take(self, entries: Iterable[_CheckpointEntry]) -> None:
         """Write the rows for these entries. An incomplete checkpoint at the end is left for a later call."""
@@ -265,7 +273,7 @@ class _CheckpointIndexer:
                 self._add_malformed(entry, fault)
 
     def _add_complete(
-        self, entry: _CheckpointEntry, checkpoint: Whole, last_part: Checkpoint, previous_state: State
+        self, entry: _CheckpointEntry, checkpoint: CompleteCheckpoint, last_part: Checkpoint, previous_state: State
     ) -> None:
         """Write a complete checkpoint: its row, the heads that it changes, and its verdict."""
         changed: list[Attested] = list(checkpoint.heads)
@@ -319,7 +327,7 @@ def _read_last_indexed(db: Connection, node: PublicKey) -> tuple[int, bytes] | N
 def _read_entries(view: Reader, log: LogState, after: int, most: int) -> list[_CheckpointEntry]:
     """Return up to `most` checkpoint entries of a log that count and come after seq `after`."""
     seqs = islice(seqs_of(view, log, KIND, after + 1, log.size), most)
-    return [_CheckpointEntry(seq, *said_at(view, log, seq)) for seq in seqs]
+    return [_CheckpointEntry(seq, *read_row_content(view, log, seq)) for seq in seqs]
 
 
 def _parse_or_none(body: bytes | None) -> Checkpoint | None:

@@ -19,7 +19,7 @@ _MATCHED: Final = (  # a record, if its own entry or one of its steps matches
 _PUBLIC_TIME_MS: Final = "iif(marked_ms > 0, marked_ms, at_ms)"
 
 
-def matching(
+def find_matching_entries(
     db: sqlite3.Connection,
     query: Query,
     expression: str,

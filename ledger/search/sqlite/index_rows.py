@@ -10,7 +10,7 @@ from keys.errors import FormatError
 from keys.signing import PublicKey
 from ledger.entries.eraser import Closed, is_erased
 from ledger.entries.ledger import Ledger
-from ledger.entries.rows import Kept
+from ledger.entries.rows import StoredEntry
 from ledger.records.document import LINK, Document, Operation
 from ledger.records.field_values import decimal, names, time_ms
 from ledger.records.handling import handling_level
@@ -42,7 +42,7 @@ class Arriving(NamedTuple):
     op: Operation | None
 
 
-class Again(NamedTuple):
+class ForkedEntryWords(NamedTuple):
     """An entry of a forked log, with its index words. It may be in the index already from an earlier arrival."""
 
     table: str
@@ -66,7 +66,7 @@ class Batch:
     steps: list[Arriving] = field(default_factory=list)  # only those that count
     consultations: list[tuple[object, ...]] = field(default_factory=list)
     consulted: list[tuple[EntryId, EntryId]] = field(default_factory=list)  # record, consultation
-    again: list[Again] = field(default_factory=list)
+    again: list[ForkedEntryWords] = field(default_factory=list)
     malformed: int = 0
     sealed: list[tuple[int]] = field(default_factory=list)  # arrival numbers
     terms: list[tuple[object, ...]] = field(default_factory=list)
@@ -75,10 +75,10 @@ class Batch:
     imports: list[tuple[int]] = field(default_factory=list)
 
 
-_ParsedEntry: TypeAlias = "tuple[Kept, Record | Step]"  # an entry and its parsed body
+_ParsedEntry: TypeAlias = "tuple[StoredEntry, Record | Step]"  # an entry and its parsed body
 
 
-def batch_of(kept: Sequence[Kept], ledger: Ledger, numbers: Mapping[PublicKey, int]) -> Batch:
+def batch_of(kept: Sequence[StoredEntry], ledger: Ledger, numbers: Mapping[PublicKey, int]) -> Batch:
     """Return the index rows for these entries. Cost: about 20 us for an entry of 300 bytes.
 
     `numbers` maps each author to their number in table `authors`.
@@ -103,11 +103,13 @@ def batch_of(kept: Sequence[Kept], ledger: Ledger, numbers: Mapping[PublicKey, i
             batch.words.append((row.arrival, exact_words, coarse_words))
             if row.forked:
                 table = "docs" if row.kind == "record" else "steps"
-                batch.again.append(Again(table, numbers[row.key], row.seq, row.id, (exact_words, coarse_words)))
+                batch.again.append(
+                    ForkedEntryWords(table, numbers[row.key], row.seq, row.id, (exact_words, coarse_words))
+                )
     return batch
 
 
-def _list_sealing_arrivals(rows: Sequence[Kept], ledger: Ledger) -> list[tuple[int]]:
+def _list_sealing_arrivals(rows: Sequence[StoredEntry], ledger: Ledger) -> list[tuple[int]]:
     """Return the arrival numbers of the entries about compartments, except those whose text is erased or closed."""
     sealing_rows = [row for row in rows if row.kind in SEALING]
     if any(row.kind == "sealed" and row.body is None for row in sealing_rows):
@@ -127,7 +129,7 @@ def _make_selector_tokens(fields: Mapping[str, Value]) -> list[str]:
     return selector_tokens(amended_fields if isinstance(amended_fields, dict) else fields)
 
 
-def _parse_entries(rows: Iterable[Kept], batch: Batch) -> Iterator[_ParsedEntry]:
+def _parse_entries(rows: Iterable[StoredEntry], batch: Batch) -> Iterator[_ParsedEntry]:
     """Parse and yield the records and steps among these entries.
 
     Consultations go straight into the batch, and malformed entries are counted there.
@@ -149,13 +151,13 @@ def _parse_entries(rows: Iterable[Kept], batch: Batch) -> Iterator[_ParsedEntry]
             batch.malformed += 1
 
 
-def _index_consultation(row: Kept, consultation: Consultation, batch: Batch) -> None:
+def _index_consultation(row: StoredEntry, consultation: Consultation, batch: Batch) -> None:
     """Add to the batch the rows that say who read which records."""
     batch.consultations.append((row.id, row.time_ms, consultation.officer, consultation.user))
     batch.consulted += [(record, row.id) for record in consultation.records]
 
 
-def _index(row: Kept, content: Record | Step, ledger: Ledger, batch: Batch, author_number: int) -> list[str]:
+def _index(row: StoredEntry, content: Record | Step, ledger: Ledger, batch: Batch, author_number: int) -> list[str]:
     """Add all of an entry's rows but its words to the batch. Return its region and substance codes."""
     if isinstance(content, Record):
         return add_doc(row, content, ledger, batch, author_number)
@@ -167,7 +169,7 @@ def _index(row: Kept, content: Record | Step, ledger: Ledger, batch: Batch, auth
     return []
 
 
-def add_doc(item: Kept, content: Record, ledger: Ledger, batch: Batch, author: int) -> list[str]:
+def add_doc(item: StoredEntry, content: Record, ledger: Ledger, batch: Batch, author: int) -> list[str]:
     """Add a record's rows to the batch, and return its region and substance codes.
 
     A record that does not count is still searchable, but has no document, due time or links. `author` is the author's

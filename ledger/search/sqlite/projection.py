@@ -52,7 +52,7 @@ from ledger.authority.evaluate import Authority
 from ledger.authority.units import Voices
 from ledger.compartments.teams import KIND as TEAM
 from ledger.entries.ledger import Ledger
-from ledger.entries.rows import Kept
+from ledger.entries.rows import StoredEntry
 from ledger.records.document import Document, Operation
 from ledger.records.handling import document_mark
 from ledger.records.workflow import WORKFLOWS, outline
@@ -216,9 +216,8 @@ class Projection(Search):
         """
         disk, needed_bytes = disk_usage(self._path.parent), _DISK_BYTES_PER_BYTE * size_bytes
         with suppress(OSError):
-            needed_bytes += (
-                self._path.with_name(f"{self._path.name}-wal").stat().st_size
-            )  # yet to be copied into the file
+            # yet to be copied into the file
+            needed_bytes += self._path.with_name(f"{self._path.name}-wal").stat().st_size
         if disk.free < min(_RESERVED_BYTES, disk.total // 8) + needed_bytes:
             raise StorageError(
                 "the disk is nearly full, and the rest of it is for what people write: the search index {path} cannot "
@@ -387,9 +386,9 @@ class MemoryIndex(Projection):
             empty.backup(self._db)
 
 
-def _read_next_batch(ledger: Ledger, cursor: int, most: int) -> tuple[list[Kept], int]:
+def _read_next_batch(ledger: Ledger, cursor: int, most: int) -> tuple[list[StoredEntry], int]:
     """Return up to `most` entries from arrival number `cursor` on, fewer if they are large, and the next cursor."""
-    rows: list[Kept] = []
+    rows: list[StoredEntry] = []
     size_bytes = 0
     while len(rows) < most and size_bytes < _BATCH_BYTES_MAX:
         chunk, next_cursor = ledger.kept(cursor, min(_CHUNK, most - len(rows)))
@@ -491,7 +490,7 @@ class _StepApplier:
             return  # it is not here
         entry = doc.entry
         disputed = not undisputed(self._ledger, entry, self._sizes)
-        row = Kept(
+        row = StoredEntry(
             doc.arrival,
             entry.id,
             entry.key,

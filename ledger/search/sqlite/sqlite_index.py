@@ -23,7 +23,7 @@ from ledger.search.query import Query
 from ledger.search.reviews import Term, Terms
 from ledger.search.same_event import counted_record, group_events, read_facts, read_links
 from ledger.search.sqlite.checkpoint_tables import CheckpointTables
-from ledger.search.sqlite.conditions import Condition, matching, seizure_conditions
+from ledger.search.sqlite.conditions import Condition, find_matching_entries, seizure_conditions
 from ledger.search.sqlite.docs_table import doc_of, state_of
 from ledger.search.sqlite.imports import has_imports_of_0_1, perhaps_imported
 from protocol.entry import Entry, EntryId
@@ -55,7 +55,7 @@ class Search(CheckpointTables):
             for expression in dict.fromkeys(filter(None, [query.exact, query.coarse])) or [""]:
                 if len(hits) >= limit:
                     continue
-                for hit, record in matching(db, query, expression, now_ms, authors, after, closed):
+                for hit, record in find_matching_entries(db, query, expression, now_ms, authors, after, closed):
                     if record not in hits and len(hits) >= limit:
                         break
                     matched = hits.setdefault(record, (replace(hit, alike=expression != query.exact), {}))[1]

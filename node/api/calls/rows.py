@@ -8,7 +8,7 @@ from typing import Any, NotRequired, TypedDict
 
 FieldValue = Any  # the value of a record's own field: any program may have written it, so check it before use
 Fields = dict[str, FieldValue]
-SentenceParts = str | list[Any]  # a sentence that can still be translated: see `keys.translatable.joined`
+SentenceParts = str | list[Any]  # a sentence that can still be translated: see `keys.translatable.deserialize_message`
 SignedRow = list[bytes | None]  # an entry as it was signed: header, signature, and body (None if it is not here)
 
 

@@ -10,7 +10,7 @@ from protocol.codec import Value
 
 
 class ClockDoubt(TypedDict):
-    """A reason to distrust a clock: see `ledger.entries.clock_check.Doubt`."""
+    """A reason to distrust a clock: see `ledger.entries.clock_check.ClockWarning`."""
 
     why: str
     known_ms: int

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import FormatError, HomeError, LocalError, UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from node.app.core.interaction import current_prompter
 from node.home.layout import read_bounded
 from node.text.i18n import _
@@ -40,7 +40,9 @@ def all_handed(path: Path, kind: str) -> Sequence[bytes]:
             return texts
         if others := [other for other in _SIZES if other != kind and from_text(raw, other)]:
             raise FormatError(
-                "this is a hamkor {found}; a hamkor {kind} is expected here", found=told(others[0]), kind=told(kind)
+                "this is a hamkor {found}; a hamkor {kind} is expected here",
+                found=translatable(others[0]),
+                kind=translatable(kind),
             )
     if len(raw) > size_max:
         raise _make_size_error(path, size_max, kind)
@@ -62,7 +64,10 @@ def read_file(path: Path, size_max: int, what: str) -> bytes:
         return read_bounded(path, size_max)
     except HomeError:
         raise LocalError(
-            "{path} is too large to be {what} (over {size_max} bytes)", path=path, what=told(what), size_max=size_max
+            "{path} is too large to be {what} (over {size_max} bytes)",
+            path=path,
+            what=translatable(what),
+            size_max=size_max,
         ) from None
     except OSError as error:
         raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
@@ -72,7 +77,7 @@ def _make_size_error(path: Path, size_max: int, kind: str) -> LocalError:
     return LocalError(
         "{path} is too large to be {what} (over {size_max} bytes)",
         path=path,
-        what=told(_WHAT[kind]),
+        what=translatable(_WHAT[kind]),
         size_max=size_max,
     )
 

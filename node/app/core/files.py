@@ -10,7 +10,7 @@ from keys.keyfile import KdfCost, KeyOwner, create_key_file
 from keys.mark import mark_path
 from keys.signing import SigningKey
 from node.app.core.file_input import all_handed, handed
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.home import Home
 from node.home.layout import is_closed
 from protocol.card import Card, decode_card_file, encode_card_file
@@ -44,7 +44,7 @@ def write_new(path: Path, content: bytes) -> None:
 
 def write_key(path: Path, key: SigningKey, secret: bytes, card: Card, card_file: Path, cost: KdfCost) -> None:
     """Write a new key file with its mark, and its card: all of them or none. Raises LocalError."""
-    with misuse():
+    with as_usage_error():
         content = encode_card_file(card, key)
     owner = KeyOwner(key.public, card.rank, card.name, card.agency, card.unit)
     create_key_file(path, key, secret, owner, cost=cost)

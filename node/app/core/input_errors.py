@@ -11,7 +11,7 @@ _ID: Final = re.compile(r"[0-9a-f]{1,64}")
 
 
 @contextmanager
-def misuse() -> Iterator[None]:
+def as_usage_error() -> Iterator[None]:
     """Turn a FormatError into a UsageError: in this block, the bad value was typed by the user."""
     try:
         yield
@@ -19,7 +19,7 @@ def misuse() -> Iterator[None]:
         raise UsageError(error.told) from None
 
 
-def digits(prefix: str) -> str:
+def parse_id_prefix(prefix: str) -> str:
     """Return an id prefix in lower case and without surrounding spaces. Raises UsageError if it is not one."""
     normalized = prefix.strip().lower()
     if _ID.fullmatch(normalized) is None:

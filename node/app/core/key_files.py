@@ -6,7 +6,7 @@ from typing import Final
 
 from keys.errors import HamkorError, UsageError
 from keys.keyfile import KeyOwner, read_owner
-from keys.translatable import told
+from keys.translatable import translatable
 
 _FILES_MAX: Final = 256  # key files in one folder that are looked at
 
@@ -23,4 +23,6 @@ def officer_keys_in(folder: Path) -> dict[Path, KeyOwner]:
 
 def no_key_error() -> UsageError:
     """Return the error for an action that needs an officer's key when none was named or found."""
-    return UsageError("whose key?", hint=told("give it with --key or in HAMKOR_KEY; to make one: hamkor help writing"))
+    return UsageError(
+        "whose key?", hint=translatable("give it with --key or in HAMKOR_KEY; to make one: hamkor help writing")
+    )

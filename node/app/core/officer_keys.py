@@ -7,7 +7,7 @@ from typing import Final
 
 from keys.errors import HamkorError
 from keys.keyfile import KeyOwner
-from keys.unlocked_key import opened
+from keys.unlocked_key import find_unlocked_key
 from node.app.core.key_files import officer_keys_in
 from node.app.core.session import Session
 from node.system.accounts import account_folder
@@ -17,7 +17,7 @@ SHIFT_S: Final = 8 * 3600
 
 def other_officer(session: Session, path: Path, owner: KeyOwner) -> tuple[Path, KeyOwner] | None:
     """Return the key file and owner of an officer other than `owner` who uses this account, or None."""
-    unlocked = opened()
+    unlocked = find_unlocked_key()
     keys = [*([(unlocked.path, unlocked.owner)] if unlocked is not None else []), *officer_keys(session, path)]
     return next(
         ((file, other) for file, other in keys if (other.agency, other.name) != (owner.agency, owner.name)), None

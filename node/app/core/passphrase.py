@@ -10,10 +10,10 @@ from keys.errors import KeyFileError, PassphraseError, UsageError
 from keys.files import replace_file
 from keys.keyfile import COSTS, KeyOwner, load_key_file, read_cost, read_owner
 from keys.signing import SigningKey
-from keys.translatable import told
+from keys.translatable import translatable
 from node.app.core.interaction import agreed, current_prompter, notify
 from node.system.clock import wall_ms
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from node.text.notices import Notice
 
 _PASSPHRASE_BYTES_MAX: Final = 1024
@@ -66,7 +66,7 @@ def choose_passphrase(what: str, *, is_optional: bool = False) -> bytes:
     `is_optional` says that the command has --no-passphrase, which is then named if the person types nothing.
     """
     while True:
-        passphrase = ask_passphrase(_("Choose a passphrase for {what}: ").format(what=spoken(what)))
+        passphrase = ask_passphrase(_("Choose a passphrase for {what}: ").format(what=translate(what)))
         if not passphrase and is_optional:
             advice = _(
                 "If this node must start unattended, press Ctrl-C and run the command again with --no-passphrase."
@@ -92,7 +92,7 @@ def read_passphrase(descriptor: int) -> bytes:
         while len(raw) <= _PASSPHRASE_BYTES_MAX and (part := os.read(descriptor, 1)) not in (b"", b"\n"):
             raw += part
     except (OSError, OverflowError) as error:
-        why = error if isinstance(error, OSError) else told("there is no such descriptor")
+        why = error if isinstance(error, OSError) else translatable("there is no such descriptor")
         raise UsageError("descriptor {descriptor} cannot be read: {why}", descriptor=descriptor, why=why) from None
     if len(raw) > _PASSPHRASE_BYTES_MAX:
         raise UsageError(

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final, TypeAlias
 
 from keys.errors import UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from protocol.codec import Value
 
 if TYPE_CHECKING:
@@ -33,7 +33,7 @@ def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> No
         raise UsageError(
             "this record was written in plain, and every agency has it: TLP {tlp} cannot take that back. Write a "
             "new, sealed one; or mark this AMBER, so that every reading is logged",
-            hint=told("to seal a record: hamkor add TYPE --to WHO"),
+            hint=translatable("to seal a record: hamkor add TYPE --to WHO"),
             tlp=tlp,
         )
 
@@ -43,7 +43,7 @@ def refuse_editor(*, sealed: bool) -> None:
     if sealed:
         raise UsageError(
             "an editor would leave sealed text on the disk.",
-            hint=told(
+            hint=translatable(
                 "Leave out --edit and the text, and you are asked for it; for a new record: hamkor new TYPE --to WHO"
             ),
         )

@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING
 
 from keys.errors import HamkorError, KeyFileError, PassphraseError, UsageError
 from keys.keyfile import KeyOwner, load_key_file, read_owner
-from keys.passphrases import canonical
+from keys.passphrases import normalize_passphrase
 from keys.signing import SigningKey
-from keys.translatable import either, told
-from keys.unlocked_key import opened
+from keys.translatable import either, translatable
+from keys.unlocked_key import find_unlocked_key
 from node.api.incomplete import Coverage
 from node.app.core.interaction import Unranked, can_ask, choose, current_prompter, notify, progress
 from node.app.core.key_files import no_key_error, officer_keys_in
@@ -31,14 +31,14 @@ from node.home.layout import find_home
 from node.system.accounts import account_folder
 from node.system.clock import CLOCK_FILE, wall_ms
 from node.text.formatting import when
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.ids import EntryId
 
 if TYPE_CHECKING:
     from node.api.request import Purpose
-    from node.client.sealed_access import Mine
+    from node.client.sealed_access import DecryptedView
     from protocol.frame import Draft
 
 
@@ -48,7 +48,7 @@ class SessionMemory:
 
     unlocked: dict[Path, tuple[SigningKey, KeyOwner]] = field(default_factory=dict)
     # decrypted views, by the entry that was wanted; None: all entries
-    opened: "dict[EntryId | None, Mine | None]" = field(default_factory=dict)
+    opened: "dict[EntryId | None, DecryptedView | None]" = field(default_factory=dict)
     choices: dict[tuple[str, tuple[str, ...]], int] = field(default_factory=dict)  # (question, options) -> answer
     exercise_named: bool = False
     readers_shown: str = ""  # the sentence on who will read, if the person has seen it already
@@ -149,7 +149,7 @@ class Session:
     def key(self) -> tuple[Path, KeyOwner]:
         """The key file to sign with and its owner. Asks if several are found; raises UsageError if none is."""
         path = self.key_option or (Path(os.environ["HAMKOR_KEY"]) if os.environ.get("HAMKOR_KEY") else None)
-        if path is None and (unlocked := opened()) is not None:
+        if path is None and (unlocked := find_unlocked_key()) is not None:
             path = unlocked.path
         if path is None and can_ask() and (key_files := self.found_keys()):
             names = Unranked(f"{owner.name} ({file.name})" for file, owner in key_files.items())
@@ -167,7 +167,7 @@ class Session:
             return self.key_option
         if os.environ.get("HAMKOR_KEY"):
             return Path(os.environ["HAMKOR_KEY"])
-        unlocked = opened()
+        unlocked = find_unlocked_key()
         if unlocked is not None:
             return unlocked.path
         key_files = self.found_keys()
@@ -186,12 +186,14 @@ class Session:
         if self.passphrase_fd is not None:
             passphrase = read_passphrase(self.passphrase_fd)
         elif not current_prompter().can_ask_passphrase():
-            raise UsageError("no terminal to ask for the passphrase on", hint=told("give it with --passphrase-fd N"))
+            raise UsageError(
+                "no terminal to ask for the passphrase on", hint=translatable("give it with --passphrase-fd N")
+            )
         elif new:
             passphrase = choose_passphrase(what, is_optional=is_optional)
         else:
-            passphrase = ask_passphrase(_("Passphrase for {what}: ").format(what=spoken(what)))
-        if new and not canonical(passphrase):
+            passphrase = ask_passphrase(_("Passphrase for {what}: ").format(what=translate(what)))
+        if new and not normalize_passphrase(passphrase):
             raise KeyFileError("an empty passphrase protects nothing; nothing was made")
         return passphrase
 
@@ -205,7 +207,7 @@ class Session:
             raise KeyFileError(
                 "{path} holds the key of {rank} {name}; this needs a key of {ranks}",
                 path=path,
-                rank=told(owner.rank),
+                rank=translatable(owner.rank),
                 name=owner.name,
                 ranks=either(ranks),
             )
@@ -234,7 +236,7 @@ class Session:
         """Return the officer's key and its owner if that needs no passphrase now, and otherwise None."""
         unlocked = self.memory.unlocked
         if path not in unlocked and self.passphrase_fd is None:
-            shift_key = opened()
+            shift_key = find_unlocked_key()
             if shift_key is not None and (
                 shift_key.path == path.resolve() or shift_key.public == read_owner(path).public
             ):

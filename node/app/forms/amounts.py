@@ -63,7 +63,7 @@ def number_written(text: str, unit: str, choose: Choose) -> str | None:
     return numbers[choose(question, options if rarely_thousands else Unranked(options))]
 
 
-def in_one_unit(text: str) -> tuple[str, bool]:
+def merge_two_units(text: str) -> tuple[str, bool]:
     """Return the text with an amount such as «2 кг 350 гр» rewritten as "2.350 kg", and whether it had one."""
     text = plain_gaps(text)
     match = _TWO_UNITS.search(text)
@@ -73,12 +73,12 @@ def in_one_unit(text: str) -> tuple[str, bool]:
     return text[: match.start()] + amount + text[match.end() :], True
 
 
-def amount_written(text: str, unit: str, choose: Choose) -> tuple[str, str] | None:
+def parse_amount(text: str, unit: str, choose: Choose) -> tuple[str, str] | None:
     """Parse an amount that may name its unit, and return (number, unit), converted to `unit` unless that is empty.
 
     Return None if the text is no amount, or cannot be converted.
     """
-    text, had_two_units = in_one_unit(text)
+    text, had_two_units = merge_two_units(text)
     match = _WITH_UNIT.fullmatch(text)
     digits, typed_unit = (match[1], unit_of(match[2])) if match else (text, unit)
     if typed_unit is None or (match and typed_unit in COUNTED):  # pieces of what? the unit's own field asks that
@@ -93,7 +93,7 @@ def amount_written(text: str, unit: str, choose: Choose) -> tuple[str, str] | No
     return None
 
 
-def leaps_are_meant(before: Mapping[str, Value], changed: Mapping[str, Value]) -> bool:
+def confirm_large_changes(before: Mapping[str, Value], changed: Mapping[str, Value]) -> bool:
     """Ask about each amount that a correction makes a hundred times larger or smaller. Return whether all are meant."""
     earlier = list(_list_amounts(before))
     for subject, size, text in _list_amounts(changed):

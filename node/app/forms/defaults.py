@@ -13,11 +13,11 @@ from node.app.core.session import Session
 from node.app.forms.normalize import fill_record
 from node.app.forms.parse_values import place_text
 from node.app.forms.questions import Answers, Question
-from node.app.forms.regions import regions_named
+from node.app.forms.regions import find_regions
 from node.app.reading.reader import open_reading
 from node.text.i18n import _
-from node.text.labels import item_told, summary_text
-from node.text.record_state import days_of
+from node.text.labels import describe_item, summary_text
+from node.text.record_state import event_and_writing_days
 from protocol.zone import ZONE
 
 _SEIZURES_MAX: Final = 7  # in a menu
@@ -25,7 +25,7 @@ _SEARCHED_MAX: Final = 100
 _NUMBER_FIELDS: Final = {"intel": "report_no", "evidence": "exhibit_no"}
 
 
-def offered(session: Session, answers: Answers) -> dict[str, str]:
+def suggested_answers(session: Session, answers: Answers) -> dict[str, str]:
     """Return the suggested answers by field.
 
     For a seizure they are the present time, the officer's last place, and the plate that they last searched for.
@@ -56,29 +56,29 @@ def _own_defaults(session: Session, answers: Answers) -> dict[str, str]:
     return defaults
 
 
-def implied(session: Session, answers: Answers) -> dict[str, str]:
+def implied_answers(session: Session, answers: Answers) -> dict[str, str]:
     """Return the answers that follow from the officer's key and the other answers, such as the region of a place."""
     if answers.type == "seizure":
         return {}
     implied_texts = _own_defaults(session, answers)
     for text in (*answers.lines.get("place", ()), *answers.lines.get("address", ())):
-        if len(regions := regions_named(text)) == 1:
+        if len(regions := find_regions(text)) == 1:
             implied_texts["region"] = regions[0]
     return implied_texts
 
 
-def menu(session: Session, question: Question, answers: Answers) -> list[tuple[str, str]]:
+def answer_menu(session: Session, question: Question, answers: Answers) -> list[tuple[str, str]]:
     """Return (answer, label) for each answer that can be picked from a list. Other answers can still be typed."""
     if question.name == "record":
         seizures = _find_recent_seizures(session)
-        return [(match["id"], f"{days_of(match)[0]}  {summary_text(match)}") for match in seizures]
+        return [(match["id"], f"{event_and_writing_days(match)[0]}  {summary_text(match)}") for match in seizures]
     if question.name == "object" and (seizure_ids := answers.values.get("record")):
         with open_reading(session) as node:
             view = send(node, ShowRequest(prefix=str(seizure_ids[0]), **session.purpose()))
         if view is None or view.get("masked") or view.get("sealed"):
             return []
         drugs = view["fields"].get("items") or []
-        return [(item_told(drug), item_told(drug)) for drug in drugs]
+        return [(describe_item(drug), describe_item(drug)) for drug in drugs]
     if question.name in ("to", "participants") and question.many:
         return other_units(session)
     return []

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import BinaryIO, Final
 
 from keys.errors import FormatError, LocalError, UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from node.system.encodings import encoding_of
 from protocol.codec import Value
 
@@ -171,7 +171,7 @@ def _parse_assignments(words: list[str]) -> Iterator[tuple[str, Value]]:
         if not equals or not name.strip(":"):
             raise UsageError(
                 "{word} is not FIELD=VALUE",
-                hint=told("hamkor new and hamkor fix ask for the fields if none is given"),
+                hint=translatable("hamkor new and hamkor fix ask for the fields if none is given"),
                 word=repr(word),
             )
         value: Value = text

@@ -20,7 +20,7 @@ from ledger.search.language.gazetteer import country_of, region_of
 from ledger.search.language.moments import Tense
 from ledger.search.language.selectors import phone_written
 from node.app.core.interaction import Choose, choose
-from node.app.forms.amounts import GRAMS, amount_written
+from node.app.forms.amounts import GRAMS, parse_amount
 from node.app.forms.parse_values import (
     date_written,
     form_written,
@@ -30,7 +30,7 @@ from node.app.forms.parse_values import (
     time_written,
     unit_written,
 )
-from node.app.forms.regions import region_written
+from node.app.forms.regions import parse_region
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, step_schemas, type_schema
 from protocol.zone import ZONE
@@ -56,9 +56,8 @@ _BY_NAME: Final[Mapping[str, Callable[[str], str | None]]] = {
     "agency": str.casefold,
 }
 _NORMALIZED_KINDS: Final = frozenset({*_BY_NAME, "plate", "date"})  # kinds of text that are brought to one form
-_CONSTRAINT_KEYS: Final = frozenset(
-    {"format", "words", "enum", "pattern"}
-)  # a text of another kind is fitted only under these
+# a text of another kind is fitted only under these
+_CONSTRAINT_KEYS: Final = frozenset({"format", "words", "enum", "pattern"})
 _LINE_SEPARATORS: Final = re.compile(r"[;\n]")
 _FRACTION: Final = re.compile(r"\d{4}-.{14}\.\d")
 _TEXTS_MAX: Final = 1000  # distinct texts that are cached for one field
@@ -295,7 +294,7 @@ class _FieldPlan:
             if isinstance(value, str) and not _CANONICAL.fullmatch(value):
                 ask = self._context.about(f"{self._where}.{name}".lstrip("."))
                 wanted_unit = "g" if name.endswith("_g") else str(unit or "") if name == "amount" else ""
-                number, typed_unit = amount_written(value, wanted_unit, ask) or (value, wanted_unit)
+                number, typed_unit = parse_amount(value, wanted_unit, ask) or (value, wanted_unit)
                 if typed_unit == wanted_unit:
                     fitted[name] = number
                 elif name == "amount":
@@ -366,7 +365,7 @@ class _FitContext:
             now_ms = self.now_ms if self.typed and path not in _NEED_A_YEAR else None
             return date_written(text, self.about(path), now_ms, _TENSES.get(path, "past")) or text
         if reference == "region" and text and not self.typed:
-            return region_written(text, self.choose)
+            return parse_region(text, self.choose)
         if reference in _BY_NAME:
             return _BY_NAME[reference](text) or text
         words: Any = schema.get("words")

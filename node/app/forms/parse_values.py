@@ -26,8 +26,8 @@ from ledger.search.language.gazetteer import (
 from ledger.search.language.moments import Tense, moments, typed_moments
 from ledger.search.language.selectors import plain_gaps, plate_key, plates
 from node.app.core.interaction import Choose, Likeliest, Unranked, choose
-from node.app.forms.amounts import COUNTED, NUMBER, in_one_unit, number_written
-from node.app.forms.regions import region_options, regions_named
+from node.app.forms.amounts import COUNTED, NUMBER, merge_two_units, number_written
+from node.app.forms.regions import find_regions, region_options
 from node.text.i18n import _, language, noted
 from node.text.labels import amount_text, unit_text, value_text
 from protocol.codec import Value
@@ -141,7 +141,7 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
 
     `earlier` holds the items that this one corrects. If the text names no form, the drug keeps the one it has there.
     """
-    original, (text, had_two_units) = text, in_one_unit(text)
+    original, (text, had_two_units) = text, merge_two_units(text)
     numbers = list(NUMBER.finditer(text))
     if len(numbers) != 1:
         raise UsageError(
@@ -179,7 +179,7 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
 
 def names_a_drug(text: str) -> bool:
     """Return whether the words other than amounts, units and forms are the name of a drug, perhaps misspelt."""
-    words = [word.strip(".,;:-") for word in NUMBER.sub(" ", in_one_unit(text)[0]).split()]
+    words = [word.strip(".,;:-") for word in NUMBER.sub(" ", merge_two_units(text)[0]).split()]
     name = " ".join(word for word in words if not (_is_unit(word) or form_of(word) or word.casefold() in _FILLERS))
     return bool(
         name.strip()
@@ -192,7 +192,7 @@ def names_a_drug(text: str) -> bool:
 
 def is_one_item(text: str) -> bool:
     """Return whether a text has a drug, one amount and its unit."""
-    _before, *after = NUMBER.split(in_one_unit(text)[0])
+    _before, *after = NUMBER.split(merge_two_units(text)[0])
     return len(after) == 1 and any(_is_unit(word.strip(".,;:")) for word in after[0].split()) and names_a_drug(text)
 
 
@@ -208,7 +208,7 @@ def _ask_form(substance: str, choose: Choose) -> str:
     return codes[choose(question, Likeliest(names, codes.index(_USUAL_FORMS.get(substance, "unspecified"))))]
 
 
-def checked_item(text: str, choose: Choose, earlier: Sequence[Value] = ()) -> dict[str, Value]:
+def parse_item_with_checks(text: str, choose: Choose, earlier: Sequence[Value] = ()) -> dict[str, Value]:
     """Parse a drug with `item_of`, and ask whether grams were meant if it is half a tonne or more."""
     drug = item_of(text, choose, earlier=earlier)
     if drug["unit"] == "kg" and Decimal(str(drug["amount"])) >= _DOUBTED_KG:
@@ -304,7 +304,7 @@ def place_of(text: str, choose: Choose) -> dict[str, Value]:
     region = region_of(parts[-1]) if parts else None
     place = ", ".join(parts[:-1] if region else parts)
     if region is None:
-        codes = [code for code in regions_named(text) if code in region_codes()] or list(region_codes())
+        codes = [code for code in find_regions(text) if code in region_codes()] or list(region_codes())
         region = codes[0] if len(codes) == 1 else codes[choose(_("in which region?"), region_options(codes))]
     fields: dict[str, Value] = {"region": region}
     return fields | ({"place": place} if place else {})

@@ -13,14 +13,14 @@ from keys.errors import UsageError
 from ledger.records.lookalikes import LOOKALIKES
 from ledger.search.language.folding import fold
 from node.app.core.interaction import choose
-from node.app.forms.amounts import amount_written
+from node.app.forms.amounts import parse_amount
 from node.app.forms.fields import put_field
 from node.app.forms.normalize import AS_WRITTEN, fit
-from node.app.forms.parse_values import checked_item, place_of, place_text, plate_of, time_of
+from node.app.forms.parse_values import parse_item_with_checks, place_of, place_text, plate_of, time_of
 from node.app.forms.prompts import code_explained, example_of, question_for
 from node.system.clock import wall_ms
 from node.text.i18n import _, noted
-from node.text.labels import amount_text, code_label, item_told, value_text
+from node.text.labels import amount_text, code_label, describe_item, value_text
 from protocol.codec import Value
 from protocol.schema import resolve, step_schemas, type_schema
 
@@ -45,7 +45,7 @@ _ASKED_FIRST: Final = {  # what is asked at once, in this order, before the othe
     "rfi": ("to", "question"),
     "seizure": ("seized_at", "place", "vehicles", "suspects", "items", "narrative", "photos"),
 }
-MAY_BE_A_DAY: Final = ("seized_at", "activity_at", "at")  # fields that take a day alone; `fill_record` adds the hour
+DAY_ONLY_FIELDS: Final = ("seized_at", "activity_at", "at")  # fields that take a day alone; `fill_record` adds the hour
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,7 +62,7 @@ class Question:
     allowed: str = ""  # the words to choose from, if there is a fixed set
     example: str = ""
 
-    def understood(self, value: Value) -> str:
+    def describe(self, value: Value) -> str:
         """Return a parsed answer in the reader's words."""
         if self.name == "net_mass_g":
             return amount_text(str(value), "g")
@@ -122,14 +122,14 @@ class Answers:
 def questions_of(type_name: str, now_ms: int) -> list[Question]:
     """Return the questions for a record type, in the order in which they are asked."""
     if type_name == "seizure":
-        read_item: Callable[[str], Value] = partial(checked_item, choose=choose)
+        read_item: Callable[[str], Value] = partial(parse_item_with_checks, choose=choose)
         read_time = partial(time_of, now_ms=now_ms, or_day=True)
         return [
             Question("seized_at", noted("When?"), read_time, value_text, needed=True),
             Question("place", noted("Where?"), partial(place_of, choose=choose), place_text, needed=True),
             Question("vehicles", noted("Plate?"), plate_of, many=True, about="plate"),
             Question("suspects", noted("People?"), str, many=True, about="name"),
-            Question("items", noted("What, how much?"), read_item, item_told, many=True, needed=True),
+            Question("items", noted("What, how much?"), read_item, describe_item, many=True, needed=True),
             Question("narrative", noted("Circumstances? (where hidden, who found)"), str),
             _derive_question(type_name, type_schema(type_name), "phones", "", now_ms, needed=False),
             Question("photos", noted("Photos?"), photo_of, many=True),
@@ -139,7 +139,7 @@ def questions_of(type_name: str, now_ms: int) -> list[Question]:
     return [*_derive_questions(type_name, schema, "", now_ms, needed=True), photos]
 
 
-def asked_first(type_name: str, questions: Sequence[Question]) -> list[Question]:
+def first_questions(type_name: str, questions: Sequence[Question]) -> list[Question]:
     """Return the questions that a terminal asks in turn: the type's main and required fields, or its text."""
     by_name = {question.name: question for question in questions}
     needed = [question.name for question in questions if question.needed]
@@ -187,13 +187,13 @@ def _derive_question(
 
     def read(text: str) -> Value:
         if name == "net_mass_g":
-            return grams_of(text)
+            return parse_grams(text)
         fitted = fit(schema, {name: [text] if many else text}, now_ms, within=prefix.rstrip("."))
         value = fitted[name]
         value = value[0] if many and isinstance(value, list) and value else value
         if codes and value not in codes:
             return _parse_code(name, codes, text)
-        if name in MAY_BE_A_DAY and name + AS_WRITTEN in fitted:
+        if name in DAY_ONLY_FIELDS and name + AS_WRITTEN in fitted:
             return str(value)[:10]
         return (
             value
@@ -246,9 +246,9 @@ def _parse_unfitted(kind: str, text: str, fitted: Value) -> Value:
     return fitted
 
 
-def grams_of(text: str) -> str:
+def parse_grams(text: str) -> str:
     """Parse a typed mass into grams. "2.410" is asked about, like "2,410". Raises UsageError."""
-    amount = amount_written(text.strip(), "g", choose)
+    amount = parse_amount(text.strip(), "g", choose)
     if amount is None:
         raise UsageError("{text} is no mass; write 2410.5 or 2 kg 410 g", text=repr(text))
     return amount[0]
@@ -273,7 +273,7 @@ def photo_of(text: str) -> Value:
     return str(path.resolve())
 
 
-def told(answers: Answers, questions: Sequence[Question]) -> str:
+def summarize_answers(answers: Answers, questions: Sequence[Question]) -> str:
     """Return the answers as one paragraph."""
     parts = []
     for question in questions:

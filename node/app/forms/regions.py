@@ -12,16 +12,14 @@ from node.text.i18n import _, language
 _REGION_CODE: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
 _ROUTE_WORDS: Final = frozenset(
     fold(  # next to these words, a place name does not say where the event happened
-        "ул улица улице пр проспект проспекте шоссе трасса трассе трассы дорога дороге автодорога "
-        "автодороге рынок рынке "
-        "поезд поезде рейс из ko‘cha ko‘chasi ko‘chasida yo‘l yo‘li yo‘lida bozor bozori bozorida "
-        "poyezdi poyezdida reysi "
-        "street st avenue road highway market train flight from"
+        "ул улица улице пр проспект проспекте шоссе трасса трассе трассы дорога дороге автодорога автодороге рынок "
+        "рынке поезд поезде рейс из ko‘cha ko‘chasi ko‘chasida yo‘l yo‘li yo‘lida bozor bozori bozorida poyezdi "
+        "poyezdida reysi street st avenue road highway market train flight from"
     ).split()
 )
 
 
-def regions_named(place: str) -> list[str]:
+def find_regions(place: str) -> list[str]:
     """Return the codes of the regions in which a place may lie. The name of a street or a road is ignored."""
     if _REGION_CODE.fullmatch(place.upper()):
         return [place.upper()]
@@ -32,9 +30,9 @@ def regions_named(place: str) -> list[str]:
     return sorted({concept.partition("/")[0] for concept in concepts(words)}.intersection(region_codes()))
 
 
-def region_written(place: str, choose: Choose) -> str:
+def parse_region(place: str, choose: Choose) -> str:
     """Return the region of a place, asking if its name occurs in several. Raises UsageError if it occurs in none."""
-    codes = regions_named(place)
+    codes = find_regions(place)
     if not codes:
         raise UsageError(
             "{place}: its region is not known; write the region after a comma, or in a column of its own", place=place

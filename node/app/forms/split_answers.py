@@ -53,7 +53,7 @@ def _split_where(text: str, is_next: Callable[[str, str, str], bool]) -> list[st
     return [part.strip() for part in parts]
 
 
-def people_in(text: str, choose: Choose) -> list[str]:
+def split_people(text: str, choose: Choose) -> list[str]:
     """Split a line into people. If it may name several, ask the officer whether it does."""
 
     def name_words(piece: str) -> list[str]:
@@ -77,7 +77,7 @@ def _has_surname(words: list[str]) -> bool:
     return any(_SURNAME.search(fold(word)) for word in words)
 
 
-def items_in(text: str) -> list[str]:
+def split_items(text: str) -> list[str]:
     """Split a line into drugs if each has its own name, amount and unit. Otherwise return it as one.
 
     >>> items_in("geroin 2,5 kg, kukun, 40 tabletka tramadol"), items_in("geroin 2 kg, 350 g")
@@ -87,12 +87,12 @@ def items_in(text: str) -> list[str]:
     return parts if len(parts) > 1 and is_one_item(parts[-1]) else [text]
 
 
-def plates_in(text: str) -> list[str]:
+def split_plates(text: str) -> list[str]:
     """Split a line into vehicles, each with the words that follow its plate."""
     return _split_where(text, lambda so_far, _between, piece: bool(plates(so_far) and plates(piece)))
 
 
-def plate_and_words(text: str) -> tuple[str, str]:
+def split_plate_and_words(text: str) -> tuple[str, str]:
     """Return (the plate, the words beside it), or (the text, "") unless the text is one plate with words.
 
     >>> plate_and_words("75 A 128 BB, white Nexia")

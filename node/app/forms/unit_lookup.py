@@ -8,7 +8,7 @@ from node.api.calls.members import UnitsRequest
 from node.api.request import send
 from node.app.core.interaction import Unranked, choose, notify
 from node.app.core.typed_text import text_of
-from node.app.forms.unit_match import AND, phrases, units_called
+from node.app.forms.unit_match import AND, match_units, split_phrases
 from node.app.reading.reader import agency_titles
 from node.client import Node
 from node.text.formatting import fit
@@ -26,23 +26,25 @@ class UnitNames:
         self.agencies = agency_titles(node)
         self._other_units = [unit for unit in self.units if unit != own]
 
-    def certain(self, text: str) -> list[str]:
+    def match_exactly(self, text: str) -> list[str]:
         """Return the units in a typed list if each of its parts can mean only one, and otherwise an empty list."""
-        matches = [self._match_phrase(phrase) for phrase in phrases(text)]
+        matches = [self._match_phrase(phrase) for phrase in split_phrases(text)]
         return [unit for units in matches for unit in units] if all(matches) else []
 
     def meant(self, text: str) -> list[str]:
         """Return the units in a typed list. Ask if the list is empty, and about each part that is not certain."""
-        while not phrases(text):
+        while not split_phrases(text):
             if 0 < len(self._other_units) <= _OFFERED_MAX:
                 notify(Notice(_("Units: {names}").format(names=", ".join(self._other_units))))
             text = text_of([], _("To which units?"))
-        units = (unit for phrase in phrases(text) for unit in self._match_phrase(phrase) or self._ask_which(phrase))
+        units = (
+            unit for phrase in split_phrases(text) for unit in self._match_phrase(phrase) or self._ask_which(phrase)
+        )
         return list(dict.fromkeys(units))
 
     def split(self, words: Sequence[str]) -> tuple[str, list[str]]:
         """Split the words of a command line into (its units, its text). In "imt-5 and imt-6", all words are units."""
-        if self.certain(" ".join(words)):
+        if self.match_exactly(" ".join(words)):
             return " ".join(words), []
         end = 1
         while True:
@@ -52,7 +54,7 @@ class UnitNames:
                 next_unit = end + 1
             else:
                 break
-            if next_unit >= len(words) or not self.certain(words[next_unit]):
+            if next_unit >= len(words) or not self.match_exactly(words[next_unit]):
                 break
             end = next_unit + 1
         return " ".join(words[:end]), [*words[end:]]
@@ -62,11 +64,11 @@ class UnitNames:
 
         Return [] if it is not certain.
         """
-        matches = units_called(phrase, self.units, self.agencies)
+        matches = match_units(phrase, self.units, self.agencies)
         if matches:
             return matches if len(matches) == 1 else []
         words = phrase.casefold().split()  # "customs imt-6" may be one unit or two, so only names go without commas
-        matches_by_word = [units_called(word, dict.fromkeys(self.units, ""), {}) for word in words]
+        matches_by_word = [match_units(word, dict.fromkeys(self.units, ""), {}) for word in words]
         is_list = all(
             len(units) == 1 and not word.isalpha() for word, units in zip(words, matches_by_word, strict=True)
         )
@@ -74,16 +76,16 @@ class UnitNames:
 
     def _ask_which(self, phrase: str) -> list[str]:
         """Ask which unit a phrase means. The person may type the units again instead."""
-        matches = units_called(phrase, self.units, self.agencies)
+        matches = match_units(phrase, self.units, self.agencies)
         candidates = matches or self._other_units
         if len(candidates) > _OFFERED_MAX:
             candidates = sorted(get_close_matches(phrase.casefold(), candidates, _OFFERED_MAX, 0))
         question = _("{name} may be several units. Which?") if matches else _("No unit is called {name}. Which is it?")
-        options = Unranked([*(titled(unit, self.units) for unit in candidates), _("type it again")])
+        options = Unranked([*(label_with_title(unit, self.units) for unit in candidates), _("type it again")])
         index = choose(question.format(name=f"«{phrase}»"), options)
         return [candidates[index]] if index < len(candidates) else self.meant("")
 
 
-def titled(name: str, titles: Mapping[str, str]) -> str:
+def label_with_title(name: str, titles: Mapping[str, str]) -> str:
     """Return the label of a unit or an agency in a list of options: its name, and its title if it has one."""
     return f"{name} ({fit(titles[name], 40)})" if titles.get(name) else name

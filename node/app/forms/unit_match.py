@@ -19,18 +19,18 @@ _SYNONYMS: Final = (  # an agency's title is in one language, but its colleagues
 _STEM_LETTERS: Final = 5  # words that begin with this many equal letters differ only in their endings
 
 
-def phrases(text: str) -> list[str]:
+def split_phrases(text: str) -> list[str]:
     """Split a typed list at commas, semicolons and words for "and"."""
     words = ["," if word.casefold() in AND else word for word in re.findall(r"[,;]|[^\s,;]+", text)]
     return [part.strip() for part in re.split("[,;]", " ".join(words)) if part.strip()]
 
 
-def agencies_called(phrase: str, titles: Mapping[str, str]) -> list[str]:
+def match_agencies(phrase: str, titles: Mapping[str, str]) -> list[str]:
     """Return the codes of the agencies that match every word of the phrase. `titles` has their titles by code."""
     return [code for code, title in titles.items() if _matches(phrase, f"{code} {title}")]
 
 
-def units_called(phrase: str, units: Mapping[str, str], agencies: Mapping[str, str]) -> list[str]:
+def match_units(phrase: str, units: Mapping[str, str], agencies: Mapping[str, str]) -> list[str]:
     """Return the units with this name in any script, or else those that match every word. The maps give titles by name.
 
     An agency's title also matches the units that are named after it, such as scc-hq, but no joint team.

@@ -5,7 +5,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from keys.errors import BusyError, UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.hits.forms import read_selector
 from node.api.calls.hits import DesksRequest, HitAgencyRow, HitsAnswer, HitTargetRow
 from node.api.calls.operating import PeersRequest
@@ -45,12 +45,13 @@ def ask_agencies(
     `phone` is where the officer can be called back. By default it is the number that they gave last.
     """
     if phone and (len(phone) > PHONE_BYTES_MAX or phone.strip("0123456789+-() ")):
-        hint = told("--phone takes a telephone number, such as '+998 90 123 45 67'")
+        hint = translatable("--phone takes a telephone number, such as '+998 90 123 45 67'")
         raise UsageError("{text} is not a telephone number", text=repr(phone[: PHONE_BYTES_MAX * 2]), hint=hint)
     why = (session.why or "").strip()
     if not why and not can_ask():
         raise UsageError(
-            "say why you ask: your desk reads it, and whoever keeps the same target", hint=told("give it with --why")
+            "say why you ask: your desk reads it, and whoever keeps the same target",
+            hint=translatable("give it with --why"),
         )
     why = why or text_of([], _("Why do you ask?"))
     targets = pack_targets(selectors, mode, why, callback_phone(session, phone))

@@ -5,14 +5,14 @@ from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 from keys.errors import HamkorError, UsageError
-from ledger.hits.forms import named_in
+from ledger.hits.forms import extract_selectors
 from node.api.calls.hits import DesksRequest
 from node.api.request import send
 from node.app.core.interaction import can_ask
 from node.app.core.plain_text_rules import never_plain
 from node.app.core.session import Session
 from node.app.hits.news import callback_phone
-from node.app.hits.queries import desks_at, pack_targets, write_targets
+from node.app.hits.queries import load_desks, pack_targets, write_targets
 from node.app.hits.summaries import abbreviate_list
 from node.client import Node
 from node.client.sealed_access import fetch
@@ -34,7 +34,7 @@ class SealedRecord(NamedTuple):
     fields: Mapping[str, Value]
 
 
-def keep_named(session: Session, node: Node, type_name: str, records: Sequence[SealedRecord]) -> list[Notice]:
+def keep_record_targets(session: Session, node: Node, type_name: str, records: Sequence[SealedRecord]) -> list[Notice]:
     """Write the targets of these records as `session.hit` says, and return a notice about it.
 
     In the automatic mode they are written only if a person is there, the agency has a desk, and the record is not
@@ -48,7 +48,7 @@ def keep_named(session: Session, node: Node, type_name: str, records: Sequence[S
     selector_texts: list[str] = []
     for record in records:
         is_wanted = is_explicit or (can_ask() and never_plain(record.fields) != "RED")
-        if is_wanted and (selectors := named_in(type_name, record.fields)):
+        if is_wanted and (selectors := extract_selectors(type_name, record.fields)):
             targets_by_readers[record.readers] += pack_targets(selectors, mode, "", callback_phone(session), record.id)
             selector_texts += [selector.text for selector in selectors]
     if not selector_texts:
@@ -74,6 +74,6 @@ def _has_desk(session: Session, node: Node) -> bool:
     """Return whether the officer's agency has a desk."""
     try:
         has_any_desk = bool(send(node, DesksRequest()))  # cheap, so most networks without desks stop here
-        return has_any_desk and session.key[1].agency in desks_at(node, fetch(session.home, node, ()))
+        return has_any_desk and session.key[1].agency in load_desks(node, fetch(session.home, node, ()))
     except UsageError:  # the node still runs an older program
         return False

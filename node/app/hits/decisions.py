@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from keys.errors import LocalError, UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from node.api.calls.hits import HitApprovalRow, HitTargetRow
 from node.app.core.interaction import can_ask, confirmed, notify
 from node.app.core.results import DECLINED, WriteResult
@@ -27,13 +27,17 @@ def find_approvable(session: Session, node: Node, words: Sequence[str]) -> list[
     """
     owner, answer = session.key[1], read_hits(session, node, limit=0)
     if not answer.get("at_desk"):
-        raise LocalError("{name} does not serve at the desk", name=owner.name, hint=told("who does: hamkor desk"))
+        raise LocalError(
+            "{name} does not serve at the desk", name=owner.name, hint=translatable("who does: hamkor desk")
+        )
     if not words and not (can_ask() or session.yes):
-        raise UsageError("name the ids or agencies that may pass", hint=told("or give --yes for all that waits"))
+        raise UsageError(
+            "name the ids or agencies that may pass", hint=translatable("or give --yes for all that waits")
+        )
     groups = [group for group in answer["waiting"] if not words or any(_is_named(group, word) for word in words)]
     for word in words:
         if not any(_is_named(group, word) for group in groups):
-            raise UsageError("nothing that waits is called {word}", word=word, hint=told("see: hamkor hits"))
+            raise UsageError("nothing that waits is called {word}", word=word, hint=translatable("see: hamkor hits"))
     if any(group.get("own") for group in groups):
         notify(Notice(_("you cannot agree to your own targets: that takes a second person")))
     return [group for group in groups if not group.get("own")]

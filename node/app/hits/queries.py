@@ -11,30 +11,30 @@ from typing import Final
 from keys.entropy import system_entropy
 from keys.errors import BusyError, LocalError, UsageError
 from keys.signing import PublicKey, SigningKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.compartments.encryption import prepare
 from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
-from ledger.hits.clerk import Clerk
-from ledger.hits.companions import companions
-from ledger.hits.desks import AgencyDesk, desks_of
-from ledger.hits.papers import Papers, papers_of
+from ledger.hits.clerk import DeskWorker
+from ledger.hits.companions import find_entries_erased_together
+from ledger.hits.desks import AgencyDesk, find_desks
+from ledger.hits.papers import HitMessages, select_hit_messages
 from node.api.calls.erasures import SealedStepRow
 from node.api.calls.hits import DesksRequest, HitsAnswer, HitsRequest, HitTargetRow
 from node.api.calls.writing import PrepareRequest
 from node.api.request import as_value, send
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.app.reading.sealed import sign_drafts
 from node.client import Node
-from node.client.sealed_access import Sealed, counting_entries, fetch
+from node.client.sealed_access import Sealed, fetch, parse_valid_entries
 from node.requests.sealed.hit_rows import hits_view
 from node.requests.views.rows import author_row
 from node.system.clock import now, wall_ms
 from protocol.compartment import Definition, Grantee, hit_definition
 from protocol.entry import EntryId
-from protocol.hit import HitBody, OrderBody, Selector, TargetBody, encode_hit, kind_of
+from protocol.hit import HitBody, OrderBody, Selector, TargetBody, encode_hit, hit_kind_of
 from protocol.limits import ITEMS_MAX, WHY_BYTES_MAX
 from protocol.sealed_body import contents
 
@@ -44,9 +44,9 @@ _POLL_S: Final = 0.1
 _BUSY_WAIT_S_MAX: Final = 60.0  # for a desk that has just started
 
 
-def desks_at(node: Node, sealed: Sealed) -> dict[str, AgencyDesk]:
+def load_desks(node: Node, sealed: Sealed) -> dict[str, AgencyDesk]:
     """Return each agency's desk by its code, derived from the signed entries that the node holds."""
-    return desks_of(sealed.held.people, counting_entries(sealed, as_value(send(node, DesksRequest()))))
+    return find_desks(sealed.held.people, parse_valid_entries(sealed, as_value(send(node, DesksRequest()))))
 
 
 def pack_targets(
@@ -126,17 +126,17 @@ def decrypt_hits(
 ) -> HitsAnswer:
     """Answer a request in this process, by opening the entries at these arrivals with the officer's key."""
     sealed, now_ms = fetch(session.home, node, arrivals), wall_ms()
-    desks, standing = desks_at(node, sealed), sealed.held.people.authority.of(signer.public)
+    desks, standing = load_desks(node, sealed), sealed.held.people.authority.of(signer.public)
     if standing is None or standing.agency not in desks:
         return {}
-    clerk = Clerk(Papers(standing.agency, desks, sealed.held.people))
-    clerk.papers.take(papers_of(sealed.held, open_all(sealed.held, Ring(signer), sealed.entries)))
+    clerk = DeskWorker(HitMessages(standing.agency, desks, sealed.held.people))
+    clerk.papers.take(select_hit_messages(sealed.held, open_all(sealed.held, Ring(signer), sealed.entries)))
     while clerk.matcher.step(now_ms):
         continue
     return request.answer_from(hits_view(clerk, signer.public, request.fields(), now_ms))
 
 
-def own_companions(session: Session, node: Node, erased_id: EntryId) -> list[SealedStepRow]:
+def find_related_targets(session: Session, node: Node, erased_id: EntryId) -> list[SealedStepRow]:
     """Return the targets and questions that must be erased with a text, if only the officer's key opens them."""
     officer = officer_of(session)
     arrivals = send(node, HitsRequest(key=officer[1].public, limit=0)).get("arrivals") if officer else None
@@ -147,7 +147,7 @@ def own_companions(session: Session, node: Node, erased_id: EntryId) -> list[Sea
     authority = sealed.held.people.authority
     return [
         {"id": entry_id.hex(), "agency": author_row(authority, key)["agency"], "hit": True}
-        for entry_id, key in companions(authority, decrypted, erased_id).items()
+        for entry_id, key in find_entries_erased_together(authority, decrypted, erased_id).items()
     ]
 
 
@@ -173,9 +173,9 @@ def _expects_answer_soon(row: HitTargetRow) -> bool:
 def _find_own_desk(session: Session, node: Node, sealed: Sealed) -> AgencyDesk:
     """Return the desk of the officer's agency. Raises LocalError if it has none."""
     agency = session.key[1].agency
-    desk = desks_at(node, sealed).get(agency)
+    desk = load_desks(node, sealed).get(agency)
     if desk is None:
-        hint = told("its admin sets one up: hamkor desk --phone NUMBER --key AGENCY.key")
+        hint = translatable("its admin sets one up: hamkor desk --phone NUMBER --key AGENCY.key")
         raise LocalError("{agency} has no desk yet", agency=agency, hint=hint)
     return desk
 
@@ -205,8 +205,8 @@ def _seal_and_sign(
 
     `sealed` need not include the sealed entries. They are fetched only if a new key must carry those that are in use.
     """
-    with misuse():
-        plain_texts = [contents(kind_of(body), (), encode_hit(body)) for body in bodies]
+    with as_usage_error():
+        plain_texts = [contents(hit_kind_of(body), (), encode_hit(body)) for body in bodies]
     signer, audience = session.signer(session.key[0])[0], hit_definition(readers)
     pen = prepare(sealed.held, Ring(signer), audience, system_entropy)
     if pen.drafts:

@@ -7,7 +7,7 @@ from typing import Final
 
 from keys.errors import FormatError, LocalError, NetworkMismatchError, StorageError
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from node.api.calls.imports import ImportAnswer, ImportRequest
 from node.api.calls.readings import ConsultRequest
 from node.api.request import send
@@ -21,7 +21,7 @@ from node.client import open_node
 from node.client.offline import up_to_date
 from node.home import Home
 from node.home.lost_store import renew
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from node.text.notices import Notice
 from protocol.container import pack_file, unpack_file
 from protocol.limits import CONSULTED_MAX
@@ -86,7 +86,7 @@ def log_marked_export(session: Session, logs: Mapping[PublicKey, int]) -> None:
             with open_node(home) as node:
                 ask(session, node, request.op, request.fields())
     except StorageError as error:  # the export goes on, to save what is left of a damaged home
-        notify(Notice(_("the export of this bundle was not logged: {why}").format(why=spoken(error.told))))
+        notify(Notice(_("the export of this bundle was not logged: {why}").format(why=translate(error.told))))
 
 
 def write_heads(home: Home, path: Path) -> int:
@@ -111,4 +111,6 @@ def read_heads(path: Path, network_id: bytes) -> Mapping[PublicKey, int]:
             heads = [packed[start : start + _HEAD_BYTES] for start in range(0, len(packed), _HEAD_BYTES)]
             return {PublicKey(head[:32]): int.from_bytes(head[32:], "big") for head in heads}
         case _:
-            raise FormatError("{path} is damaged", hint=told("write it again with: hamkor heads -o FILE"), path=path)
+            raise FormatError(
+                "{path} is damaged", hint=translatable("write it again with: hamkor heads -o FILE"), path=path
+            )

@@ -15,7 +15,7 @@ from node.api.framing import framed, read_message
 from node.api.masking import content_rows, entry_id_of, hide_or_collect
 from node.api.request import as_value
 from node.app.core.session import Session
-from node.app.reading.purpose import same_in_plain
+from node.app.reading.purpose import fetch_plain_twins
 from node.client import Node
 from protocol.codec import Value
 
@@ -23,7 +23,7 @@ _TRIES: Final = 2  # on the first try, the cache may find that it is out of date
 _WAIT_S: Final = 300.0  # enough to decrypt a million entries
 
 
-def kept_answer(
+def cached_answer(
     session: Session, node: Node, key_path: Path, request: Mapping[str, Value], answer: Value
 ) -> tuple[Value, frozenset[bytes] | None] | None:
     """Return what `sealed.join_own_records` would, or None if this process must decrypt the records itself."""
@@ -52,7 +52,7 @@ def _ask_cache(
             stream.settimeout(_WAIT_S)
             stream.sendall(query)
             while "same" in (reply := read_message(replies.read)):
-                rows = same_in_plain(session, node, request, cast("list[bytes]", reply["same"]))
+                rows = fetch_plain_twins(session, node, request, cast("list[bytes]", reply["same"]))
                 stream.sendall(framed({"rows": as_value(rows)}))
             return reply
     return {}

@@ -6,8 +6,8 @@ from keys.errors import HamkorError
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.client import Node
-from node.client.delivery import WAIT_S, delivery
-from node.text.i18n import _, spoken
+from node.client.delivery import WAIT_S, await_delivery
+from node.text.i18n import _, translate
 from node.text.notices import Notice
 
 
@@ -20,6 +20,6 @@ def delivery_notice(
     """
     try:
         with session.node() if node is None else nullcontext(node) as open_node:
-            return delivery(open_node, written.ids[-1], written.addressees, wait_s)
+            return await_delivery(open_node, written.ids[-1], written.addressees, wait_s)
     except HamkorError as error:  # The entry is written all the same. If the action failed now, it would be repeated.
-        return Notice(_("Saved, but NOT KNOWN to be sent: {why}").format(why=spoken(error.told)), is_alarm=True)
+        return Notice(_("Saved, but NOT KNOWN to be sent: {why}").format(why=translate(error.told)), is_alarm=True)

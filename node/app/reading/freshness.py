@@ -1,6 +1,6 @@
 """Warn a person that an answer may be out of date, because the node's links are dead (`node/daemon/links/ping.py`).
 
-A command or screen whose answer must be up to date ends with `tell_freshness(session)`.
+A command or screen whose answer must be up to date ends with `warn_if_stale(session)`.
 """
 
 from collections.abc import Sequence
@@ -27,7 +27,7 @@ class Freshness(NamedTuple):
     silent: int = 0  # how many links seem to be up and do not answer
 
 
-def freshness(session: Session, node: Node) -> Freshness:
+def check_freshness(session: Session, node: Node) -> Freshness:
     """Have the node check its links, which takes at most a second. For a script, nothing is checked or sent."""
     if session.json or session.past is not None or not audience().is_person():
         return Freshness()
@@ -48,11 +48,11 @@ def freshness(session: Session, node: Node) -> Freshness:
     return Freshness(_fill_warning(text, nodes) if nodes else "", len(silent))
 
 
-def tell_freshness(session: Session) -> None:
+def warn_if_stale(session: Session) -> None:
     """Check the links, and notify the person if any is dead. Call it after showing the answer, as it may wait."""
     if audience().is_person():
         with session.node() as node:
-            if warning := freshness(session, node).warning:
+            if warning := check_freshness(session, node).warning:
                 notify(Notice(warning, is_alarm=True))
 
 

@@ -8,7 +8,7 @@ from node.api.calls.rows import Maskable, SealedCoverage, SilentNode
 from node.api.calls.status import StatusRequest
 from node.api.request import send
 from node.client import Node
-from node.text.access import awaited_text
+from node.text.access import describe_awaited_keys
 from node.text.audience import audience
 from node.text.formatting import last_heard
 from node.text.i18n import _
@@ -22,7 +22,7 @@ def unread_notices(answer: SealedCoverage) -> list[Notice]:
     notices = []
     unread = answer.get("sealed_unread") or 0
     if awaited := answer.get("keys_awaited"):
-        notices.append(Notice(awaited_text(awaited)))
+        notices.append(Notice(describe_awaited_keys(awaited)))
         unread -= awaited["count"]
     if unread > 0 and answer.get("must_run"):
         text = _("sealed entries: {count}; the node opens those that are for it once it runs")

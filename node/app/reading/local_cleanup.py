@@ -36,10 +36,10 @@ def note_subjects(session: Session, query: str, matches: Sequence[SearchMatch]) 
     if not saved and "plate" not in seen:
         return
     from ledger.search.language.selectors import plate_key
-    from ledger.search.personal_words import personal_spans  # imported late: most queries are not saved
+    from ledger.search.personal_words import find_personal_spans  # imported late: most queries are not saved
 
     ids: list[Value] = [
-        match["id"] for match in matches[:_IDS_MAX] if personal_spans(query, [match.get("fields")], prose=False)
+        match["id"] for match in matches[:_IDS_MAX] if find_personal_spans(query, [match.get("fields")], prose=False)
     ]
     if ids and saved:
         path = home.of_account(_SUBJECTS)
@@ -63,7 +63,7 @@ def clean_mark(session: Session, node: Node) -> None:
         notify(notice_of(error))
 
 
-def drop_leftovers(session: Session, node: Node) -> None:
+def forget_erased_locally(session: Session, node: Node) -> None:
     """Remove what was erased from the key's mark file, the saved searches, and the last plate."""
     clean_mark(session, node)
     home, seen_path = session.home, own_file(session, "seen")

@@ -10,11 +10,11 @@ from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
 from node.app.core.interaction import notify
 from node.app.core.session import Session
-from node.app.reading.reader import fit_text
+from node.app.reading.reader import describe_partial_match
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.text.notices import Notice
-from node.text.record_state import days_of, sender, state_word
+from node.text.record_state import event_and_writing_days, sender_name, state_word
 from protocol.codec import Value
 
 _SUBJECT_FIELDS: Final = {  # what each field names
@@ -37,7 +37,7 @@ class _PriorRecord(NamedTuple):
     is_group_cut: bool  # the limit may have cut off more records that match the same words
 
 
-def known(session: Session, about: str, value: str) -> str:
+def describe_prior_records(session: Session, about: str, value: str) -> str:
     """Say whether a plate, phone or person is on record here, and who wrote about it.
 
     `about` is "plate", "phone" or "name". Returns "" if `value` is too short to look for.
@@ -79,7 +79,7 @@ def _summarize(records: Sequence[_PriorRecord]) -> str:
     """Describe the full matches, and then the best groups of partial matches, in one line."""
     groups = [(words, list(group)) for words, group in groupby(records, key=lambda record: record.match.get("fits"))]
     parts = [
-        (f"{fit_text(group[0].match)}: " if words else "") + _describe_group(group)
+        (f"{describe_partial_match(group[0].match)}: " if words else "") + _describe_group(group)
         for words, group in groups[:_GROUPS_MAX]
     ]
     return "; ".join([*parts, "…"] if len(groups) > _GROUPS_MAX else parts)
@@ -92,12 +92,12 @@ def _describe_group(records: Sequence[_PriorRecord]) -> str:
     days_by_type: dict[str, list[str]] = {}
     for match in sorted(matches, key=lambda match: (match["type"] not in _TYPES_LISTED_FIRST, match["type"])):
         type_name = f"{type_label(match['type'])} {state_word(match)}".strip()
-        days_by_type.setdefault(type_name, []).append(days_of(match)[0])
+        days_by_type.setdefault(type_name, []).append(event_and_writing_days(match)[0])
     counts = ", ".join(
         _("{count} {type} {day}").format(count=f"{len(days)}{at_least}", type=type_name, day=max(days))
         for type_name, days in days_by_type.items()
     )
-    units = list(dict.fromkeys(map(sender, matches)))
+    units = list(dict.fromkeys(map(sender_name, matches)))
     ellipsis = ", …" if len(units) > _UNITS_MAX else ""
     return f"{counts} ({', '.join(units[:_UNITS_MAX])}{ellipsis})"
 
@@ -114,7 +114,7 @@ def named_in(fields: Mapping[str, Value]) -> list[tuple[str, str]]:
     return subjects
 
 
-def tell_known(session: Session, records: Iterable[Mapping[str, Value]], left: int = LOOKED_UP_MAX) -> int:
+def notify_prior_records(session: Session, records: Iterable[Mapping[str, Value]], left: int = LOOKED_UP_MAX) -> int:
     """Before records are signed, notify the person of each plate, phone or person in them that is on record.
 
     At most `left` are looked up. Returns how many more may be.

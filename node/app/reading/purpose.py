@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final, cast
 from keys.errors import UsageError
 from keys.keyfile import read_owner
 from keys.signing import SigningKey
-from keys.translatable import told
+from keys.translatable import translatable
 from node.api.arguments import ids_in
 from node.api.errors import not_understood
 from node.api.masking import content_rows, record_id_of
@@ -94,11 +94,11 @@ def read_one(session: Session, node: Node, op: str, **fields: Value) -> Value:
     """
     answer = node.ask(op, **fields, **session.purpose())
     if isinstance(answer, dict) and answer.get("masked"):
-        answer = node.ask(op, **fields, **session.purpose(asked(str(answer["marked"]))))
+        answer = node.ask(op, **fields, **session.purpose(prompt_for_purpose(str(answer["marked"]))))
     return answer
 
 
-def same_in_plain(
+def fetch_plain_twins(
     session: Session, node: Node, request: Mapping[str, Value], records: Collection[bytes]
 ) -> "list[SameSeizureRow]":
     """Return the plain reports of the same seizures as these sealed records, read for the purpose in `request`."""
@@ -118,7 +118,7 @@ def consult(session: Session, records: Iterable[bytes], mark: str = "") -> bool:
     """
     from node.api.calls.readings import ConsultRequest  # imported late: few commands need it
 
-    purpose = session.purpose(asked(mark) if mark and not session.purpose() else None)
+    purpose = session.purpose(prompt_for_purpose(mark) if mark and not session.purpose() else None)
     ids = sorted(set(records))
     if purpose and ids:
         with session.node() as node:
@@ -140,7 +140,7 @@ def reader(session: Session) -> SigningKey | None:
     return unlocked[0] if unlocked is not None else None
 
 
-def asked(mark: str) -> str:
+def prompt_for_purpose(mark: str) -> str:
     """Ask the person for their purpose. Raises UsageError if they cannot be asked now, or give no answer.
 
     The page cannot wait for an answer in the middle of a reading, just as it cannot wait for a passphrase. It has a
@@ -153,7 +153,7 @@ def asked(mark: str) -> str:
                 return purpose
     raise UsageError(
         "this record is marked {mark}: say what you read it for",
-        hint=told("give it with --why TEXT or in HAMKOR_WHY; it is written into the ledger"),
+        hint=translatable("give it with --why TEXT or in HAMKOR_WHY; it is written into the ledger"),
         mark=mark,
     )
 

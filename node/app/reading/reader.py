@@ -2,16 +2,15 @@
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from keys.errors import UsageError
 from node.api.calls.rows import SealedCoverage
 from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
-from node.api.errors import not_understood
 from node.api.request import send
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
-from node.app.reading.cache_client import kept_answer
+from node.app.reading.cache_client import cached_answer
 from node.app.reading.purpose import ask, follow, reader
 from node.client import Node
 from node.text.i18n import _
@@ -20,20 +19,6 @@ from protocol.codec import Value
 if TYPE_CHECKING:
     from node.api.calls.search import SearchMatch
     from protocol.frame import Run
-
-
-def answer_map(value: Value) -> dict[str, Value]:
-    """Return an answer as a map. Raises FormatError if it is anything else."""
-    if not isinstance(value, dict):
-        raise not_understood()
-    return value
-
-
-def answer_rows(value: Value) -> list[dict[str, Any]]:
-    """Return an answer as a list of rows, whose keys are not checked. Raises FormatError if it is not a list."""
-    if not isinstance(value, list):
-        raise not_understood()
-    return [row for row in value if isinstance(row, dict)]
 
 
 class ReadingNode:
@@ -74,9 +59,9 @@ class ReadingNode:
         if session.own_key() is None:
             return answer, None
         if (officer := officer_of(session)) is not None and not session.memory.opened:
-            if not officer_facts(session, node)["arrivals"]:
+            if not fetch_officer_sealed_facts(session, node)["arrivals"]:
                 return answer, None
-            if (cached := kept_answer(session, node, officer[0], request, answer)) is not None:
+            if (cached := cached_answer(session, node, officer[0], request, answer)) is not None:
                 return cached
         from node.app.reading.sealed import join_own_records  # imported late: it is slow to load
 
@@ -86,7 +71,10 @@ class ReadingNode:
         """Return whether the plain record in an answer may have sealed steps that an unlocked key can decrypt."""
         if op not in ("show", "history") or answer.get("masked") or answer.get("sealed"):
             return False
-        return bool(officer_facts(self._session, self._node)["arrivals"]) and reader(self._session) is not None
+        return (
+            bool(fetch_officer_sealed_facts(self._session, self._node)["arrivals"])
+            and reader(self._session) is not None
+        )
 
     def submit(self, run: "Run") -> Value:
         return self._node.submit(run)
@@ -127,12 +115,12 @@ def agency_titles(node: Node) -> dict[str, str]:
         return {}
 
 
-def fit_text(match: "SearchMatch") -> str:
+def describe_partial_match(match: "SearchMatch") -> str:
     """Return "matches «words»" for a record that matches only some words of the query."""
     return _("matches «{words}»").format(words=" ".join(match["fits"]))
 
 
-def officer_facts(session: Session, node: Node) -> UnreadForAnswer:
+def fetch_officer_sealed_facts(session: Session, node: Node) -> UnreadForAnswer:
     """Return what the node knows about the officer's sealed entries without having their key.
 
     That is whether there are any ("arrivals" has at most one), which keys the officer awaits, and how their lists of
@@ -146,5 +134,5 @@ def officer_facts(session: Session, node: Node) -> UnreadForAnswer:
 
 def add_awaited(session: Session, node: Node, answer: SealedCoverage) -> None:
     """If the officer is waiting for keys, put those in the answer's "keys_awaited" in place of the node's."""
-    if answer.get("sealed_unread") and (awaited := officer_facts(session, node).get("awaited")):
+    if answer.get("sealed_unread") and (awaited := fetch_officer_sealed_facts(session, node).get("awaited")):
         answer["keys_awaited"] = awaited

@@ -3,7 +3,7 @@
 from typing import Final
 
 from keys.errors import UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.search.language.selectors import phones, plates
 from node.api.calls.records import RecordRequest
 from node.api.calls.search import FindRequest, SearchMatch
@@ -16,7 +16,7 @@ from node.client import Node
 from node.text.formatting import fit
 from node.text.i18n import _
 from node.text.labels import summary_text, type_label
-from node.text.record_state import days_of, state_word
+from node.text.record_state import event_and_writing_days, state_word
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, type_names, type_schema
 
@@ -25,7 +25,7 @@ _OPTION_CHARS_MAX: Final = 68
 _ID_DIGITS: Final = 64
 
 
-def record_named(session: Session, text: str) -> str:
+def resolve_plate_or_phone(session: Session, text: str) -> str:
     """Return the id of the record that has this plate or phone, and ask if several do. Other text is returned as it is.
 
     Marked records are included if a purpose was given, and sealed ones if the node or the officer's key opens them.
@@ -48,7 +48,13 @@ def record_named(session: Session, text: str) -> str:
 
 
 def _describe_option(match: SearchMatch) -> str:
-    parts = (match["short"], state_word(match), type_label(match["type"]), days_of(match)[0], summary_text(match))
+    parts = (
+        match["short"],
+        state_word(match),
+        type_label(match["type"]),
+        event_and_writing_days(match)[0],
+        summary_text(match),
+    )
     return fit(" ".join(filter(None, parts)), _OPTION_CHARS_MAX)
 
 
@@ -84,7 +90,7 @@ def _expand_ids(node: Node, schema: Schema, value: Value) -> Value:
     if _is_record_id(schema) and isinstance(value, str) and len(value) < _ID_DIGITS:
         answer = send(node, RecordRequest(prefix=value.strip().lower()))
         if answer is None or "record" not in answer:
-            hint = told("look for it with: hamkor find WORDS")
+            hint = translatable("look for it with: hamkor find WORDS")
             raise UsageError("no entry here begins with {id}", hint=hint, id=value)
         return answer["record"].hex()
     elements = [_expand_ids(node, *part) for part in _split_value(schema, value)]

@@ -9,23 +9,23 @@ from keys.entropy import system_entropy
 from keys.errors import HamkorError, LocalError, PassphraseError
 from keys.keyfile import load_key_file, read_owner
 from keys.locked_memory import close_to_others
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.compartments.catalogue import Catalogue
-from ledger.compartments.encryption import NoWriterError, prepare, prepare_any
+from ledger.compartments.encryption import NoWriterError, prepare, prepare_for_any_writer
 from ledger.compartments.key_repair import Draft as SpacedDraft
 from ledger.compartments.lists import members_of
 from ledger.compartments.ring import Ring
 from node.api.calls.sealed import UnreadForRequest
-from node.api.masking import entry_id_of, hide_or_collect, take_counted
+from node.api.masking import entry_id_of, hide_or_collect, pop_counted_records
 from node.api.request import send
 from node.api.signed_reading import check_purpose
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import can_ask, current_prompter, notify
 from node.app.core.passphrase import ask_passphrase, try_passphrases
 from node.app.core.session import Session
-from node.app.reading.purpose import same_in_plain
+from node.app.reading.purpose import fetch_plain_twins
 from node.client import Node
-from node.client.sealed_access import Mine, Sealed, fetch
+from node.client.sealed_access import DecryptedView, Sealed, fetch
 from node.requests.sealed.merge import question, sealed_subject
 from node.requests.views.reader_names import compartment_text, list_text, names_of, reader_text
 from node.requests.views.same_event import read_same
@@ -41,7 +41,7 @@ from protocol.limits import CONSULTED_MAX
 from protocol.sealed_body import contents
 
 
-def open_mine(session: Session, sealed: Sealed, only: EntryId | None = None) -> Mine | None:
+def decrypt_with_own_key(session: Session, sealed: Sealed, only: EntryId | None = None) -> DecryptedView | None:
     """Return the sealed entries as the officer's key decrypts them, asking for its passphrase if necessary.
 
     Returns None if the key stays locked; and, without a prompt, if there is no key or nothing is sealed for it. `only`
@@ -91,25 +91,25 @@ def unlock_if_wanted(session: Session, path: Path, name: str) -> bool:
     return True
 
 
-def help_newcomers(session: Session, node: Node, mine: Mine | None) -> None:
+def help_newcomers(session: Session, node: Node, mine: DecryptedView | None) -> None:
     """Give missing keys to other readers, such as a newly certified colleague. A failure does not stop the reading."""
     path = session.own_key()
     if mine is None or path is None or session.home.past is not None:
         return
     try:
-        sign_drafts(session, node, mine.help_others(system_entropy))
+        sign_drafts(session, node, mine.draft_missing_keys(system_entropy))
     except HamkorError as error:
         reason = notice_of(error)
         text = _("others lack keys to read this, and could not be given them: {why}")
         notify(Notice(text.format(why=reason.text), reason.advice))
 
 
-def hand_on_steps(session: Session, node: Node, ring: Ring) -> None:
+def share_step_keys(session: Session, node: Node, ring: Ring) -> None:
     """Give the keys of the entries just written to everybody with whom their record was shared.
 
     If that fails, other readers do it later.
     """
-    help_newcomers(session, node, Mine(fetch(session.home, node), ring))
+    help_newcomers(session, node, DecryptedView(fetch(session.home, node), ring))
 
 
 def sign_drafts(session: Session, node: Node, drafts: Sequence[SpacedDraft]) -> list[EntryId]:
@@ -124,7 +124,7 @@ def sign_drafts(session: Session, node: Node, drafts: Sequence[SpacedDraft]) -> 
 # -- answers ------------------------------------------------------------------------------------------
 
 
-def with_mine(session: Session, node: Node, request: Mapping[str, Value], answer: Value) -> Value:
+def with_own_records(session: Session, node: Node, request: Mapping[str, Value], answer: Value) -> Value:
     """Return the node's answer together with the records that only the officer's key decrypts."""
     return join_own_records(session, node, request, answer)[0]
 
@@ -144,25 +144,25 @@ def join_own_records(
     if decrypted is None:
         return answer, None
     joined_answer = decrypted.joined(
-        request, answer, sealed_question, lambda ids, _: read_same(same_in_plain(session, node, request, ids))
+        request, answer, sealed_question, lambda ids, _: read_same(fetch_plain_twins(session, node, request, ids))
     )
-    own_rows = decrypted.own_rows(request, joined_answer)
+    own_rows = decrypted.decrypted_rows(request, joined_answer)
     own_entries = frozenset(map(entry_id_of, own_rows))
     note_or_hide(session, node, decrypted, request, [row for row in own_rows if not row.get("masked")])
-    if counted := take_counted(joined_answer):
+    if counted := pop_counted_records(joined_answer):
         note_reading(session, node, decrypted, counted, str(request["command"]), str(request["why"]))
     return joined_answer, own_entries
 
 
 def note_or_hide(
-    session: Session, node: Node, mine: Mine, request: Mapping[str, Value], rows: Iterable[dict[str, Value]]
+    session: Session, node: Node, mine: DecryptedView, request: Mapping[str, Value], rows: Iterable[dict[str, Value]]
 ) -> None:
     """Log the reading of marked rows that the officer's key decrypted, or hide them if there is no purpose."""
     if records := hide_or_collect(request, rows):
         note_reading(session, node, mine, records, str(request["command"]), str(request["why"]))
 
 
-def _decrypt_own_entries(session: Session, node: Node, only: EntryId | None) -> Mine | None:
+def _decrypt_own_entries(session: Session, node: Node, only: EntryId | None) -> DecryptedView | None:
     """Return the entries that only the officer's key decrypts; None if there are none, or the key stays locked.
 
     The result is cached in the session. `only` is the one entry that is wanted, if any.
@@ -178,7 +178,7 @@ def _decrypt_own_entries(session: Session, node: Node, only: EntryId | None) -> 
     arrivals = send(node, UnreadForRequest(key=owner.public))["arrivals"] if owner.rank == "officer" else []
     if not arrivals:
         return None
-    decrypted = open_mine(session, fetch(session.home, node, arrivals), only)
+    decrypted = decrypt_with_own_key(session, fetch(session.home, node, arrivals), only)
     if decrypted is not None:
         if only is not None and only not in decrypted.opened.records.items and decrypted.reads(only):
             text = _("you may read this, but its key has not arrived. It comes when another reader's program is online")
@@ -188,17 +188,17 @@ def _decrypt_own_entries(session: Session, node: Node, only: EntryId | None) -> 
     return cache[only]
 
 
-def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Mine, Definition]:
+def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, DecryptedView, Definition]:
     """Decrypt the sealed record with the hexadecimal id `known`, in order to write a step on it.
 
     Returns the answer to the request "record", the decrypted entries and the record's compartment. Raises LocalError if
     the officer cannot decrypt it.
     """
     sealed = fetch(session.home, node)
-    decrypted = open_mine(session, sealed, EntryId(bytes.fromhex(known)))
+    decrypted = decrypt_with_own_key(session, sealed, EntryId(bytes.fromhex(known)))
     answer = decrypted.desk.look_up({"op": "record", "prefix": known}) if decrypted is not None else None
     if decrypted is None or not isinstance(answer, dict):
-        raise closed(known)
+        raise cannot_decrypt_error(known)
     audiences = decrypted.courier.audiences(EntryId(cast("bytes", answer["record"])))
     if audiences is not None and can_ask():
         names = ", ".join(
@@ -210,11 +210,11 @@ def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Mine
     return answer, decrypted, sealed.held.definitions[Space(space or b"")]
 
 
-def closed(known: str) -> LocalError:
+def cannot_decrypt_error(known: str) -> LocalError:
     """Return the error for a sealed entry that the officer's key, if any, cannot decrypt. `known` is its id."""
     return LocalError(
         "{id} is sealed, and only its readers can open it, each with their own key",
-        hint=told("give it with --key; to see who they are: hamkor show {id}", id=known[:10]),
+        hint=translatable("give it with --key; to see who they are: hamkor show {id}", id=known[:10]),
         id=known[:10],
     )
 
@@ -222,7 +222,7 @@ def closed(known: str) -> LocalError:
 # -- readers and writing ------------------------------------------------------------------------------
 
 
-def told_readers(sealed: Sealed, definition: Definition) -> str:
+def describe_readers(sealed: Sealed, definition: Definition) -> str:
     """Describe all readers of a compartment in one line, with the people behind each."""
     readers = grantees_text(sealed.held, members_of(sealed.held, definition))
     if not list_name(definition):
@@ -240,7 +240,9 @@ def grantees_text(catalogue: Catalogue, grantees: Iterable[Grantee]) -> str:
     return "; ".join(sorted(parts))
 
 
-def seal(session: Session, node: Node, mine: Mine, where: Definition, drafts: Sequence[Draft]) -> list[EntryId]:
+def seal(
+    session: Session, node: Node, mine: DecryptedView, where: Definition, drafts: Sequence[Draft]
+) -> list[EntryId]:
     """Encrypt entries for the compartment `where`, sign and submit them, and return their ids.
 
     If they concern a record that was shared with further readers, those get the keys too.
@@ -254,19 +256,27 @@ def seal(session: Session, node: Node, mine: Mine, where: Definition, drafts: Se
         catalogue.handed
         and any(kind == "record" and parse_record(body).type == "alert" for kind, body, _refs in drafts)
     ):
-        hand_on_steps(session, node, mine.ring)
+        share_step_keys(session, node, mine.ring)
     return ids
 
 
 def _encrypt_and_sign(
-    session: Session, node: Node, decrypted: Mine, definition: Definition, drafts: Sequence[Draft], *, is_guest: bool
+    session: Session,
+    node: Node,
+    decrypted: DecryptedView,
+    definition: Definition,
+    drafts: Sequence[Draft],
+    *,
+    is_guest: bool,
 ) -> list[EntryId]:
     """Encrypt and sign the drafts, after any entries that a new key needs, and return the ids of the drafts alone.
 
     With `is_guest`, the writer need not be a reader of the compartment. Without it, that raises LocalError.
     """
     try:
-        pen = (prepare_any if is_guest else prepare)(decrypted.sealed.held, decrypted.ring, definition, system_entropy)
+        pen = (prepare_for_any_writer if is_guest else prepare)(
+            decrypted.sealed.held, decrypted.ring, definition, system_entropy
+        )
     except NoWriterError:
         raise LocalError("you are not among its readers, so you cannot write to it") from None
     sealed = [pen.seal(contents(kind, refs, body)) for kind, body, refs in drafts]
@@ -274,7 +284,7 @@ def _encrypt_and_sign(
 
 
 def note_reading(
-    session: Session, node: Node, mine: Mine, records: Collection[EntryId], command: str, why: str
+    session: Session, node: Node, mine: DecryptedView, records: Collection[EntryId], command: str, why: str
 ) -> None:
     """Log the officer's reading of marked sealed records, in entries that are sealed for the same readers.
 
@@ -290,7 +300,7 @@ def note_reading(
         for start in range(0, len(ids), CONSULTED_MAX):
             part = tuple(sorted(ids[start : start + CONSULTED_MAX]))
             consultation = Consultation(part, command, mine.ring.public, account_name(os.getuid()), why)
-            with misuse():
+            with as_usage_error():
                 bodies.append(encode_consultation(consultation))
         drafts: list[Draft] = [("consultation", body, ()) for body in bodies]
         definition = mine.sealed.held.definitions[space]

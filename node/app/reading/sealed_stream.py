@@ -15,9 +15,9 @@ from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.sealed import note_reading
 from node.client import Node
-from node.client.sealed_access import Mine, fetch
-from node.requests.sealed.index import Opened
-from node.requests.sealed.merge import joined
+from node.client.sealed_access import DecryptedView, fetch
+from node.requests.sealed.index import DecryptedIndex
+from node.requests.sealed.merge import merge_answer
 from protocol.codec import Value
 from protocol.ids import EntryId
 
@@ -46,7 +46,7 @@ class _StreamDecryptor:
         self._signer = signer
         self._request = request
         self._arrivals: dict[EntryId, int] = {}  # of every entry that was fetched
-        self._index: Opened | None = None
+        self._index: DecryptedIndex | None = None
 
     def find_matches(self, arrivals: Collection[int]) -> Iterator[Value]:
         """Decrypt the entries with these arrivals, and yield those that match the watched query, oldest first."""
@@ -65,7 +65,7 @@ class _StreamDecryptor:
         self._decrypt_older([arrival])
         self._decrypt([arrival])
         views = self._answer({"op": "entries", "ids": [row["id"]]})
-        log_page = joined({"op": "log"}, {"entries": [row]}, {"answer": views})
+        log_page = merge_answer({"op": "log"}, {"entries": [row]}, {"answer": views})
         return next(self._disclose(cast("dict[str, list[dict[str, Value]]]", log_page)["entries"]))
 
     def _disclose(self, rows: list[dict[str, Value]]) -> Iterator[Value]:
@@ -76,7 +76,7 @@ class _StreamDecryptor:
             is_all_fetched = len(arrivals) == len(records)
             sealed = fetch(self._session.home, self._node, arrivals if is_all_fetched else None)
             command, why = str(self._request["command"]), str(self._request["why"])
-            note_reading(self._session, self._node, Mine(sealed, Ring(self._signer)), records, command, why)
+            note_reading(self._session, self._node, DecryptedView(sealed, Ring(self._signer)), records, command, why)
         yield from rows
 
     def _answer(self, question: Mapping[str, Value]) -> dict[str, Value]:

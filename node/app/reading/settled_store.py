@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from time import perf_counter, sleep
 from typing import Final
 
-from ledger.entries.checkpoint_store import lacks
+from ledger.entries.checkpoint_store import is_missing_attested_entries
 from ledger.entries.ledger import load
 from ledger.storage import Reader, Storage
 from node.home import Home
@@ -29,7 +29,7 @@ def settled_view(home: Home, storage: Storage) -> Iterator[tuple[Reader, bool]]:
     while deadline:
         authority = load(storage).authority
         with storage.read() as view:
-            settled = not lacks(view, authority)
+            settled = not is_missing_attested_entries(view, authority)
             if settled or perf_counter() >= deadline:
                 yield view, settled
                 return

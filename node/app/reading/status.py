@@ -4,10 +4,10 @@ from collections.abc import Iterator
 
 from keys.translatable import split_advice
 from node.api.calls.status import StatusAnswer
-from node.requests.status.facts import needs_somebody, status_notices
+from node.requests.status.facts import requires_attention, status_notices
 from node.text.i18n import _
 from node.text.notices import Notice
-from node.text.transfers import coming_text
+from node.text.transfers import describe_download
 
 
 def status_notice(answer: StatusAnswer, start: str = "hamkor run") -> Notice:
@@ -18,7 +18,7 @@ def status_notice(answer: StatusAnswer, start: str = "hamkor run") -> Notice:
             return Notice(_("this node lost its store, and gets it back from the others"))
         return Notice(_("this node is not certified yet: send its card (node.card) to its agency"))
     name = f"{owner['name']} ({owner['agency']})"
-    if needs_somebody(answer):
+    if requires_attention(answer):
         return Notice(_("{node} NEEDS YOU").format(node=name))
     if not answer["running"]:
         advice = _("start it with: {command}").format(command=start)
@@ -26,7 +26,7 @@ def status_notice(answer: StatusAnswer, start: str = "hamkor run") -> Notice:
     if answer.get("offline"):
         return Notice(_("{node} is offline").format(node=name), _("to link again: hamkor online"))
     if coming := answer.get("coming"):
-        return Notice(_("{node} is catching up: {coming}").format(node=name, coming=coming_text(coming)))
+        return Notice(_("{node} is catching up: {coming}").format(node=name, coming=describe_download(coming)))
     linked, others = links(answer)
     if others and not linked:
         return Notice(_("{node} is running, and no other node is linked").format(node=name))

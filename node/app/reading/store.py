@@ -12,7 +12,7 @@ from node.app.core.files import check_own, check_target
 from node.app.reading.settled_store import settled_view
 from node.client.offline import check_network
 from node.home import Home
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from node.text.notices import Notice
 from protocol.bundle import BundleWriter
 from protocol.frame import encode_frame
@@ -39,7 +39,7 @@ def open_reader(home: Home, *, settled: bool = False) -> Iterator[Ledger]:
 def damage_notices(damage: str, file: Path | None) -> list[Notice]:
     """Warn that a file is incomplete if it was written from a damaged store. `damage` is `Ledger.damage`."""
     text = _("{file} holds only what could be read: {why}")
-    return [Notice(text.format(file=file, why=spoken(damage)))] if damage else []
+    return [Notice(text.format(file=file, why=translate(damage)))] if damage else []
 
 
 def write_bundle(

@@ -6,7 +6,7 @@ from difflib import get_close_matches
 from typing import Final
 
 from keys.errors import LocalError, UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.search.language.gazetteer import (
     region_codes,
     region_name,
@@ -85,7 +85,9 @@ def no_such(node: Node, digits: str) -> LocalError:
     """Return the error for an id prefix that matches no entry."""
     if similar_ids := nearest_ids(node, digits):
         return LocalError("no entry here begins with {id}; the nearest is {near}", id=digits, near=similar_ids)
-    return LocalError("no entry here begins with {id}", hint=told("look for it with: hamkor find WORDS"), id=digits)
+    return LocalError(
+        "no entry here begins with {id}", hint=translatable("look for it with: hamkor find WORDS"), id=digits
+    )
 
 
 def _load_choices(node: Node, name: str) -> Mapping[str, str]:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from keys.entropy import system_entropy
 from keys.errors import BusyError, HamkorError, LocalError, UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from node.api.calls.files import ChunkRequest, FetchRequest
 from node.api.calls.operating import PeersRequest
 from node.api.calls.records import FileRow, ShowAnswer, ShowRequest
@@ -19,7 +19,7 @@ from node.api.calls.rows import SilentNode
 from node.api.calls.status import StatusRequest
 from node.api.errors import not_understood
 from node.api.request import send
-from node.app.core.input_errors import digits
+from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import progress
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -34,7 +34,7 @@ from node.home import Home
 from node.home.layout import is_closed
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
-from node.text.transfers import duration_text, file_times
+from node.text.transfers import describe_file_times, duration_text
 from protocol.codec import Value
 from protocol.sealed_file import FILE_KEY_BYTES
 
@@ -81,7 +81,7 @@ def open_chunks(home: Home) -> Iterator[FileStore]:
 def attach_file(session: Session, prefix: str, path: Path, name: str) -> WriteResult:
     """Attach a file to the record whose id begins with `prefix`."""
     if name != name.encode("utf-8", "replace").decode():
-        raise UsageError("the name of {file} is not UTF-8", file=repr(name), hint=told("say it with --name"))
+        raise UsageError("the name of {file} is not UTF-8", file=repr(name), hint=translatable("say it with --name"))
     target = target_of(session, prefix)
     key = None if target.readers is None else system_entropy(FILE_KEY_BYTES)
     with open_chunks(session.home) as store:
@@ -109,7 +109,7 @@ def attach_file(session: Session, prefix: str, path: Path, name: str) -> WriteRe
 def transfer_notices(session: Session, size_bytes: int) -> list[Notice]:
     """Say how long a file of this size will take over the node's slow links."""
     with suppress(HamkorError):  # the node is stopped: the file is attached all the same
-        return [*map(Notice, file_times(size_bytes, send(session, PeersRequest())["peers"]))]
+        return [*map(Notice, describe_file_times(size_bytes, send(session, PeersRequest())["peers"]))]
     return []
 
 
@@ -180,15 +180,15 @@ def read_attached(session: Session, id_: str, here: str, wait_s: int) -> bytes:
 
 def _load_record(session: Session, node: Node, id_: str) -> ShowAnswer | None:
     """Return a record, or None if there is none. Raises HamkorError if it was erased or cannot be decrypted."""
-    request = ShowRequest(prefix=digits(id_))
+    request = ShowRequest(prefix=parse_id_prefix(id_))
     record = request.answer_from(read_one(session, node, request.op, **request.fields()))
     if record is not None and "gone" in record:
-        advice = told("see: hamkor erased {id}", id=record["short"])
+        advice = translatable("see: hamkor erased {id}", id=record["short"])
         raise UsageError("the text of {id} was erased, or is to be", id=record["short"], hint=advice)
     if record is not None and record["kind"] == "sealed":
-        from node.app.reading.sealed import closed  # imported late: most files are not sealed
+        from node.app.reading.sealed import cannot_decrypt_error  # imported late: most files are not sealed
 
-        raise closed(record["id"])
+        raise cannot_decrypt_error(record["id"])
     return record
 
 

@@ -6,9 +6,9 @@ from keys.errors import UsageError
 from node.app.core.interaction import can_ask, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.forms.amounts import leaps_are_meant
+from node.app.forms.amounts import confirm_large_changes
 from node.app.forms.questions import Answers, Question
-from node.app.records.write import Target, tell_readers, write_changes
+from node.app.records.write import Target, warn_of_plain_step, write_changes
 from node.text.changes import change_lines
 from node.text.labels import is_bookkeeping
 from node.text.notices import Notice
@@ -24,11 +24,11 @@ def correct_record(
     that the caller has done both already. Raises UsageError if nothing is left to sign.
     """
     must_ask = can_ask() and not is_reviewed
-    if not changed or (must_ask and not leaps_are_meant(target.values, changed)):
+    if not changed or (must_ask and not confirm_large_changes(target.values, changed)):
         raise UsageError("nothing was changed; nothing was written")
     if not is_reviewed:
         show_changes(target, changed)
-        tell_readers(session, target)
+        warn_of_plain_step(session, target)
     return write_changes(session, target, "amend", changed)
 
 
@@ -64,7 +64,7 @@ def _get_nested(fields: Mapping[str, Value], dotted_name: str) -> Value:
     return nested
 
 
-def differences(before: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str, Value]:
+def changed_fields(before: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str, Value]:
     """Return the fields that changed, with None for one that was removed."""
     changed = {name: value for name, value in after.items() if before.get(name) != value}
     changed |= dict.fromkeys(name for name in before if name not in after)

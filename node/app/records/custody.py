@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
-from keys.translatable import told
+from keys.translatable import translatable
 from node.api.calls.records import ShowRequest
 from node.api.calls.rows import Author
 from node.api.calls.teamwork import CustodyMove, MoveRow, MovesRequest
@@ -16,7 +16,7 @@ from node.app.reading.purpose import send_signed, to_write
 from node.app.records.write import Target
 
 
-def moves_of(session: Session, target: Target) -> list[MoveRow]:
+def load_moves(session: Session, target: Target) -> list[MoveRow]:
     """Return the handovers of an exhibit, oldest first. For a marked one, this is logged as a reading."""
     request = MovesRequest(record=target.record)
     if target.mine is not None:
@@ -50,13 +50,15 @@ def check_holder(session: Session, target: Target) -> None:
     record = send(session, ShowRequest(prefix=target.record.hex()))
     if record is None:
         raise not_understood()
-    current_holders = holders(record["author"], moves_of(session, target))
+    current_holders = holders(record["author"], load_moves(session, target))
     if not is_holder(session.key[1], current_holders):
         raise UsageError(
             "{unit} ({name}) holds this exhibit.",
             unit=_unit_or_agency(current_holders[-1]),
             name=current_holders[-1]["name"],
-            hint=told("To pass it on, first take it over: hamkor evidence take {id}", id=target.record.hex()[:7]),
+            hint=translatable(
+                "To pass it on, first take it over: hamkor evidence take {id}", id=target.record.hex()[:7]
+            ),
         )
 
 

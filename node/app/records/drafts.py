@@ -17,7 +17,7 @@ def read_drafts(session: Session) -> dict[str, Value]:
     return read_own(own_file(session, "drafts"))
 
 
-def drafts_of(session: Session, type_name: str) -> Iterator[Answers]:
+def list_drafts(session: Session, type_name: str) -> Iterator[Answers]:
     """Yield the unsent forms of one record type, the latest first."""
     drafts: dict[str, Any] = read_drafts(session)
     for began, draft in sorted(drafts.items(), reverse=True):

@@ -11,7 +11,7 @@ from typing import Final, cast
 from keys.errors import HamkorError
 from keys.keyfile import KeyOwner
 from ledger.records.field_values import time_ms
-from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, SeizureFacts, SeizurePool, added_amounts, day_number
+from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, SeizureFacts, SeizurePool, day_number, sum_amounts
 from ledger.search.sqlite.index_rows import doc_row, seizure_plates
 from node.api.arguments import LIMIT_MAX
 from node.api.calls.rows import FieldValue
@@ -115,7 +115,7 @@ class TwinCheck:
                 linked_records[index] = fields, ("record", encode_record("seizure", fields), ())
         return linked_records
 
-    def twin_of(self, fields: Mapping[str, Value]) -> SeizureBrief | None:
+    def find_twin(self, fields: Mapping[str, Value]) -> SeizureBrief | None:
         """Return another unit's report that resembles this seizure and is not among its links, or None."""
         return self._find_twins([fields]).get(0)
 
@@ -148,7 +148,7 @@ class TwinCheck:
     def _extract_facts(self, fields: Mapping[str, Value]) -> SeizureFacts:
         """Return the facts by which one of the officer's new seizures is compared."""
         (at_ms, region, _counting), items, _place = doc_row(fields, 0, "")
-        plates, amounts = (seizure_plates(fields) or "").split(), added_amounts(item_row[1:] for item_row in items)
+        plates, amounts = (seizure_plates(fields) or "").split(), sum_amounts(item_row[1:] for item_row in items)
         return SeizureFacts(b"", self._owner.agency, self._owner.unit, at_ms, region, plates, amounts)
 
     def _load_days(self, days: set[int]) -> None:

@@ -12,28 +12,28 @@ from keys.errors import FormatError, HamkorError, UsageError
 from keys.signing import SigningKey
 from keys.unlocked_key import OpenedKey
 from ledger.entries.ledger import Ledger
-from ledger.entries.rows import said_at
+from ledger.entries.rows import read_row_content
 from ledger.search.index import HISTORY_MAX
-from ledger.search.personal_words import personal_spans
+from ledger.search.personal_words import find_personal_spans
 from node.api.calls.erasures import ErasureAnswer, ErasureRequest, VoidRequest
 from node.api.request import as_value, send
-from node.app.core.input_errors import digits, misuse
+from node.app.core.input_errors import as_usage_error, parse_id_prefix
 from node.app.core.interaction import confirmed, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.local_cleanup import drop_leftovers
+from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.reading.store import open_reader
 from node.client import Node
 from node.client.offline import up_to_date
 from node.client.sealed_access import fetch
 from node.text.formatting import when, who_of
-from node.text.i18n import _, noted, spoken
+from node.text.i18n import _, noted, translate
 from node.text.notices import Notice, notice_of
 from protocol.codec import Value, decode
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
 from protocol.limits import BODY_BYTES_MAX, ERASED_AT_ONCE_MAX
-from protocol.sentences import GROUNDS_TOLD
+from protocol.sentences import GROUND_DESCRIPTIONS
 
 _OMISSION: Final = "[…]"  # stands for the words that were removed from a reason
 _STATE_TEXTS: Final = {
@@ -77,7 +77,7 @@ def erase_texts(
         for warning in (*old_node_notices(rows[0]), *map(Notice, lost_nodes)):
             notify(warning)
         if not undo:
-            text = _("ground: {ground}").format(ground=spoken(GROUNDS_TOLD[ground]))
+            text = _("ground: {ground}").format(ground=translate(GROUND_DESCRIPTIONS[ground]))
             preview(Notice(text, _("for another, give --ground")))
         notify(Notice(_("copies saved elsewhere are not erased: pages, tables, bundles, backups")))
         for line in _describe_own_steps(owner.agency, rows):
@@ -123,9 +123,9 @@ def erasure_rows(session: Session, ids: Sequence[str], key: bytes | None = None)
     """Return the facts about erasing each of these texts, as `key` sees them. Raises UsageError for an unknown id."""
     rows = []
     with session.node() as node:
-        drop_leftovers(session, node)
+        forget_erased_locally(session, node)
         for prefix in ids:
-            row = _fetch_row(session, node, ErasureRequest(prefix=digits(prefix), key=key))
+            row = _fetch_row(session, node, ErasureRequest(prefix=parse_id_prefix(prefix), key=key))
             if row is None:
                 raise UsageError("there is no entry {id} here", id=prefix)
             rows.append(row)
@@ -162,12 +162,12 @@ def _fetch_row(session: Session, node: Node, request: ErasureRequest) -> Erasure
     row = send(node, request)
     if request.key is None or row is None or row["kind"] != "sealed":
         return row
-    from node.app.hits.queries import own_companions  # imported late: most erased texts are plain
-    from node.app.reading.sealed import with_mine
+    from node.app.hits.queries import find_related_targets  # imported late: most erased texts are plain
+    from node.app.reading.sealed import with_own_records
 
-    row = request.answer_from(with_mine(session, node, request.as_map(), as_value(row))) or row
+    row = request.answer_from(with_own_records(session, node, request.as_map(), as_value(row))) or row
     with suppress(UsageError):  # the node still runs an older program
-        companions = own_companions(session, node, EntryId(bytes.fromhex(row["id"])))
+        companions = find_related_targets(session, node, EntryId(bytes.fromhex(row["id"])))
         row["sealed_steps"] += [step for step in companions if step not in row["sealed_steps"]]
     return row
 
@@ -239,7 +239,7 @@ def _sign_orders(
     for order in orders:
         ids = tuple(sorted(set(map(EntryId, order))))
         batches += [ids[start : start + ERASED_AT_ONCE_MAX] for start in range(0, len(ids), ERASED_AT_ONCE_MAX)]
-    with misuse():
+    with as_usage_error():
         encode_erasure(Erasure(batches[0], ground, reason))  # refuses a bad reason before anything is asked
     if not confirmed(yes=session.yes):
         return ()
@@ -248,7 +248,7 @@ def _sign_orders(
     if signer is None or isinstance(signer, OpenedKey):  # An open key may read, but erasing needs the passphrase.
         signer, _owner = session.unlock(path, "officer", "admin", "agency")
     reason = _remove_personal_words(session, signer, rows, reason)
-    with misuse():
+    with as_usage_error():
         drafts = [("erasure", encode_erasure(Erasure(batch, ground, reason)), ()) for batch in batches]
     with session.node() as node:
         return tuple(session.sign(node, signer, path, "erasure", drafts))
@@ -260,7 +260,7 @@ def _remove_personal_words(session: Session, signer: SigningKey, rows: Sequence[
     Call this only when the erasure is about to be signed: it reveals a little of marked and closed texts.
     """
     bodies = _load_bodies(session, signer, rows)
-    spans = personal_spans(reason, [fields for thread in bodies.values() for fields in _decode_bodies(thread)])
+    spans = find_personal_spans(reason, [fields for thread in bodies.values() for fields in _decode_bodies(thread)])
     if spans:
         text = _("{words} would stay in the ledger for ever, so the reason is signed without that")
         notify(Notice(text.format(words=", ".join(reason[start:stop] for start, stop in spans))))
@@ -306,7 +306,7 @@ def _read_body(ledger: Ledger, entry_id: bytes) -> bytes | None:
         return entry.body
     log = ledger.log(entry.key)
     with ledger.storage.read() as view:
-        return said_at(view, log, entry.seq).body if log is not None and entry.seq < log.held else None
+        return read_row_content(view, log, entry.seq).body if log is not None and entry.seq < log.held else None
 
 
 def _decode_bodies(bodies: Sequence[bytes]) -> Iterator[Value]:

@@ -7,7 +7,7 @@ from typing import Final
 
 from keys.errors import LocalError, UsageError
 from keys.files import replace_file
-from keys.translatable import told
+from keys.translatable import translatable
 from node.api.arguments import LIMIT_MAX
 from node.api.calls.rows import SilentNode
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
@@ -106,7 +106,7 @@ def _count_skipped(answer: FindAnswer) -> list[Notice]:
     return notices
 
 
-def with_saved(home: Home, words: str) -> str:
+def expand_saved_searches(home: Home, words: str) -> str:
     """Replace each @NAME in a query with the saved search of that name. Raises UsageError if there is none."""
     if "@" not in words:
         return words
@@ -146,4 +146,4 @@ def _write_searches(home: Home, queries: Mapping[str, str]) -> None:
 
 
 def _unknown_search_error(name: str) -> UsageError:
-    return UsageError("there is no saved search {name}", hint=told("see: hamkor searches"), name=name)
+    return UsageError("there is no saved search {name}", hint=translatable("see: hamkor searches"), name=name)

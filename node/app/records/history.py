@@ -6,18 +6,18 @@ from typing import Final
 
 from node.api.calls.records import HistoryAnswer, HistoryRequest, HistoryRow
 from node.api.calls.rows import EntryView
-from node.app.core.input_errors import digits
+from node.app.core.input_errors import parse_id_prefix
 from node.app.core.session import Session
 from node.app.reading.gaps import not_found_notices
 from node.app.reading.purpose import read_one
 from node.client import Node
-from node.text.changes import change_lines, difference_lines
+from node.text.changes import change_lines, describe_handover_differences
 from node.text.i18n import _
-from node.text.labels import GIST, code_label, gist, label, step_sentence, tie_text, value_text
+from node.text.labels import GIST, code_label, describe_tag_or_link, gist, label, step_sentence, value_text
 from node.text.notices import Notice
 from protocol.codec import Value
 
-BY_NODES: Final = ("receipt", "read")  # the steps that nodes write by themselves; `alert list` sums them up
+AUTOMATIC_STEPS: Final = ("receipt", "read")  # the steps that nodes write by themselves; `alert list` sums them up
 _ONLY_FOR_LISTS: Final = ("region", "counting_agency", "position")
 
 
@@ -31,14 +31,14 @@ class HistoryResult:
 
 def load_history(session: Session, node: Node, id_prefix: str) -> HistoryResult:
     """Return who changed which field of a record when. Raises LocalError if it is sealed for other people."""
-    request = HistoryRequest(prefix=digits(id_prefix))
+    request = HistoryRequest(prefix=parse_id_prefix(id_prefix))
     answer = request.answer_from(read_one(session, node, request.op, **request.fields()))
     if answer is None:
         return HistoryResult(None, () if session.json else not_found_notices(node))
     if "history" not in answer:
-        from node.app.reading.sealed import closed  # imported late: it loads the ciphers
+        from node.app.reading.sealed import cannot_decrypt_error  # imported late: it loads the ciphers
 
-        raise closed(answer["sealed"])
+        raise cannot_decrypt_error(answer["sealed"])
     return HistoryResult(answer)
 
 
@@ -58,7 +58,7 @@ def handover_warnings(steps: Sequence[EntryView]) -> dict[str, list[str]]:
     """Return, by the id of each step that takes an exhibit, how its seal and mass differ from what was given."""
     gives = {step["id"]: step["fields"] for step in steps if step["type"] == "give"}
     return {
-        step["id"]: difference_lines(give_fields, step["fields"])
+        step["id"]: describe_handover_differences(give_fields, step["fields"])
         for step in steps
         if step["type"] == "take" and (give_fields := gives.get(str(step["fields"].get("give"))))
     }
@@ -72,7 +72,7 @@ def _describe_creation(row: HistoryRow) -> str:
         name, value = change["field"], change.get("value")
         kind, blank, tie = name.partition(" ")
         if blank:
-            other_texts.append(tie_text(kind, tie, gone=False))
+            other_texts.append(describe_tag_or_link(kind, tie, gone=False))
         elif name in GIST:
             summary_fields[name] = value
         elif name not in _ONLY_FOR_LISTS and not name.endswith(("_as_written", "import_id")):
@@ -96,7 +96,7 @@ def _describe_changes(row: HistoryRow) -> list[str]:
             return [f"{_('file')}: {value.get('name')}"]
         kind, blank, tie = name.partition(" ")
         if blank and kind in ("tag", "link"):
-            tie_lines.append(tie_text(kind, tie, gone=value is None))
+            tie_lines.append(describe_tag_or_link(kind, tie, gone=value is None))
             continue
         old_values = [version.get("value") for version in change["replaces"] if not version.get("removed")]
         before[name] = old_values[0] if len(old_values) == 1 else " / ".join(map(value_text, old_values)) or None

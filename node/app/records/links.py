@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from keys.errors import UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.records.document import LINK
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT
 from node.api.calls.seizures import SeizureBrief, SeizureQuestionsAnswer, SeizureQuestionsRequest
@@ -21,7 +21,7 @@ from protocol.frame import Draft
 def write_link(session: Session, prefix: str, other: str, relation: str, *, remove: bool) -> WriteResult:
     """Write the step that links the record `prefix` to the record `other`, or removes that link."""
     source = target_of(session, prefix, content=remove)
-    refusal = told("{id} is sealed, and this link would reveal it in plain", id=other)
+    refusal = translatable("{id} is sealed, and this link would reveal it in plain", id=other)
     target = target_of(session, other, sealed="" if source.mine is not None else refusal)
     if source.record == target.record:
         raise UsageError("a record cannot be linked to itself")
@@ -34,7 +34,7 @@ def write_link(session: Session, prefix: str, other: str, relation: str, *, remo
     return write_step(session, source, "link", fields, source.refs([slot] if remove else []))
 
 
-def same(session: Session, *, id_: str, other: str, remove: bool, no: bool = False) -> WriteResult:
+def declare_same_seizure(session: Session, *, id_: str, other: str, remove: bool, no: bool = False) -> WriteResult:
     """Declare two seizures to be one event, or with `no` two. They count once when both agencies have said so."""
     return write_link(session, id_, other, OTHER_EVENT if no else SAME_EVENT, remove=remove)
 

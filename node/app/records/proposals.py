@@ -1,7 +1,7 @@
 """Accepts or declines other agencies' proposals, and settles conflicts."""
 
 from keys.errors import UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.records.write import target_of, write_changes, write_step
@@ -29,7 +29,7 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
     changed = target.proposals[proposal]["set"]
     if not changed:  # the proposal is to retract the record
         raise UsageError(
-            "this proposes to take the record back", hint=told("do so with hamkor retract, or use --decline")
+            "this proposes to take the record back", hint=translatable("do so with hamkor retract, or use --decline")
         )
     return write_changes(session, target, "accept", changed, proposal)
 

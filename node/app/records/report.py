@@ -25,7 +25,7 @@ from node.system.clock import wall_ms
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _, language
 from node.text.labels import gist, label, type_label
-from node.text.record_state import message, state_word
+from node.text.record_state import message_text, state_word
 from protocol.schema import happened
 
 COUNTED_BY: Final = ("region", "substance", "month", "agency")
@@ -198,7 +198,7 @@ def _record_row(
 ) -> ReportRecord:
     """Return a record's row. `readers` is by record id; `doubtful_ids` are short ids of possible double reports."""
     fields = match.get("fields") or {}
-    text = message(match) or gist(fields | {"place": ""}) or _narrative_summary(fields)
+    text = message_text(match) or gist(fields | {"place": ""}) or _narrative_summary(fields)
     author = match["author"]
     return {
         "id": match["id"],

@@ -7,7 +7,7 @@ from node.api.calls.records import ErasedState, ShowAnswer, ShowRequest
 from node.api.calls.rows import Fields
 from node.api.errors import not_understood
 from node.api.request import send
-from node.app.core.input_errors import digits
+from node.app.core.input_errors import parse_id_prefix
 from node.app.core.session import Session
 from node.app.reading.gaps import not_found_notices
 from node.app.reading.purpose import read_one
@@ -37,7 +37,7 @@ def load_entry(
     If the record is marked and no purpose was given, the person is asked for one. Without `asks_purpose`, the record
     is returned masked instead.
     """
-    request = ShowRequest(prefix=digits(id_prefix), history=with_history)
+    request = ShowRequest(prefix=parse_id_prefix(id_prefix), history=with_history)
     if asks_purpose:
         entry = request.answer_from(read_one(session, node, request.op, **request.fields()))
     else:

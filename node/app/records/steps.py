@@ -1,7 +1,7 @@
 """Comments on a record, retracts it or restores it."""
 
 from keys.errors import UsageError
-from keys.translatable import told, with_advice
+from keys.translatable import translatable, with_advice
 from ledger.records.document import RETRACTED
 from node.app.core.interaction import can_ask
 from node.app.core.results import WriteResult
@@ -32,8 +32,8 @@ def comment(
 def comment_target(session: Session, id_: str, readers: list[str] | None) -> Target:
     """Return the record to comment on. Raises UsageError if readers are named for a comment on a sealed record."""
     refusal = with_advice(
-        told("a comment on a sealed record is for all its readers"),
-        told("leave out --to, or add readers with hamkor tell"),
+        translatable("a comment on a sealed record is for all its readers"),
+        translatable("leave out --to, or add readers with hamkor tell"),
     )
     return target_of(session, id_, sealed=refusal if readers else "")
 
@@ -41,7 +41,7 @@ def comment_target(session: Session, id_: str, readers: list[str] | None) -> Tar
 def write_comment(session: Session, target: Target, text: Value) -> WriteResult:
     """Write a comment that all readers of the record can read. Raises UsageError if the text is empty."""
     if not text:
-        raise UsageError("a comment needs words", hint=told("--edit opens an editor"))
+        raise UsageError("a comment needs words", hint=translatable("--edit opens an editor"))
     return write_step(session, target, "comment", {"text": text})
 
 
@@ -58,13 +58,13 @@ def retract(
     if undo:
         return write_step(session, target, "retract", {"undo": True}, refs)
     if not any(reason) and (reason or not can_ask()):
-        raise UsageError("give the reason", hint=told("--undo restores the record"))
+        raise UsageError("give the reason", hint=translatable("--undo restores the record"))
     with text_to_sign(session, reason, _("Why?"), target.record.hex(), secret=target.is_secret) as text:
         can_hide = target.mine is not None and session.key[1].agency == target.agency
         if hide and not can_hide:
             raise UsageError(
                 "only sealed records of your own agency can be hidden",
-                hint=told("leave out --hide; `hamkor erase` removes other texts"),
+                hint=translatable("leave out --hide; `hamkor erase` removes other texts"),
             )
         if target.mine is None or keep_text or not can_hide or not (hide or can_ask()):
             written = write_step(session, target, "retract", {"reason": text}, refs)

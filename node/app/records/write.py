@@ -8,19 +8,19 @@ from itertools import compress
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import LocalError, UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.records.document import FIELD
 from ledger.records.field_values import names
 from node.api.calls.records import OpenProposal, RecordAnswer, RecordRequest
 from node.api.request import as_value, send
-from node.app.core.input_errors import digits, misuse
+from node.app.core.input_errors import as_usage_error, parse_id_prefix
 from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.plain_text_rules import Readers, is_sealed, refuse_mark
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.normalize import derive, fill_record, fill_step, fit, keep_words
-from node.app.reading.purpose import ask_to_write, asked
+from node.app.reading.purpose import ask_to_write, prompt_for_purpose
 from node.app.reading.record_ids import whole_ids
 from node.app.records.addressees import ADDRESSED, check_units
 from node.client import Node
@@ -37,7 +37,7 @@ from protocol.limits import REFS_MAX
 from protocol.schema import Problem, record_problems, step_problems, type_names, type_schema
 
 if TYPE_CHECKING:
-    from node.client.sealed_access import Mine
+    from node.client.sealed_access import DecryptedView
 
 _FINDING_STEPS: Final = ("attach", "comment")  # steps whose writer may have no other copy
 _WARNED_KEY: Final = "warned of erasure"  # in the officer's "seen" file
@@ -56,7 +56,7 @@ class Target:
     values: dict[str, Value]
     conflicting: Mapping[str, Sequence[Sequence[Value]]]
     proposals: Mapping[str, OpenProposal]
-    mine: "Mine | None" = None  # for a sealed record: the entries as the officer's key decrypts them
+    mine: "DecryptedView | None" = None  # for a sealed record: the entries as the officer's key decrypts them
     readers: Definition | None = None  # its readers, for whom steps on it are sealed too
     unit: str = ""  # of its author
     to: Sequence[str] = ()  # the units that it is for
@@ -83,7 +83,7 @@ def check(problems: Sequence[Problem], what: str) -> None:
             "nothing was written: {count} fields of {what} are not right",
             count=len(problems),
             what=what,
-            hint=told("see: hamkor types {type}", type=what.split(maxsplit=1)[0]),
+            hint=translatable("see: hamkor types {type}", type=what.split(maxsplit=1)[0]),
         )
 
 
@@ -110,7 +110,7 @@ def write_records(
     if not any(secrecy):
         if session.hit not in ("", "auto"):
             raise UsageError(
-                "every agency finds an unsealed record by itself", hint=told("--hit and --silent go with --to")
+                "every agency finds an unsealed record by itself", hint=translatable("--hit and --silent go with --to")
             )
         return WriteResult(tuple(session.write("record", [draft for _fields, draft in records])), addressees)
     from node.app.sealing.seal import write_sealed  # imported late: few commands seal
@@ -124,7 +124,7 @@ def write_records(
     return replace(sealed_result, ids=in_order, addressees=addressees | sealed_result.addressees)
 
 
-def tell_readers(session: Session, target: Target) -> None:
+def warn_of_plain_step(session: Session, target: Target) -> None:
     """Tell a person, before they decide to sign, that every agency reads a step on an unsealed record."""
     if target.mine is None and can_ask() and not session.json:
         session.memory.readers_shown = _("Every agency will read it.")
@@ -187,7 +187,7 @@ def write_filled_record(
     if type_name in ADDRESSED:
         with session.node() as node:
             check_units(node, filled, refuse=to_units)
-    with misuse():
+    with as_usage_error():
         body = encode_record(type_name, filled)
     return write_records(session, type_name, [(filled, ("record", body, ()))], readers=readers)
 
@@ -210,7 +210,7 @@ def _resolve_receiver(session: Session, typed_name: str) -> str:
     from node.app.forms.unit_lookup import UnitNames  # imported late: scripts do not need it
 
     with session.node() as node:
-        units = UnitNames(node).certain(typed_name)
+        units = UnitNames(node).match_exactly(typed_name)
     if len(units) != 1 or units[0] == typed_name:
         return typed_name
     return (
@@ -222,7 +222,7 @@ def step_draft(target: Target, step: str, fields: Mapping[str, Value], refs: tup
     """Fit a step to its schema and encode it for signing. Raises UsageError."""
     filled = fill_step(target.type, step, fields, wall_ms())
     check(step_problems(target.type, step, filled), f"{target.type} {step}")
-    with misuse():
+    with as_usage_error():
         body = encode_step(target.record, step, filled)
     return "step", body, refs or (target.record,)
 
@@ -234,7 +234,7 @@ def target_of(session: Session, prefix: str, *types: str, sealed: str = "", cont
     `sealed` is the message with which to refuse a sealed record. If it is empty, the record is decrypted.
     `content` asks for the record's fields. For a marked record, that is logged as a reading.
     """
-    request = RecordRequest(prefix=digits(prefix))
+    request = RecordRequest(prefix=parse_id_prefix(prefix))
     with session.node() as node:
         if content:
             answer = request.answer_from(ask_to_write(session, node, request.op, **request.fields()))
@@ -266,15 +266,17 @@ def shown_target(session: Session, *, id_: str) -> Target:
     if not target.marked or target.mine is not None:
         return target
     if not session.purpose():
-        session.why = asked(target.marked)
+        session.why = prompt_for_purpose(target.marked)
     return target_of(session, id_, content=True)
 
 
 def find_target(node: Node, prefix: str) -> Target:
     """Return the unsealed record with this id prefix from an open node. For programs that were written against 0.1."""
-    answer = send(node, RecordRequest(prefix=digits(prefix)))
+    answer = send(node, RecordRequest(prefix=parse_id_prefix(prefix)))
     if answer is None:
-        raise LocalError("no entry here begins with {id}", id=prefix, hint=told("look for it with: hamkor find WORDS"))
+        raise LocalError(
+            "no entry here begins with {id}", id=prefix, hint=translatable("look for it with: hamkor find WORDS")
+        )
     if "record" not in answer:
         raise UsageError("{id} is sealed, and this link would reveal it in plain", id=prefix)
     return _to_target(answer)
@@ -313,7 +315,7 @@ def write_changes(
         check_named_fields(target.type, merged, changed)
     fields: dict[str, Value] = {"set": dict(changed)} | ({"proposal": proposal} if proposal else {})
     refs = target.refs([FIELD + name for name in changed], *([proposal] if proposal else []))
-    with misuse():
+    with as_usage_error():
         body = encode_step(target.record, step_name, fields)
     written = write_steps(session, target, [("step", body, refs)])
     if step_name == "amend" and session.key[1].agency != target.agency and not session.json:

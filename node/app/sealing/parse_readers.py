@@ -11,10 +11,10 @@ from difflib import get_close_matches
 
 from keys.errors import UsageError
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.authority.units import owner_of
 from ledger.compartments.catalogue import Catalogue
-from ledger.compartments.lists import named_lists
+from ledger.compartments.lists import find_named_lists
 from ledger.compartments.people import People
 from ledger.compartments.scope import compartment, has_lost_owner
 from ledger.compartments.teams import agencies
@@ -38,7 +38,7 @@ class Directory:
         for name in _split_names(typed, self.people):
             reader_list, other_meanings = self.find_list(name), _find_meanings(self.people, name)
             if reader_list is None:
-                list_names = [list_text(self.people, definition) for definition in named_lists(self.catalogue)]
+                list_names = [list_text(self.people, definition) for definition in find_named_lists(self.catalogue)]
                 grantees += readers_named(self.people, name, list_names)
             elif other_meanings and name.casefold() == list_name(reader_list):
                 raise _ambiguity_error(name, [list_text(self.people, reader_list), *other_meanings])
@@ -53,7 +53,7 @@ class Directory:
         a list of the writer's agency is chosen over those.
         """
         catalogue = self.catalogue
-        lists = [match for match in lists_called(catalogue, name) if not has_lost_owner(catalogue, match)]
+        lists = [match for match in find_lists_by_name(catalogue, name) if not has_lost_owner(catalogue, match)]
         if ":" not in name:
             own = [match for match in lists if match.owner == self.people.agency(self.key)]
             joined = [match for match in lists if match not in own and self.key in compartment(catalogue, match).people]
@@ -87,18 +87,18 @@ class Directory:
         return selected
 
 
-def directory_of(sealed: Sealed, node: Node, key: PublicKey) -> Directory:
+def build_directory(sealed: Sealed, node: Node, key: PublicKey) -> Directory:
     """Return the directory of the writer who has this key, from the entries that the node holds."""
     teams = agencies(team_words(sealed, node, key))
     return Directory(sealed.held, replace(sealed.held.people, teams=teams), key)
 
 
-def lists_called(catalogue: Catalogue, name: str) -> list[Definition]:
+def find_lists_by_name(catalogue: Catalogue, name: str) -> list[Definition]:
     """Return the lists of all agencies that have this name. A name such as "mia:shamol" selects one agency's."""
     wanted = name.strip().casefold()
     return [
         definition
-        for definition in named_lists(catalogue)
+        for definition in find_named_lists(catalogue)
         if wanted == (list_text(catalogue.people, definition) if ":" in name else list_name(definition))
     ]
 
@@ -119,7 +119,7 @@ def readers_named(who: People, word: str, lists: Iterable[str] = ()) -> list[Gra
         if not readers:
             raise UsageError(
                 "your agency has named different agencies for {unit} at once",
-                hint=told("name them again: hamkor team"),
+                hint=translatable("name them again: hamkor team"),
                 unit=word,
             )
         return readers

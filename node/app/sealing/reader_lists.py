@@ -8,24 +8,24 @@ from typing import Any, Final, TypedDict
 
 from keys.errors import LocalError, UsageError
 from keys.signing import PublicKey
-from keys.translatable import told, with_advice
+from keys.translatable import translatable, with_advice
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.holders import Holders, envelope_of
 from ledger.compartments.key_repair import state
-from ledger.compartments.lists import change_list, members_of, named_lists
-from ledger.compartments.scope import grantees_ever, is_of_owner, may_leave
-from ledger.compartments.shared_node import unshown_spaces
+from ledger.compartments.lists import change_list, find_named_lists, members_of
+from ledger.compartments.scope import belongs_to_owner, list_all_time_readers, may_remove_reader
+from ledger.compartments.shared_node import find_hidden_spaces
 from node.api.calls.rows import FormerReader, ReaderRow
 from node.api.calls.sealed import CrossedListChange
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
 from node.app.core.files import read_card
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import can_ask, confirmed, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.sealed import grantees_text, help_newcomers
-from node.app.sealing.parse_readers import Directory, directory_of, lists_called
+from node.app.sealing.parse_readers import Directory, build_directory, find_lists_by_name
 from node.app.sealing.seal import unconfirmed_readers_error
 from node.client.sealed_access import fetch
 from node.requests.sealed.key_reports import crossing_rows
@@ -37,7 +37,7 @@ from protocol.limits import COMPARTMENT_READERS_MAX
 
 _LIST_NAME: Final = re.compile(r"\w[\w'‘’-]{0,39}")
 NO_SUCH_LIST: Final = with_advice(
-    told("no such list is known here"), told("to begin one: hamkor readers NAME --add WHO")
+    translatable("no such list is known here"), translatable("to begin one: hamkor readers NAME --add WHO")
 )
 
 
@@ -69,7 +69,7 @@ def find_reader_lists(session: Session, name: str | None = None) -> list[ReaderL
     """Return the lists of all agencies that have this name, or every list."""
     with session.node() as node:
         catalogue = fetch(session.home, node).held
-    return _describe_lists(catalogue, lists_called(catalogue, name) if name else named_lists(catalogue))
+    return _describe_lists(catalogue, find_lists_by_name(catalogue, name) if name else find_named_lists(catalogue))
 
 
 def count_unreadable_entries(session: Session) -> list[UnreadableCount]:
@@ -77,7 +77,7 @@ def count_unreadable_entries(session: Session) -> list[UnreadableCount]:
     with session.node() as node:
         sealed = fetch(session.home, node)
     catalogue, node_key = sealed.held, read_card(session.home.card_path).key
-    holders, hidden_spaces = Holders(catalogue), unshown_spaces(catalogue, node_key)
+    holders, hidden_spaces = Holders(catalogue), find_hidden_spaces(catalogue, node_key)
     envelopes = [envelope_of(stored.entry) for stored in sealed.entries if stored.entry.space in catalogue.definitions]
     counts = Counter(
         envelope.space
@@ -95,7 +95,7 @@ def change_reader_list(session: Session, name: str, *, add: Sequence[str], remov
     with session.node() as node:
         path, owner = session.key
         send(node, PrepareRequest(key=owner.public, kind="readers"))  # fails early if the key may not write
-        directory = directory_of(fetch(session.home, node, ()), node, owner.public)
+        directory = build_directory(fetch(session.home, node, ()), node, owner.public)
         catalogue, existing = directory.catalogue, directory.find_list(name, prefer_own=bool(add))
         if existing is None and not add:
             raise UsageError(NO_SUCH_LIST)
@@ -103,7 +103,7 @@ def change_reader_list(session: Session, name: str, *, add: Sequence[str], remov
         added, nested_lists = directory.resolve(add)
         if nested_lists:
             raise UsageError("a list cannot be put on a list; name its readers")
-        removed = directory.select_members(grantees_ever(catalogue, reader_list), remove)
+        removed = directory.select_members(list_all_time_readers(catalogue, reader_list), remove)
         if set(added) & set(removed):
             raise UsageError("the same reader is both added and removed; nothing was written")
         if existing is None:
@@ -114,7 +114,7 @@ def change_reader_list(session: Session, name: str, *, add: Sequence[str], remov
         if owner.rank == "admin":
             session.memory.unlocked[path] = session.unlock(path, "admin")
         signer = session.signer(path)[0]
-        with misuse():
+        with as_usage_error():
             definitions = [(draft.kind, draft.body, ()) for draft in state(catalogue, reader_list)]
             drafts = [*definitions, *change_list(catalogue, reader_list, added, removed)]
         ids = session.sign(node, signer, path, "readers", drafts)
@@ -135,7 +135,7 @@ def _define_list(directory: Directory, typed_name: str) -> Definition:
         raise UsageError("{name} is the name of a unit, an agency or a person; choose another", name=name)
     template = _("{name} is a new list of your agency. Every agency sees its name and who is on it.")
     notify(Notice(template.format(name=name)))
-    with misuse():
+    with as_usage_error():
         return list_definition(agency, name)
 
 
@@ -143,8 +143,8 @@ def _check_change(
     catalogue: Catalogue, reader_list: Definition, key: PublicKey, added: Sequence[Grantee], removed: Sequence[Grantee]
 ) -> None:
     """Check that `key` may make this change, and that the list does not become too long."""
-    only_leaves = not added and all(may_leave(catalogue, key, reader) for reader in removed)
-    if not is_of_owner(catalogue, reader_list, key) and not only_leaves:
+    only_leaves = not added and all(may_remove_reader(catalogue, key, reader) for reader in removed)
+    if not belongs_to_owner(catalogue, reader_list, key) and not only_leaves:
         raise LocalError(
             "only the agency that owns {list} changes it; you can take your own name off it",
             list=list_text(catalogue.people, reader_list),

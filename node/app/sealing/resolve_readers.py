@@ -6,8 +6,8 @@ from typing import Final
 from keys.errors import UsageError
 from node.app.core.interaction import Unranked, choose, notify
 from node.app.core.session import Session
-from node.app.forms.unit_lookup import UnitNames, titled
-from node.app.forms.unit_match import agencies_called, phrases
+from node.app.forms.unit_lookup import UnitNames, label_with_title
+from node.app.forms.unit_match import match_agencies, split_phrases
 from node.app.sealing.parse_readers import Directory
 from node.client import Node
 from node.text.i18n import _
@@ -24,7 +24,7 @@ def clarify_names(session: Session, node: Node, directory: Directory, typed: str
     if _resolution_error(directory, typed) is None:
         return [typed]
     titles = UnitNames(node)
-    return [_clarify_name(session, titles, directory, phrase) for phrase in phrases(typed) or [typed]]
+    return [_clarify_name(session, titles, directory, phrase) for phrase in split_phrases(typed) or [typed]]
 
 
 def _clarify_name(session: Session, titles: UnitNames, directory: Directory, phrase: str) -> str:
@@ -34,16 +34,18 @@ def _clarify_name(session: Session, titles: UnitNames, directory: Directory, phr
         return phrase
     if directory.is_taken(phrase):
         raise error  # The name is known, and the error says why it cannot be used.
-    matching_agencies = agencies_called(phrase, titles.agencies)
+    matching_agencies = match_agencies(phrase, titles.agencies)
     if len(matching_agencies) == 1:
         return f"agency {matching_agencies[0]}"
     agencies = matching_agencies or sorted(titles.agencies)
-    units = sorted(titles.certain(phrase) or get_close_matches(phrase.casefold(), titles.units, _UNITS_OFFERED_MAX, 0))
+    units = sorted(
+        titles.match_exactly(phrase) or get_close_matches(phrase.casefold(), titles.units, _UNITS_OFFERED_MAX, 0)
+    )
     names = [*(f"agency {code}" for code in agencies), *units]
     question = _("Who is meant by {name}?").format(name=f"«{phrase}»")
     options = (
-        *(titled(code, titles.agencies) for code in agencies),
-        *(titled(unit, titles.units) for unit in units),
+        *(label_with_title(code, titles.agencies) for code in agencies),
+        *(label_with_title(unit, titles.units) for unit in units),
         _("none of these"),
     )
     choices = session.memory.choices

@@ -8,7 +8,7 @@ from typing import Final
 
 from keys.errors import LocalError, UsageError
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.compartments.scope import compartment
 from node.api.calls.members import CannotRequest
 from node.api.calls.writing import PrepareRequest
@@ -17,9 +17,9 @@ from node.app.core.interaction import can_ask, confirmed, current_prompter, noti
 from node.app.core.plain_text_rules import Readers, never_plain
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.hits.auto_watch import SealedRecord, keep_named
-from node.app.reading.sealed import seal, told_readers
-from node.app.sealing.parse_readers import Directory, directory_of
+from node.app.hits.auto_watch import SealedRecord, keep_record_targets
+from node.app.reading.sealed import describe_readers, seal
+from node.app.sealing.parse_readers import Directory, build_directory
 from node.client import Node
 from node.client.sealed_access import Sealed, fetch
 from node.requests.views.reader_names import list_text, reader_text
@@ -46,7 +46,7 @@ def write_sealed(
     with session.node() as node:
         send(node, PrepareRequest(key=signer.public, kind="sealed"))  # fails early if the key may not write
         sealed = fetch(session.home, node)
-        directory = directory_of(sealed, node, signer.public)
+        directory = build_directory(sealed, node, signer.public)
         readers = _clarify_readers(session, node, directory, readers)
         groups: dict[Definition, list[int]] = {}  # the indexes of the records for each audience
         for index, (fields, _draft) in enumerate(records):
@@ -66,7 +66,7 @@ def write_sealed(
             if len(groups) > 1:
                 sealed = fetch(session.home, node)  # now with the keys that were just made
         is_follow_up = isinstance(readers, Definition)  # such as an alert that cancels another: it has no new targets
-        notices = [] if is_follow_up else keep_named(session, node, type_name, [*written.values()])
+        notices = [] if is_follow_up else keep_record_targets(session, node, type_name, [*written.values()])
     ids = tuple(written[index].id for index in range(len(records)))
     return WriteResult(ids, frozenset(addressees), tuple(notices))
 
@@ -78,14 +78,14 @@ def readers_sentence(session: Session, type_name: str, fields: Mapping[str, Valu
     """
     with session.node() as node:
         sealed = fetch(session.home, node, ())
-        directory = directory_of(sealed, node, session.key[1].public)
+        directory = build_directory(sealed, node, session.key[1].public)
         audience = _choose_audience(directory, type_name, fields, _clarify_readers(session, node, directory, readers))
     return describe_audiences(sealed, [audience])
 
 
 def describe_audiences(sealed: Sealed, audiences: Sequence[Definition]) -> str:
     """Return the sentence that names everybody in these audiences, for the writer to confirm."""
-    readers = "; ".join(told_readers(sealed, audience) for audience in audiences)
+    readers = "; ".join(describe_readers(sealed, audience) for audience in audiences)
     return _("who will be able to read it: {readers}").format(readers=readers)
 
 
@@ -99,7 +99,8 @@ def warn_of_old_nodes(node: Node, sealed: Sealed, audience: Definition, capabili
 def unconfirmed_readers_error() -> UsageError:
     """Return the error for a script that gives new readers access without having confirmed them."""
     return UsageError(
-        "nothing was written: these readers must be confirmed once", hint=told("do that at the prompt or with --yes")
+        "nothing was written: these readers must be confirmed once",
+        hint=translatable("do that at the prompt or with --yes"),
     )
 
 
@@ -127,7 +128,7 @@ def _choose_audience(directory: Directory, type_name: str, fields: Mapping[str, 
     if not readers and type_name in _TYPES_FOR_OTHERS:
         raise UsageError(
             "TLP {tlp} would hide this from its addressees: say who is to read it, or mark it AMBER",
-            hint=told("name the readers with hamkor add {type} --to or rfi new --sealed", type=type_name),
+            hint=translatable("name the readers with hamkor add {type} --to or rfi new --sealed", type=type_name),
             tlp=tlp,
         )
     if not readers and tlp == "AMBER+STRICT":
@@ -138,13 +139,13 @@ def _choose_audience(directory: Directory, type_name: str, fields: Mapping[str, 
         return definition([writer, *grantees])
     if grantees or len(lists) > 1:
         raise UsageError(
-            "a record is written for one list alone", hint=told("hand it on to others afterwards: hamkor tell")
+            "a record is written for one list alone", hint=translatable("hand it on to others afterwards: hamkor tell")
         )
     if key not in compartment(directory.catalogue, lists[0]).people:
         name = list_text(people, lists[0])
         raise UsageError(
             "you are not on the list {list}, so you cannot write for it",
-            hint=told("see: hamkor readers {list}", list=name),
+            hint=translatable("see: hamkor readers {list}", list=name),
             list=name,
         )
     return lists[0]

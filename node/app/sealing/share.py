@@ -6,24 +6,24 @@ from dataclasses import dataclass
 from keys.entropy import system_entropy
 from keys.errors import LocalError, UsageError
 from keys.locked_memory import close_to_others
-from keys.translatable import told
-from ledger.compartments.audiences import Audiences, hand_over
-from ledger.compartments.encryption import prepare_any
+from keys.translatable import translatable
+from ledger.compartments.audiences import Audiences, draft_grants
+from ledger.compartments.encryption import prepare_for_any_writer
 from ledger.compartments.lists import members_of
 from ledger.compartments.scope import compartment
 from node.api.calls.records import RecordRequest, ShowRequest
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
-from node.app.core.input_errors import digits, misuse
+from node.app.core.input_errors import as_usage_error, parse_id_prefix
 from node.app.core.interaction import can_ask, confirmed, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.sealed import closed, hand_on_steps, sign_drafts
+from node.app.reading.sealed import cannot_decrypt_error, share_step_keys, sign_drafts
 from node.app.reading.suggestions import no_such
-from node.app.sealing.parse_readers import directory_of
+from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error, warn_of_old_nodes
 from node.client import Node
-from node.client.sealed_access import Mine, fetch
+from node.client.sealed_access import DecryptedView, fetch
 from node.requests.views.reader_names import compartment_text
 from node.requests.views.rows import author_row
 from node.text.formatting import who_of
@@ -54,8 +54,8 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
         send(node, PrepareRequest(key=owner.public, kind="sealed"))  # fails early if the key may not write
         entry_ids = [_find_sealed_entry(node, prefix) for prefix in ids]
         sealed = fetch(session.home, node)
-        grantees, lists = directory_of(sealed, node, owner.public).resolve(to)
-        with misuse():
+        grantees, lists = build_directory(sealed, node, owner.public).resolve(to)
+        with as_usage_error():
             audiences = [definition(grantees), *lists] if grantees else lists
         readers = tuple(compartment_text(sealed.held, audience) for audience in audiences)
         close_to_others()
@@ -76,9 +76,10 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
             return ShareResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
         signed_ids: list[EntryId] = []
         for audience, unshared in pending.items():
-            current = Mine(fetch(session.home, node), decrypted.ring)  # fetched again, because the question took time
+            # fetched again, because the question took time
+            current = DecryptedView(fetch(session.home, node), decrypted.ring)
             signed_ids += _sign_grants(session, node, current, unshared, audience)
-        hand_on_steps(session, node, decrypted.ring)
+        share_step_keys(session, node, decrypted.ring)
     template = _("{id} is handed on to {readers}")
     notices = tuple(Notice(template.format(id=record.hex()[:7], readers=", ".join(readers))) for record in records)
     return ShareResult(tuple(signed_ids), notices=notices, records=tuple(records), readers=readers)
@@ -86,19 +87,19 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
 
 def _find_sealed_entry(node: Node, prefix: str) -> EntryId:
     """Return the id that begins with `prefix`. Raises an error if there is none, or the entry is not sealed."""
-    answer = send(node, RecordRequest(prefix=digits(prefix)))
+    answer = send(node, RecordRequest(prefix=parse_id_prefix(prefix)))
     if answer is None:
-        raise no_such(node, digits(prefix))
+        raise no_such(node, parse_id_prefix(prefix))
     if "record" in answer:
         raise UsageError("{id} is in plain: every agency reads it already", id=prefix)
     return EntryId(bytes.fromhex(answer["sealed"]))
 
 
-def _check_shareable(decrypted: Mine, entry_id: EntryId) -> Audiences:
+def _check_shareable(decrypted: DecryptedView, entry_id: EntryId) -> Audiences:
     """Check that the officer may share a record, and return who reads it now. `entry_id` may be a step on it."""
     records, people, key = decrypted.opened.records, decrypted.sealed.held.people, decrypted.ring.public
     if entry_id not in records.items:
-        raise closed(entry_id.hex())
+        raise cannot_decrypt_error(entry_id.hex())
     record = records.record_of(entry_id)
     access, short_id = decrypted.courier.audiences(record), record.hex()[:7]
     if access is None or not records.thread(record):
@@ -106,13 +107,13 @@ def _check_shareable(decrypted: Mine, entry_id: EntryId) -> Audiences:
     if records.is_withdrawn(people.authority, record):
         raise UsageError("{id} was taken back by its agency, so it is not handed on", id=short_id)
     if not access.admits(key):
-        hint = told("one of its readers can hand it on: hamkor show {id}", id=short_id)
+        hint = translatable("one of its readers can hand it on: hamkor show {id}", id=short_id)
         raise LocalError("you no longer read {id}", id=short_id, hint=hint)
     if decrypted.courier.restricted_to(record) not in (None, people.agency(key)):
         author = author_row(people.authority, records.items[record].entry.key)
         raise LocalError(
             "{id} is marked {mark}: only {agency} may hand it on.",
-            hint=told("Ask {name}: hamkor comment {id}", name=who_of({"author": author}), id=short_id),
+            hint=translatable("Ask {name}: hamkor comment {id}", name=who_of({"author": author}), id=short_id),
             id=short_id,
             mark=decrypted.opened.mark(record),
             agency=author["agency"],
@@ -131,7 +132,7 @@ def _may_add_reader(access: Audiences, audience: Definition) -> bool:
 
 
 def _confirm_sharing(
-    session: Session, decrypted: Mine, records: Sequence[EntryId], audiences: Sequence[Definition]
+    session: Session, decrypted: DecryptedView, records: Sequence[EntryId], audiences: Sequence[Definition]
 ) -> bool:
     """Show the records and their new readers, and return whether the person agrees."""
     for record in records:
@@ -149,19 +150,21 @@ def _confirm_sharing(
 
 
 def _sign_grants(
-    session: Session, node: Node, decrypted: Mine, records: Sequence[Audiences], audience: Definition
+    session: Session, node: Node, decrypted: DecryptedView, records: Sequence[Audiences], audience: Definition
 ) -> list[EntryId]:
     """Sign, for each record, a step that informs its present readers and a grant that gives the new ones its keys."""
     if not records:
         return []
     catalogue, courier = decrypted.sealed.held, decrypted.courier
     compartments = dict.fromkeys([audience, *(access.home for access in records)])
-    pens = {readers: prepare_any(catalogue, decrypted.ring, readers, system_entropy) for readers in compartments}
+    pens = {
+        readers: prepare_for_any_writer(catalogue, decrypted.ring, readers, system_entropy) for readers in compartments
+    }
     drafts = [draft for pen in pens.values() for draft in pen.drafts]
     for access in records:
         _check_shareable(decrypted, access.record)
         step = encode_step(access.record, "tell", {"readers": compartment_text(catalogue, audience)})
         drafts.append(pens[access.home].seal(contents("step", (access.record,), step)))
         keys = courier.keys(courier.entries(access.record, decrypted.ring.public))
-        drafts += hand_over(pens[audience], access.record, keys)
+        drafts += draft_grants(pens[audience], access.record, keys)
     return sign_drafts(session, node, drafts)

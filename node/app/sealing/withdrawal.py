@@ -5,13 +5,13 @@ from node.api.calls.checkpoints import ReceiptsRequest
 from node.api.calls.members import CannotRequest
 from node.api.request import send
 from node.app.core.session import Session
-from node.client.sealed_access import Mine
+from node.client.sealed_access import DecryptedView
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.entry import EntryId
 
 
-def withdrawal_notices(session: Session, decrypted: Mine, record: EntryId) -> list[Notice]:
+def withdrawal_notices(session: Session, decrypted: DecryptedView, record: EntryId) -> list[Notice]:
     """Say who at other agencies could open the record, which of their nodes had it, and where it stays visible."""
     catalogue = decrypted.sealed.held
     entry, access = decrypted.courier.sealed(record), decrypted.courier.audiences(record)

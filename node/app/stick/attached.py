@@ -4,13 +4,13 @@ from collections.abc import Iterable, Mapping
 from typing import TypeAlias
 
 from keys.signing import PublicKey
-from ledger.entries.eraser import attachments
+from ledger.entries.eraser import scan_attachments
 from ledger.entries.ledger import Ledger
 from ledger.entries.missing_bodies import log_numbered
 from ledger.storage.layout import PLACE
 from node.files.store import FileStore
 from protocol.limits import STICK_FILES_MAX
-from protocol.stick_word import Word, hashes_in
+from protocol.stick_word import Word, unpack_hashes
 
 # hash of a file's chunk list -> log and seq of a step that attaches it
 Attached: TypeAlias = Mapping[bytes, tuple[PublicKey, int]]
@@ -20,7 +20,7 @@ def attached_files(ledger: Ledger) -> Attached:
     """Return the files that valid steps attach. An erased step attaches none. Cost: 1 us an entry."""
     attached = {}
     with ledger.storage.read() as view:
-        for list_hash, place in list(attachments(view)):
+        for list_hash, place in list(scan_attachments(view)):
             number, seq = PLACE.unpack(place)
             log = log_numbered(view, number)
             if log is not None and seq < log.size:
@@ -39,7 +39,7 @@ def note_holders(ledger: Ledger, store: FileStore, attached: Attached, words: It
         if store.has(list_hash) and not ((holder := store.holder(list_hash)) and ledger.authority.is_node(holder))
     }
     for word in words:
-        holding, wants = word.holding(), hashes_in(word.wants)
+        holding, wants = word.holding(), unpack_hashes(word.wants)
         if len(wants) >= STICK_FILES_MAX:
             continue  # a full list may be incomplete
         for list_hash in only_here - wants:

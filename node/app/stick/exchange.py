@@ -12,7 +12,7 @@ from node.app.core.files import check_own
 from node.app.core.interaction import progress
 from node.app.core.passphrase import unprotected_key
 from node.app.core.session import Session
-from node.app.stick.sync import Stop, StopReport
+from node.app.stick.sync import ExchangeReport, StickExchange
 from node.home.layout import is_alive
 
 _ANSWER_STEPS: Final = ("reply", "refuse", "delay")
@@ -20,7 +20,7 @@ _ANSWER_STEPS: Final = ("reply", "refuse", "delay")
 
 @dataclass(frozen=True, slots=True)
 class StickResult:
-    report: StopReport
+    report: ExchangeReport
     urgent_counts: dict[str, int]  # the "alerts", "questions" and "answers" that came for this node's unit
     is_on_own_disk: bool  # the folder is on the node's disk, so it is no stick
 
@@ -33,7 +33,9 @@ def exchange_with_stick(session: Session, folder: Path) -> StickResult:
         raise LocalError("there is no folder {folder}: put the stick in, and name its folder", folder=folder)
     is_on_own_disk = folder.stat().st_dev == home.path.stat().st_dev
     with progress() as bar:
-        report = Stop(home, folder, _node_key(session), lambda done, total: bar.show(done / max(1, total), "")).run()
+        report = StickExchange(
+            home, folder, _node_key(session), lambda done, total: bar.show(done / max(1, total), "")
+        ).run()
     return StickResult(report, _count_urgent(session, report), is_on_own_disk)
 
 
@@ -45,7 +47,7 @@ def _node_key(session: Session) -> SigningKey | None:
     return None if is_alive(home) else session.unlock(home.key_path, "node")[0]
 
 
-def _count_urgent(session: Session, report: StopReport) -> dict[str, int]:
+def _count_urgent(session: Session, report: ExchangeReport) -> dict[str, int]:
     try:
         rows = send(session, NewsRequest(after=report.arrival - 1))["rows"] if report.entries else []
     except HamkorError:  # `hamkor news` reports the error

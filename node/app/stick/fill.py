@@ -10,20 +10,20 @@ from typing import Final
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from node.app.stick.attached import Attached
-from node.app.stick.needs import Needs, Stretch
+from node.app.stick.needs import MissingEntries, Stretch
 from node.files.store import FileStore
 from protocol.frame import Run, encode_frame
 from protocol.limits import FRAME_BYTES_TARGET, FRAME_ENTRIES_MAX, FRAME_RUNS_MAX
 from protocol.message import encode_message
 from protocol.stick import PART_HEAD_BYTES, PartKind, StickWriter
-from protocol.stick_word import hashes_in
+from protocol.stick_word import unpack_hashes
 
 _RUN_OVERHEAD_BYTES: Final = 128  # a generous estimate
 _ROW_OVERHEAD_BYTES: Final = 5
 
 
 @dataclass(slots=True)
-class Load:
+class WrittenCounts:
     """How much of what other nodes lack went on the stick, and how much did not."""
 
     entries: int = 0
@@ -39,11 +39,13 @@ class Load:
         return bool(self.entries_over or self.files_over)
 
 
-class Loader:
+class StickFiller:
     """Writes the parts of a file that follow its words. `progress` gets the entries or files done, and their total."""
 
-    def __init__(self, writer: StickWriter, ledger: Ledger, needs: Needs, progress: Callable[[int, int], None]) -> None:
-        self.load = Load(lacking=set(needs.lacking))
+    def __init__(
+        self, writer: StickWriter, ledger: Ledger, needs: MissingEntries, progress: Callable[[int, int], None]
+    ) -> None:
+        self.load = WrittenCounts(lacking=set(needs.lacking))
         self._writer = writer
         self._ledger = ledger
         self._needs = needs
@@ -97,7 +99,7 @@ class Loader:
         even if not all fit.
         """
         wanted = {
-            node: (attached.keys() & hashes_in(word.wants)) | (offered - hashes_in(word.took + word.offers))
+            node: (attached.keys() & unpack_hashes(word.wants)) | (offered - unpack_hashes(word.took + word.offers))
             for node, word in self._needs.words.items()
         } | dict.fromkeys(self._needs.unknown, offered)
         starts = self._needs.starts

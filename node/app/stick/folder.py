@@ -15,7 +15,7 @@ from typing import BinaryIO, Final
 
 from keys.entropy import system_entropy
 from keys.files import sync_folder
-from protocol.stick import EPHEMERAL_BYTES, UNFINISHED, file_size
+from protocol.stick import EPHEMERAL_BYTES, UNFINISHED, padded_file_size
 
 _NAME: Final = re.compile(r"[0-9a-f]{16}\.bin", re.IGNORECASE)
 _SPARE_BLOCKS: Final = 4  # the folder may grow, too
@@ -27,13 +27,15 @@ def has_our_name(path: Path) -> bool:
     return _NAME.fullmatch(path.name) is not None
 
 
-def candidates(folder: Path) -> list[Path]:
+def find_stick_files(folder: Path) -> list[Path]:
     """Return the files that may be hamkor's, by their names or, if renamed, by their sizes. Raises OSError."""
     paths = []
     for path in sorted(folder.iterdir()):
         with suppress(FileNotFoundError):
             status = path.lstat()
-            if stat.S_ISREG(status.st_mode) and (has_our_name(path) or file_size(status.st_size) == status.st_size):
+            if stat.S_ISREG(status.st_mode) and (
+                has_our_name(path) or padded_file_size(status.st_size) == status.st_size
+            ):
                 paths.append(path)
     return paths
 

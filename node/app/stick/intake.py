@@ -14,7 +14,7 @@ from typing import Final
 
 from keys.errors import FormatError, HamkorError, LocalError, RemoteError, StorageError
 from keys.files import owned_file
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
 from node.api.calls.imports import ImportRequest
 from node.api.request import send
@@ -29,7 +29,7 @@ from protocol.frame import decode_frame, encode_frame
 from protocol.limits import CHUNK_BYTES_MAX
 from protocol.message import Fork, Frame, decode_message
 from protocol.stick import OpenedStick, PartKind
-from protocol.stick_word import hashes_in, unpack_words
+from protocol.stick_word import unpack_hashes, unpack_words
 
 LAYERS_MAX: Final = 16  # a file has each log in at most this many ranges, the later entries first (`needs.py`)
 _BUNDLE_BYTES: Final = 8 * 1024 * 1024
@@ -37,7 +37,7 @@ _REASONS_TO_KEEP: Final = ("gap", "room", "damaged")  # another node may admit w
 
 
 @dataclass(slots=True)
-class Intake:
+class IncomingFile:
     """One file on the stick, and what became of it."""
 
     path: Path
@@ -55,10 +55,12 @@ class Intake:
         except FormatError as error:
             self.damage = error.told
         except OSError as error:
-            self.damage = told("it cannot be read: {strerror}", strerror=error)
+            self.damage = translatable("it cannot be read: {strerror}", strerror=error)
 
 
-def take_entries(intake: Intake, home: Home, node: Node, network_id: bytes, progress: Callable[[], None]) -> None:
+def import_entries(
+    intake: IncomingFile, home: Home, node: Node, network_id: bytes, progress: Callable[[], None]
+) -> None:
     """Have the node import a file's entries and fork proofs. Raises BusyError if the node stops meanwhile.
 
     The file is read again while that closes gaps, because later entries may come first in it.
@@ -80,7 +82,7 @@ def take_entries(intake: Intake, home: Home, node: Node, network_id: bytes, prog
             return
 
 
-def _entry_messages(intake: Intake) -> Iterator[Frame | Fork]:
+def _entry_messages(intake: IncomingFile) -> Iterator[Frame | Fork]:
     """Yield a file's frames and fork proofs."""
     for kind, content in intake.parts():
         if kind == PartKind.FILE:
@@ -92,7 +94,7 @@ def _entry_messages(intake: Intake) -> Iterator[Frame | Fork]:
 
 
 def _import_next_bundle(
-    intake: Intake, home: Home, node: Node, network_id: bytes, messages: Iterator[Frame | Fork]
+    intake: IncomingFile, home: Home, node: Node, network_id: bytes, messages: Iterator[Frame | Fork]
 ) -> None:
     """Import the next messages, as many as fill one bundle."""
     owned_file(home.intake_path)
@@ -108,7 +110,7 @@ def _import_next_bundle(
     intake.left_out.update(reason for reason in _REASONS_TO_KEEP if answer["set_aside"].get(reason))
 
 
-def take_words(intake: Intake, words: KnownWords, ledger: Ledger) -> None:
+def import_words(intake: IncomingFile, words: KnownWords, ledger: Ledger) -> None:
     """Add the words in a file to those that this node knows. They come first in the file."""
     try:
         for kind, content in intake.parts():
@@ -120,8 +122,8 @@ def take_words(intake: Intake, words: KnownWords, ledger: Ledger) -> None:
         intake.damage = error.told
 
 
-def take_files(
-    intake: Intake, store: FileStore, words: KnownWords, attached: Attached, progress: Callable[[], None]
+def import_attachments(
+    intake: IncomingFile, store: FileStore, words: KnownWords, attached: Attached, progress: Callable[[], None]
 ) -> None:
     """Store the files that an entry here attaches, or that a node offers and this one never had."""
     offered, list_hash = words.offered(), b""
@@ -143,7 +145,7 @@ def take_files(
                     intake.left_out.add("room")
                     continue
                 store.save(content, content_hash)  # first: an erasure finds the chunks by it
-                awaited = {chunk for chunk in hashes_in(content) if not store.has(chunk)}
+                awaited = {chunk for chunk in unpack_hashes(content) if not store.has(chunk)}
             elif content_hash in awaited:
                 store.save(content, content_hash)
                 awaited.remove(content_hash)
@@ -157,7 +159,7 @@ def take_files(
         intake.left_out.add("room")
 
 
-def has_erased_text(intake: Intake, ledger: Ledger) -> bool:
+def has_erased_text(intake: IncomingFile, ledger: Ledger) -> bool:
     """Return whether a file has a text that was erased here.
 
     Cost: none before the first erasure, then 10 us an entry.

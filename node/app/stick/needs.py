@@ -14,7 +14,7 @@ from protocol.stick_word import PRINT_BYTES, Holding, Word
 Stretch: TypeAlias = tuple[PublicKey, int, int]  # log, first seq, end
 
 
-class Needs:
+class MissingEntries:
     """What the nodes in `readers` lack of a ledger. Memory: O(logs + nodes). Cost: O(logs x nodes)."""
 
     def __init__(self, ledger: Ledger, readers: Collection[PublicKey], words: Mapping[PublicKey, Word]) -> None:

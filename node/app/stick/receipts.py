@@ -9,7 +9,7 @@ from contextlib import closing
 from keys.errors import ClockError
 from keys.signing import PublicKey, SigningKey
 from ledger.entries.causal_past import acts_to_name
-from ledger.entries.clock_check import doubt
+from ledger.entries.clock_check import find_clock_problem
 from ledger.entries.ledger import Ledger
 from node.api.calls.imports import StickRequest
 from node.api.calls.status import StatusRequest
@@ -22,7 +22,7 @@ from node.requests.handlers.stick import leave_met_note
 from node.requests.views.boards import receipts_due
 from node.requests.views.rows import doubt_row
 from node.system.clock import wall_ms
-from node.text.clock_warnings import told
+from node.text.clock_warnings import describe_clock_doubt
 from protocol.body import encode_step
 from protocol.entry import Place
 from protocol.frame import Draft, Run, dated
@@ -77,10 +77,10 @@ def _sign_and_commit(home: Home, ledger: Ledger, signer: SigningKey, drafts: lis
     """Sign entries as the node and commit them, after checking the clock and recovering any that a crash left."""
     me, now_ms = signer.public, wall_ms()
     mark = home.open_mark(me)
-    mark.refuse_lost()
-    clock_doubt = doubt(ledger, me, now_ms)
+    mark.check_not_lost()
+    clock_doubt = find_clock_problem(ledger, me, now_ms)
     if clock_doubt is not None and clock_doubt.sure:
-        raise ClockError(told(doubt_row(clock_doubt), now_ms))
+        raise ClockError(describe_clock_doubt(doubt_row(clock_doubt), now_ms))
     for run in pending_runs(mark):
         if run.end > ledger.heads.get(me).size:
             _commit(ledger, run)  # signed before a crash, never admitted

@@ -20,11 +20,11 @@ from protocol.stick_word import (
     SignedWord,
     Word,
     encode_word,
-    hashes_in,
     pack_heads,
     pack_spans,
     pack_words,
     read_word,
+    unpack_hashes,
     unpack_words,
 )
 
@@ -43,7 +43,7 @@ class KnownWords:
             raw = self._path.read_bytes()
             stored = value if isinstance(value := decode(raw, size_max=len(raw)), list) else []
             took, *parts = [part for part in stored if isinstance(part, bytes)] or [b""]
-            self.took = hashes_in(took)
+            self.took = unpack_hashes(took)
             for part in parts:
                 self.hear(unpack_words(part), ledger)
 
@@ -55,7 +55,7 @@ class KnownWords:
             if is_newer and (node == self._me or ledger.authority.is_node(node)) and signed.holds(ledger.network_id):
                 self._newest[node] = signed
 
-    def forget_ended(self, ledger: Ledger) -> None:
+    def forget_revoked(self, ledger: Ledger) -> None:
         """Drop the words of nodes that have been revoked."""
         is_valid_node = ledger.authority.is_node
         self._newest = {
@@ -68,13 +68,13 @@ class KnownWords:
 
     def offered(self) -> set[bytes]:
         """Return the sealed files that other nodes offer now."""
-        return {list_hash for word in self.others().values() for list_hash in hashes_in(word.offers)}
+        return {list_hash for word in self.others().values() for list_hash in unpack_hashes(word.offers)}
 
     def own_log_size(self) -> int:
         """Return the largest size of this node's log that any word reports."""
         return max((signed.word.holding().get(self._me, (0, b""))[0] for signed in self._newest.values()), default=0)
 
-    def speak(
+    def make_own_word(
         self, ledger: Ledger, store: FileStore, attached: Iterable[bytes], now_ms: int, sign: Callable[[bytes], bytes]
     ) -> None:
         """Create this node's next word. `attached` has the files of unencrypted entries; `sign` signs a digest."""

@@ -23,7 +23,7 @@ from keys.entropy import system_entropy
 from keys.errors import BusyError, HamkorError, LocalError, StorageError, UsageError
 from keys.keyfile import read_owner
 from keys.signing import PublicKey, SigningKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
 from node.api.calls.imports import StickKeyRequest, StickRequest
 from node.api.calls.writing import SentRequest
@@ -31,10 +31,10 @@ from node.api.errors import not_understood
 from node.api.request import send
 from node.app.reading.store import open_reader
 from node.app.stick.attached import Attached, attached_files, note_holders
-from node.app.stick.fill import Load, Loader
-from node.app.stick.folder import candidates, discard, finish, has_our_name, is_unfinished, new_file, room_bytes
-from node.app.stick.intake import Intake, has_erased_text, take_entries, take_files, take_words
-from node.app.stick.needs import Needs
+from node.app.stick.fill import StickFiller, WrittenCounts
+from node.app.stick.folder import discard, find_stick_files, finish, has_our_name, is_unfinished, new_file, room_bytes
+from node.app.stick.intake import IncomingFile, has_erased_text, import_attachments, import_entries, import_words
+from node.app.stick.needs import MissingEntries
 from node.app.stick.receipts import has_met, words_request, write_receipts
 from node.app.stick.statements import KnownWords
 from node.client import open_node
@@ -49,7 +49,7 @@ from node.requests.views.boards import RECEIPTED
 from node.system.clock import wall_ms
 from protocol.limits import STICK_BYTES_MIN
 from protocol.stick import PartKind, StickWriter, box_pad, open_stick
-from protocol.stick_word import word_signature
+from protocol.stick_word import sign_word
 from protocol.version import STICK
 
 _URGENT_MS: Final = 7 * 86_400_000  # as on a link
@@ -57,7 +57,7 @@ _FILES_MAX: Final = 256  # open at once; more wait for the next stop
 
 
 @dataclass(slots=True)
-class StopReport:
+class ExchangeReport:
     """What happened at one stop. Nodes are given by their names."""
 
     arrival: int = 0  # of the first entry that came
@@ -68,13 +68,12 @@ class StopReport:
     no_receipts: str = ""  # why none were written
     closed: list[Path] = field(default_factory=list)  # files without a box for this node
     damaged: dict[Path, str] = field(default_factory=dict)  # files that stay -> what is wrong
-    kept_for_others: dict[Path, set[str]] = field(
-        default_factory=dict
-    )  # files that stay for others -> `Intake.left_out`
+    # files that stay for others -> `Intake.left_out`
+    kept_for_others: dict[Path, set[str]] = field(default_factory=dict)
     stuck: dict[Path, str] = field(default_factory=dict)  # files that could not be deleted -> why
     path: Path | None = None  # the new file
     size_bytes: int = 0
-    load: Load = field(default_factory=Load)
+    load: WrittenCounts = field(default_factory=WrittenCounts)
     lacking: list[str] = field(default_factory=list)
     older: list[str] = field(default_factory=list)  # they lack entries, have no link, and cannot read a stick
     unheard: list[str] = field(default_factory=list)  # they may be such nodes, too: they have written nothing yet
@@ -82,7 +81,7 @@ class StopReport:
     failure: HamkorError | None = None  # why there is no new file
 
 
-class Stop:
+class StickExchange:
     """One stop of a stick. `key` is the node's key, or None if the running node is to use it on request.
 
     `progress` is called with the work done and its total.
@@ -98,11 +97,11 @@ class Stop:
         self._me = read_owner(home.key_path).public
         self._network_id = home.charter().network_id
         self._store = FileStore(home.files_path)
-        self._report = StopReport()
+        self._report = ExchangeReport()
         self._obsolete: list[Path] = []  # files to delete
         self._linked: set[str] = set()  # names of nodes
 
-    def run(self) -> StopReport:
+    def run(self) -> ExchangeReport:
         """Carry out the stop. Raises HamkorError if the stick or the node cannot be read; see `StopReport.failure`."""
         with _stick_lock(self._home):
             renew(self._home)
@@ -127,7 +126,7 @@ class Stop:
 
     def _sign_word(self, digest: bytes) -> bytes:
         if self._key is not None:
-            return word_signature(self._key, self._network_id, digest)
+            return sign_word(self._key, self._network_id, digest)
         with open_node(self._home) as node:
             signature = send(node, StickKeyRequest(digest=digest))
         if signature is None:
@@ -136,13 +135,13 @@ class Stop:
 
     # -- taking in --------------------------------------------------------------------------------
 
-    def _open_all(self, files: ExitStack) -> list[tuple[Intake, BinaryIO]]:
+    def _open_all(self, files: ExitStack) -> list[tuple[IncomingFile, BinaryIO]]:
         """Open the stick's files that this node can decrypt, and report those that it cannot. `files` closes them."""
         try:
-            paths = candidates(self._folder)
+            paths = find_stick_files(self._folder)
         except OSError as error:
             raise LocalError("{path} cannot be read: {strerror}", path=self._folder, strerror=error) from None
-        intakes: list[tuple[Intake, BinaryIO]] = []
+        intakes: list[tuple[IncomingFile, BinaryIO]] = []
         for path in paths:
             try:
                 if is_unfinished(path):
@@ -152,31 +151,31 @@ class Stop:
                 stick_file = open_stick(file, self._box_pad)
             except OSError as error:
                 if has_our_name(path):
-                    self._report.damaged[path] = told("it cannot be read: {strerror}", strerror=error)
+                    self._report.damaged[path] = translatable("it cannot be read: {strerror}", strerror=error)
                 continue
             if stick_file is None:
                 file.close()
                 self._report.closed += [path] if has_our_name(path) else []
             else:
-                intakes.append((Intake(path, stick_file), file))
+                intakes.append((IncomingFile(path, stick_file), file))
             if len(intakes) == _FILES_MAX:
                 break
         return intakes
 
-    def _import_files(self, open_files: list[tuple[Intake, BinaryIO]]) -> KnownWords:
+    def _import_files(self, open_files: list[tuple[IncomingFile, BinaryIO]]) -> KnownWords:
         """Import the entries, words and attachments of the files, inform the node, and return all known words."""
         home, report, intakes = self._home, self._report, [intake for intake, _ in open_files]
         with open_node(home) as node:
             for intake, file in open_files:
-                take_entries(intake, home, node, self._network_id, partial(self._show_read_progress, file))
+                import_entries(intake, home, node, self._network_id, partial(self._show_read_progress, file))
             for intake, file in open_files if len(open_files) > 1 else ():
                 if "gap" in intake.left_out:  # a later file may have closed it
-                    take_entries(intake, home, node, self._network_id, partial(self._show_read_progress, file))
+                    import_entries(intake, home, node, self._network_id, partial(self._show_read_progress, file))
         with open_reader(home) as ledger:
             words = KnownWords(home, ledger, self._me)
             earlier_words = words.others()
             for intake in intakes:
-                take_words(intake, words, ledger)
+                import_words(intake, words, ledger)
             self._import_attachments(open_files, words, ledger)
             for intake in intakes:
                 self._record_outcome(intake, ledger)
@@ -191,17 +190,19 @@ class Stop:
     def _show_read_progress(self, file: BinaryIO) -> None:
         self._progress(file.tell() >> 10, os.fstat(file.fileno()).st_size >> 10)
 
-    def _import_attachments(self, open_files: list[tuple[Intake, BinaryIO]], words: KnownWords, ledger: Ledger) -> None:
+    def _import_attachments(
+        self, open_files: list[tuple[IncomingFile, BinaryIO]], words: KnownWords, ledger: Ledger
+    ) -> None:
         emptied, attached = ledger.emptied(), attached_files(ledger) if open_files else {}
         for intake, file in open_files:
-            take_files(intake, self._store, words, attached, partial(self._show_read_progress, file))
+            import_attachments(intake, self._store, words, attached, partial(self._show_read_progress, file))
         if ledger.emptied() != emptied:  # the running node erased something meanwhile
             still_attached = ledger.attached()
             self._store.drop(attached.keys() - still_attached, still_attached)
         with suppress(OSError):  # on a full disk they are noted at a later stop
             note_holders(ledger, self._store, attached, words.others().values())
 
-    def _record_outcome(self, intake: Intake, ledger: Ledger) -> None:
+    def _record_outcome(self, intake: IncomingFile, ledger: Ledger) -> None:
         """Count what a file brought, and decide whether it stays. A file with an erased text never stays."""
         report = self._report
         report.entries += intake.entries
@@ -227,11 +228,11 @@ class Stop:
             if may_sign and not node.running and self._key is not None:
                 write_receipts(home, self._key)
         except UsageError:
-            report.no_receipts = told("the running node is an older version: restart it")
+            report.no_receipts = translatable("the running node is an older version: restart it")
         except HamkorError as error:
             report.no_receipts = error.told
         except OSError as error:
-            report.no_receipts = told("{path} cannot be written: {strerror}", path=home.path, strerror=error)
+            report.no_receipts = translatable("{path} cannot be written: {strerror}", path=home.path, strerror=error)
 
     # -- leaving ----------------------------------------------------------------------------------
 
@@ -239,9 +240,9 @@ class Stop:
         """Write the new file for the other nodes, then delete the old ones. Without room, those are deleted first."""
         home, report = self._home, self._report
         with open_reader(home) as ledger:
-            words.forget_ended(ledger)
+            words.forget_revoked(ledger)
             attached = attached_files(ledger)
-            words.speak(ledger, self._store, attached, wall_ms(), self._sign_word)
+            words.make_own_word(ledger, self._store, attached, wall_ms(), self._sign_word)
             with suppress(OSError):  # on a full disk, the stick alone has them
                 words.save()
             authority, unlinked = ledger.authority, load_unlinked(home)
@@ -250,7 +251,7 @@ class Stop:
                 for key, standing in authority.standings.items()
                 if authority.is_node(key) and key != self._me and standing.agency not in unlinked
             }
-            needs = Needs(ledger, readers, words.others())
+            needs = MissingEntries(ledger, readers, words.others())
             write = partial(self._write_file, ledger, readers, words, needs, attached)
             try:
                 write(last=False)
@@ -263,7 +264,7 @@ class Stop:
             self._report_recipients(ledger, needs)
             report.store_damage = ledger.damage
 
-    def _report_recipients(self, ledger: Ledger, needs: Needs) -> None:
+    def _report_recipients(self, ledger: Ledger, needs: MissingEntries) -> None:
         """Report which nodes the file is for, and which of them may not be able to read it."""
         report, node_programs = self._report, programs(ledger, load_hellos(self._home))
 
@@ -281,7 +282,7 @@ class Stop:
         ledger: Ledger,
         readers: set[PublicKey],
         words: KnownWords,
-        needs: Needs,
+        needs: MissingEntries,
         attached: Attached,
         *,
         last: bool,
@@ -295,7 +296,7 @@ class Stop:
             writer = StickWriter(file.write, self._network_id, readers | {self._me}, system_entropy, room)
             if not all(writer.add(PartKind.WORDS, part) for part in words.parts()):
                 raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
-            loader = Loader(writer, ledger, needs, self._progress)
+            loader = StickFiller(writer, ledger, needs, self._progress)
             loader.put_entries(self._urgent_logs(ledger), layered=last)
             loader.put_files(self._store, attached, words.offered() | self._store.pinned(), partly=last)
             if loader.load.is_cut and not last:
@@ -321,7 +322,9 @@ class Stop:
             try:
                 discard(path)
             except OSError as error:
-                self._report.stuck[path] = told("{path} cannot be deleted: {strerror}", path=path, strerror=error)
+                self._report.stuck[path] = translatable(
+                    "{path} cannot be deleted: {strerror}", path=path, strerror=error
+                )
 
 
 def _write_error(folder: Path, error: OSError) -> HamkorError:

@@ -7,12 +7,12 @@ from typing import Final
 from keys.errors import UsageError
 from node.app.core.interaction import choose
 from node.app.core.session import Session
-from node.app.forms.defaults import implied
+from node.app.forms.defaults import implied_answers
 from node.app.forms.fields import put_field
 from node.app.forms.normalize import derive
-from node.app.forms.parse_values import checked_item
-from node.app.forms.questions import MAY_BE_A_DAY, Answers, Question
-from node.app.forms.split_answers import items_in, people_in, plate_and_words, plates_in
+from node.app.forms.parse_values import parse_item_with_checks
+from node.app.forms.questions import DAY_ONLY_FIELDS, Answers, Question
+from node.app.forms.split_answers import split_items, split_people, split_plate_and_words, split_plates
 from node.app.reading.record_ids import whole_ids
 from node.app.records.addressees import ADDRESSED, check_units
 from node.text.i18n import _
@@ -28,10 +28,10 @@ def split_line(question: Question, text: str) -> list[str]:
         return [text]
     parts = [part.strip() for part in text.replace("\n", ";").split(";")]
     if question.name in ("suspects", "persons"):
-        return [person for part in parts for person in people_in(part, choose)]
+        return [person for part in parts for person in split_people(part, choose)]
     if question.name == "items":
-        return [drug for part in parts for drug in items_in(part)]
-    return [vehicle for part in parts for vehicle in plates_in(part)] if question.about == "plate" else parts
+        return [drug for part in parts for drug in split_items(part)]
+    return [vehicle for part in parts for vehicle in split_plates(part)] if question.about == "plate" else parts
 
 
 def read_answer(
@@ -42,7 +42,7 @@ def read_answer(
     `earlier` holds the values that this answer corrects. Words beside a plate are left to `move_plate_words`.
     """
     text, _words = _split_plate(type_name, question, text)
-    value = checked_item(text, choose, earlier) if question.name == "items" else question.read(text)
+    value = parse_item_with_checks(text, choose, earlier) if question.name == "items" else question.read(text)
     if not question.many:
         value = whole_ids(session, type_name, {question.name: value})[question.name]
     _check_against_schema(type_name, question, value)
@@ -53,7 +53,7 @@ def read_answer(
 
 
 def _check_against_schema(type_name: str, question: Question, value: Value) -> None:
-    is_day = question.name in MAY_BE_A_DAY and bool(_DAY.fullmatch(str(value)))  # it gets its hour later
+    is_day = question.name in DAY_ONLY_FIELDS and bool(_DAY.fullmatch(str(value)))  # it gets its hour later
     if is_day or question.name in ("photos", "seized_at"):  # their parsers have checked them
         return
     fields: dict[str, Value] = {}
@@ -69,7 +69,7 @@ def _check_against_schema(type_name: str, question: Question, value: Value) -> N
 def _split_plate(type_name: str, question: Question, text: str) -> tuple[str, str]:
     """Return (the answer, the words beside a plate). Words are split off only if the record has a text for them."""
     can_keep_words = question.about == "plate" and "narrative" in type_schema(type_name)["properties"]
-    return plate_and_words(text) if can_keep_words else (text, "")
+    return split_plate_and_words(text) if can_keep_words else (text, "")
 
 
 def describe_plate_words(type_name: str, question: Question, text: str) -> str:
@@ -96,7 +96,7 @@ def move_plate_words(questions: Sequence[Question], answers: Answers) -> None:
 
 def add_implied_answers(session: Session, questions: Sequence[Question], answers: Answers) -> None:
     """Answer each open question whose answer follows from the officer's key or from the other answers."""
-    implied_texts = implied(session, answers)
+    implied_texts = implied_answers(session, answers)
     for question in questions:
         if question.name in implied_texts and question.name not in answers.values and not answers.is_given(question):
             value = question.read(implied_texts[question.name])

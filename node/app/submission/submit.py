@@ -19,7 +19,7 @@ from node.app.records.drafts import drop
 from node.app.records.write import write_filled_record
 from node.app.submission.answers import add_implied_answers, move_plate_words
 from node.app.submission.readers import choose_readers, complete_readers, confirm_readers
-from node.app.teamwork.operations import check_window, verdict_sentence
+from node.app.teamwork.operations import check_window, describe_overlaps
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
@@ -125,6 +125,6 @@ def _overlap_notices(session: Session, operation_id: str) -> list[Notice]:
     overlaps = [other for row in answer["rows"] if row["id"] == operation_id for other in row["meets"]]
     return [
         *(Notice(template.format(id=other["short"], unit=other["lead_unit"]), is_alarm=True) for other in overlaps),
-        Notice(verdict_sentence(session, answer)),
+        Notice(describe_overlaps(session, answer)),
         *unheard_notices(answer.get("not_heard") or ()),
     ]

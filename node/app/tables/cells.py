@@ -48,13 +48,13 @@ def would_change(text: str) -> bool:
     return all(word in _NUMBER_WORDS or month_number(word) for word in _LETTERS.findall(text.lower()))
 
 
-def guarded(value: object) -> str:
+def guard_cell(value: object) -> str:
     """Return a value as a CSV cell that a spreadsheet neither runs nor changes."""
     return f'="{value}"' if would_change(str(value)) else cell_text(value)
 
 
-def unguarded(cell: str) -> str:
-    """Return the original text of a cell that `guarded` or `cell_text` wrote."""
+def unguard_cell(cell: str) -> str:
+    """Return the original text of a cell that `guard_cell` or `cell_text` wrote."""
     if cell[:1] == "=" and (match := _GUARDED.fullmatch(cell)):
         return match[1]
     return _APOSTROPHE.sub("", cell) if "'" in cell else cell
@@ -72,16 +72,16 @@ def split_long(name: str, text: str) -> dict[str, str]:
 
 
 def join_long(cells: Iterable[tuple[str, str]]) -> dict[str, str]:
-    """Return the text of each column, given (column, cell) pairs. This undoes `split_long` and `guarded`."""
+    """Return the text of each column, given (column, cell) pairs. This undoes `split_long` and `guard_cell`."""
     texts: dict[str, str] = {}
     for name, cell in cells:
         base_name = _CONTINUATION_SUFFIX.sub("", name) if name[-1:] == ")" else name
-        texts[base_name] = (texts.get(base_name, "") if base_name != name else "") + unguarded(cell)
+        texts[base_name] = (texts.get(base_name, "") if base_name != name else "") + unguard_cell(cell)
     return texts
 
 
 @contextmanager
-def workbook_rows(out: IO[bytes], folder: Path) -> Iterator[Callable[[Sequence[Cell]], None]]:
+def open_workbook_writer(out: IO[bytes], folder: Path) -> Iterator[Callable[[Sequence[Cell]], None]]:
     """Yield a function that appends a row to a new xlsx workbook with one sheet. Temporary files go into `folder`.
 
     The function raises UsageError if a cell would be truncated.

@@ -13,7 +13,7 @@ from typing import Final
 from keys.errors import UsageError
 from ledger.search.language.moments import moments
 from node.app.core.interaction import Unranked, can_ask, choose
-from node.app.tables.cells import unguarded
+from node.app.tables.cells import unguard_cell
 from node.text.i18n import _
 
 ORDERS: Final = ("dmy", "mdy")
@@ -39,7 +39,7 @@ _SERIAL_DATE: Final = re.compile(r"[1-9]\d{4}([.,]\d+)?")  # days since 1900, or
 def cleaned(text: str) -> str:
     """Return a cell without surrounding spaces, and without the guard that keeps it from being run as a formula."""
     text = text.replace("\u00a0", " ").strip(" \t\r\n\ufeff\u200b")
-    return unguarded(text) if "'" in text or "=" in text else text
+    return unguard_cell(text) if "'" in text or "=" in text else text
 
 
 def is_empty(text: str) -> bool:

@@ -9,19 +9,19 @@ from functools import lru_cache
 from typing import Final
 
 from keys.errors import UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import region_codes
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
 from node.app.forms.parse_values import UNITS
-from node.app.forms.regions import region_options, region_question, regions_named
+from node.app.forms.regions import find_regions, region_options, region_question
 from node.app.reading.reader import agency_titles
 from node.app.tables.column_formats import is_empty
 from node.app.tables.column_maps import AMOUNT, UNIT, FieldSource, Map
-from node.app.tables.propose_map import REGION, is_mass_beside, split_unit
+from node.app.tables.propose_map import REGION, is_same_mass_in_other_unit, split_unit
 from node.app.tables.table_rows import Table
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from node.text.notices import Notice
 
 _NUMBER: Final = re.compile(r"\d[\d\s.,]*(?:[^\W\d]{1,7}\.?)?")
@@ -64,7 +64,7 @@ def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
     amount_index = table.place_of(AMOUNT)
     for index in table.unread():
         name = table.names[index].strip()
-        if name and (amount_index is None or not is_mass_beside(table.names[amount_index], name)):
+        if name and (amount_index is None or not is_same_mass_in_other_unit(table.names[amount_index], name)):
             continue
         example, has_values = _first_number(table, index)
         may_be_weight = bool(name) or index - 1 == amount_index
@@ -91,13 +91,13 @@ def _first_number(table: Table, index: int) -> tuple[str, bool]:
 def _ask_about_numbers(column_map: Map, index: int, name: str, example: str, *, may_be_weight: bool) -> Map:
     """Ask whether a column of numbers holds grams or is to be ignored, and return the map that says so."""
     position = f"#{index + 1}"
-    problem = told(
+    problem = translatable(
         "Column {column} has numbers, such as {example}, and would not be read.",
         column=f"{position} {name}".strip(),
         example=example,
     )
     if not can_ask():
-        hint = told(
+        hint = translatable(
             'Name it in the header or in the map; to leave it out: [options] ignore = ["{column}"]', column=position
         )
         raise UsageError(problem, hint=hint)
@@ -110,7 +110,7 @@ def _ask_about_numbers(column_map: Map, index: int, name: str, example: str, *, 
         maps_by_option[_("grams, beside the kilograms")] = replace(column_map, sources=tuple(with_grams.values()))
     ignored = [*column_map.options.get("ignore", ()), position]
     maps_by_option[_("leave it out")] = replace(column_map, options={**column_map.options, "ignore": ignored})
-    choice = choose(spoken(problem), Unranked([*maps_by_option, _("stop: I will name it")]))
+    choice = choose(translate(problem), Unranked([*maps_by_option, _("stop: I will name it")]))
     if choice == len(maps_by_option):
         raise UsageError("nothing was changed; nothing was written")
     return list(maps_by_option.values())[choice]
@@ -165,7 +165,7 @@ def _add_regions(table: Table) -> Map:
     if source is None or index is None or not can_ask():
         return table.map
     unclear: dict[str, list[str]] = {}  # place -> the regions that it may be in
-    regions_of = lru_cache(_PLACES_CACHED_MAX)(regions_named)
+    regions_of = lru_cache(_PLACES_CACHED_MAX)(find_regions)
     for place in table.column(index):
         if not is_empty(place) and place not in source.values and len(regions_of(place)) != 1:
             unclear[place] = regions_of(place) or list(region_codes())

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from node.api.calls.imports import ImportedRequest
 from node.api.request import send
 from node.app.core.interaction import Unranked, agreed, can_ask, choose, notify
@@ -39,7 +39,7 @@ from node.app.tables.import_rows import (
 from node.app.tables.own_exports import exported_objects, exported_rows, is_export, with_records
 from node.app.tables.propose_map import HEADER_ROWS, likeliest, with_one_header
 from node.app.tables.sheet import Sheet, is_workbook, sheet_of
-from node.app.tables.table_rows import Brought, Table, same_name
+from node.app.tables.table_rows import ImportedRow, Table, same_name
 from node.system.encodings import decoded
 from node.text.i18n import _
 from node.text.labels import type_label
@@ -99,7 +99,7 @@ def retract_import(session: Session, file_name: str, *, is_dry_run: bool) -> lis
 
 
 def _unknown_type() -> UsageError:
-    return UsageError("which type of record is it?", hint=told("say --type; see: hamkor types"))
+    return UsageError("which type of record is it?", hint=translatable("say --type; see: hamkor types"))
 
 
 # -- JSON ---------------------------------------------------------------------------------------------
@@ -141,14 +141,14 @@ def _import_as_table(
         return _import_table(session, Path(file.name), file_name, options)
 
 
-def _object_rows(objects: Sequence[dict[str, Value]], file_name: str) -> Iterator[Brought]:
+def _object_rows(objects: Sequence[dict[str, Value]], file_name: str) -> Iterator[ImportedRow]:
     """Yield a row for each object. It is identified by its file, its hash, and how often that hash has occurred."""
     occurrences: Counter[str] = Counter()
     for line, fields in enumerate(objects, 1):
         digest = sha256(json.dumps(fields, ensure_ascii=True, sort_keys=True).encode()).hexdigest()[:32]
         occurrences[digest] += 1
         row_id = json.dumps(["row", file_name, digest, occurrences[digest]], ensure_ascii=False)
-        yield Brought(line, [], without_nothing(fields), known_as=row_id)
+        yield ImportedRow(line, [], without_nothing(fields), known_as=row_id)
 
 
 # -- tables -------------------------------------------------------------------------------------------
@@ -230,7 +230,7 @@ def _choose_map(
     if not proposals:
         raise UsageError(
             "{file}: no column is known here: {columns}",
-            hint=told("say which is which field with --map"),
+            hint=translatable("say which is which field with --map"),
             file=file_name,
             columns=", ".join(filter(None, header))[:200],
         )
@@ -292,7 +292,7 @@ def _confirm_map(
         return True
     if not can_ask():
         raise UsageError(
-            "there is no terminal to confirm this on", hint=told("give --yes, or a map of your own with --map")
+            "there is no terminal to confirm this on", hint=translatable("give --yes, or a map of your own with --map")
         )
     if columns := ", ".join(f"{name} ({example[:_EXAMPLE_CHARS]})" for name, example in unread_examples):
         notify(Notice(_("NOT READ: {columns}. To have a column read, answer no.").format(columns=columns)))

@@ -26,19 +26,19 @@ from node.app.core.interaction import can_ask, choose, notify, progress
 from node.app.core.plain_text_rules import never_plain
 from node.app.core.session import Session
 from node.app.forms.normalize import AS_WRITTEN, record_filler
-from node.app.reading.prior_records import LOOKED_UP_MAX, tell_known
+from node.app.reading.prior_records import LOOKED_UP_MAX, notify_prior_records
 from node.app.reading.purpose import to_write
 from node.app.records.duplicates import TwinCheck
-from node.app.tables.cells import guarded, unguarded, workbook_rows
+from node.app.tables.cells import guard_cell, open_workbook_writer, unguard_cell
 from node.app.tables.column_maps import Map
 from node.app.tables.export_table import ROWS_MAX
 from node.app.tables.sheet import Sheet
-from node.app.tables.table_rows import FROM, WHY, Brought, quoted
+from node.app.tables.table_rows import FROM, WHY, ImportedRow, quoted
 from node.app.tables.write_workbook import text_into
 from node.client.writing import resubmit
 from node.system.clock import wall_ms
 from node.text.field_lines import lines_of
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from node.text.labels import is_bookkeeping, label, page_lines
 from node.text.notices import Notice, notice_of
 from protocol.body import encode_record
@@ -98,7 +98,7 @@ class _ValidRecord(NamedTuple):
 
 def import_rows(
     session: Session,
-    rows: Iterable[Brought],
+    rows: Iterable[ImportedRow],
     file_name: str,
     options: ImportOptions,
     *,
@@ -149,7 +149,7 @@ def import_rows(
     )
 
 
-def show_first(session: Session, brought: Iterable[Brought], name: str, *, options: ImportOptions) -> None:
+def show_first(session: Session, brought: Iterable[ImportedRow], name: str, *, options: ImportOptions) -> None:
     """Preview the first records of the file `name` as they would be signed, or say why they would be refused."""
     preview_count = 1 if can_ask() else _PREVIEW_ROWS  # more would push the columns off the screen
     importer = _Importer(session, name, options, preview_count)
@@ -191,7 +191,7 @@ class _Importer:
         self._lookups_left = LOOKED_UP_MAX
         self._previews_left = preview_count
 
-    def check(self, row: Brought) -> _ValidRecord | Notice:
+    def check(self, row: ImportedRow) -> _ValidRecord | Notice:
         """Return the record for a row, or the reason why the row is refused."""
         if row.problem:
             return Notice(row.problem)
@@ -203,7 +203,7 @@ class _Importer:
             if tlp := never_plain(fields):
                 return Notice(_("TLP {tlp} is not written in plain:").format(tlp=tlp), _("write it with hamkor add"))
             if problems := record_problems(type_name, fields):
-                return Notice("; ".join(spoken(problem.told) for problem in problems))
+                return Notice("; ".join(translate(problem.told) for problem in problems))
             draft: Draft = ("record", encode_record(type_name, fields), ())
         except (UsageError, FormatError) as error:
             return notice_of(error)
@@ -214,7 +214,7 @@ class _Importer:
                 notify(Notice(f"    {name}: {text}"))
         return _ValidRecord(tuple(filter(None, (import_id, row.before, row.record))), draft, fields)
 
-    def _source_file(self, row: Brought) -> str:
+    def _source_file(self, row: ImportedRow) -> str:
         """Return this file's name; for a row that was refused earlier and then fixed, the name of its first file."""
         if row.known_as.startswith(self._row_id_prefix):
             return self._file_name
@@ -237,7 +237,9 @@ class _Importer:
             return
         imported_ids = self._imported_ids([import_id for record in batch for import_id in record.ids])
         new_records = [(record.fields, record.draft) for record in batch if imported_ids.isdisjoint(record.ids)]
-        self._lookups_left = tell_known(self._session, [fields for fields, _draft in new_records], self._lookups_left)
+        self._lookups_left = notify_prior_records(
+            self._session, [fields for fields, _draft in new_records], self._lookups_left
+        )
         drafts = [draft for _fields, draft in self._twin_check.linked(new_records)]
         self.new_count += len(drafts)
         if drafts and not self._options.dry_run:
@@ -268,7 +270,7 @@ def _preview_lines(fields: dict[str, Value]) -> list[tuple[str, str]]:
     ]
 
 
-def _import_id(owner: KeyOwner, type_name: str, row: Brought) -> str:
+def _import_id(owner: KeyOwner, type_name: str, row: ImportedRow) -> str:
     """Return the id that is stored with a record, by which a later import by the same agency recognises its row."""
     identity = f"[{quoted(owner.agency)}, {quoted(type_name)}, {quoted(row.record or row.known_as)}]"
     return sha256(identity.encode("utf-8", "replace")).hexdigest()[:32]
@@ -294,7 +296,7 @@ def _problem_notice(line: int, reason: Notice) -> Notice:
 
 
 @contextmanager
-def _open_refused_rows(path: Path | None, header: Sequence[str]) -> Iterator[Callable[[Brought, str], None]]:
+def _open_refused_rows(path: Path | None, header: Sequence[str]) -> Iterator[Callable[[ImportedRow, str], None]]:
     """Yield a function that writes a refused row and its reason to `path`, or nowhere if that is None.
 
     An .xlsx or .csv file is a table that can be fixed and imported again. Any other file gets JSON lines.
@@ -306,12 +308,12 @@ def _open_refused_rows(path: Path | None, header: Sequence[str]) -> Iterator[Cal
     try:
         with written_file(path, mode=0o666) as file:
             if path.suffix.lower() == ".xlsx":
-                with workbook_rows(file, path.resolve().parent) as append:
+                with open_workbook_writer(file, path.resolve().parent) as append:
                     yield _table_writer(append, header)
             elif path.suffix.lower() == ".csv":
                 with text_into(file, "utf-8-sig") as out:
                     writer = csv.writer(out, delimiter=";")
-                    yield _table_writer(lambda cells: writer.writerow(map(guarded, cells)), header)
+                    yield _table_writer(lambda cells: writer.writerow(map(guard_cell, cells)), header)
             else:
                 with text_into(file) as out:
                     yield partial(_write_json_line, out)
@@ -319,17 +321,19 @@ def _open_refused_rows(path: Path | None, header: Sequence[str]) -> Iterator[Cal
         raise LocalError("{refused}: {strerror}", refused=path, strerror=error) from None
 
 
-def _write_json_line(out: TextIO, row: Brought, reason: str) -> None:
+def _write_json_line(out: TextIO, row: ImportedRow, reason: str) -> None:
     out.write(json.dumps({"line": row.line, "reason": reason}, ensure_ascii=False) + "\n")
 
 
-def _table_writer(append: Callable[[Sequence[str]], object], header: Sequence[str]) -> Callable[[Brought, str], None]:
+def _table_writer(
+    append: Callable[[Sequence[str]], object], header: Sequence[str]
+) -> Callable[[ImportedRow, str], None]:
     """Write a header, and return a function that writes a refused row: the reason, its cells, and its identity."""
     original_columns = [index for index, name in enumerate(header) if name not in (WHY, FROM)]
-    append([WHY, *(unguarded(header[index]) for index in original_columns), FROM])
+    append([WHY, *(unguard_cell(header[index]) for index in original_columns), FROM])
 
-    def write_refused(row: Brought, reason: str) -> None:
+    def write_refused(row: ImportedRow, reason: str) -> None:
         cells = [row.cells[index] if index < len(row.cells) else "" for index in original_columns]
-        append([unguarded(cell) for cell in [reason, *cells, *row.cells[len(header) :], row.known_as]])
+        append([unguard_cell(cell) for cell in [reason, *cells, *row.cells[len(header) :], row.known_as]])
 
     return write_refused

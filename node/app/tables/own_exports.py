@@ -9,9 +9,9 @@ from node.app.forms.fields import put_field
 from node.app.tables.cells import join_long
 from node.app.tables.column_formats import cleaned
 from node.app.tables.sheet import Sheet
-from node.app.tables.table_rows import Brought, Table
+from node.app.tables.table_rows import ImportedRow, Table
 from node.app.tables.write_workbook import HEAD, field_kind
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from protocol.codec import Value
 
 _METADATA_KEYS: Final = frozenset({*HEAD, "links", "masked"})
@@ -23,7 +23,7 @@ def is_export(names: Sequence[str]) -> bool:
     return list(names[:4]) == list(HEAD[:4]) or {"id", "type", "time_ms", "fields"} <= set(names)
 
 
-def with_records(table: Table) -> Iterator[Brought]:
+def with_records(table: Table) -> Iterator[ImportedRow]:
     """Yield the rows of a mapped table. If it is an export, rows of the same type get the id of their record."""
     if not is_export(list(map(cleaned, table.names))):
         yield from table
@@ -35,7 +35,7 @@ def with_records(table: Table) -> Iterator[Brought]:
         yield replace(row, problem=_refusal_reason(head, row.fields, row.problem), record=record_id)
 
 
-def exported_rows(sheet: Sheet) -> Iterator[Brought]:
+def exported_rows(sheet: Sheet) -> Iterator[ImportedRow]:
     """Yield the records of an exported table."""
     rows = sheet.rows()
     names = [cleaned(name) for name in next(rows).cells]
@@ -45,16 +45,15 @@ def exported_rows(sheet: Sheet) -> Iterator[Brought]:
         try:
             for name in names[len(HEAD) :]:
                 if cells.get(name):
-                    has_decimal_comma = (
-                        sheet.separator == ";" and field_kind(name) == "number"
-                    )  # as `write_excel` writes numbers
+                    # as `write_excel` writes numbers
+                    has_decimal_comma = sheet.separator == ";" and field_kind(name) == "number"
                     put_field(fields, name, cells[name].replace(",", ".") if has_decimal_comma else cells[name])
             yield _exported_row(row.line, row.cells, cells, fields, row.problem)
         except UsageError as error:
-            yield Brought(row.line, row.cells, problem=spoken(error.told))
+            yield ImportedRow(row.line, row.cells, problem=translate(error.told))
 
 
-def exported_objects(found: Iterator[dict[str, Any]]) -> Iterator[Brought]:
+def exported_objects(found: Iterator[dict[str, Any]]) -> Iterator[ImportedRow]:
     """Yield the records of an export in JSON lines or GeoJSON."""
     line = 0
     for document in found:
@@ -85,8 +84,10 @@ def _refusal_reason(head: Mapping[str, Any], fields: Mapping[str, Value], proble
 
 def _exported_row(
     line: int, cells: list[str], head: Mapping[str, Any], fields: dict[str, Value], problem: str
-) -> Brought:
+) -> ImportedRow:
     """Return the row to import for an exported record. `head` has its metadata; its earlier import id is dropped."""
     problem = _refusal_reason(head, fields, problem)
     own_fields = {name: value for name, value in fields.items() if name not in ("import_id", "import_file")}
-    return Brought(line, cells, own_fields, problem, record=str(head.get("id") or ""), type=str(head.get("type") or ""))
+    return ImportedRow(
+        line, cells, own_fields, problem, record=str(head.get("id") or ""), type=str(head.get("type") or "")
+    )

@@ -141,7 +141,7 @@ def split_unit(column: str) -> tuple[str, str]:
     return (column[: last.start()], unit) if last and unit else (column, "")
 
 
-def is_mass_beside(amounts: str, column: str) -> bool:
+def is_same_mass_in_other_unit(amounts: str, column: str) -> bool:
     """Return whether the name `column` means the same weight as the column named `amounts`, in another unit of mass."""
     (name, unit), (other_name, other_unit) = split_unit(amounts), split_unit(column)
     return other_unit in GRAMS and other_unit != unit and _normalize(other_name) in ("", _normalize(name))
@@ -155,7 +155,7 @@ def _with_grams(sources: list[FieldSource], header: Sequence[str], used: set[int
     amounts = by_field[AMOUNT].columns[0]
     for index, column in enumerate(header):
         pair = {by_field[UNIT].value: amounts, split_unit(column)[1]: column.strip()}
-        if index not in used and pair.keys() == {"kg", "g"} and is_mass_beside(amounts, column):
+        if index not in used and pair.keys() == {"kg", "g"} and is_same_mass_in_other_unit(amounts, column):
             used.add(index)
             by_field[AMOUNT] = FieldSource(AMOUNT, (pair["kg"],), grams=pair["g"])
             by_field[UNIT] = FieldSource(UNIT, value="kg")

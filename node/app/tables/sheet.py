@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from keys.errors import LocalError, UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from node.app.tables.read_workbook import chosen_sheet, rows_of
 from node.system.encodings import encoding_of
 from node.text.i18n import _
@@ -73,7 +73,7 @@ def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", she
     except OSError as error:
         raise LocalError("{file} cannot be read: {why}", file=name, why=error) from None
     if detected is None:
-        advice = told("say how it was saved: [options] encoding = 'cp866' in the map")
+        advice = translatable("say how it was saved: [options] encoding = 'cp866' in the map")
         raise UsageError("{file} cannot be read as CSV: {why}", file=name, why=advice)
     declared = separator or _declared_separator(path, detected)
     return Sheet(path, name, detected, declared or _detect_separator(Sheet(path, name, detected, ",")))

@@ -22,7 +22,7 @@ from node.app.forms.normalize import AS_WRITTEN
 from node.app.tables.column_formats import Column, cleaned, is_empty, is_total
 from node.app.tables.column_maps import FieldSource, Map, schema_of
 from node.app.tables.sheet import Row, Sheet
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, type_schema
 
@@ -39,7 +39,7 @@ quoted: Final = encode_basestring  # a faster `json.dumps(text, ensure_ascii=Fal
 
 
 @dataclass(slots=True)  # a frozen one takes four times as long to create
-class Brought:
+class ImportedRow:
     """A row of an imported file, with its record's fields. `problem` says why it cannot become a record."""
 
     line: int
@@ -267,11 +267,11 @@ class Table:
 
     # -- content ----------------------------------------------------------------------------------
 
-    def __iter__(self) -> Iterator[Brought]:
+    def __iter__(self) -> Iterator[ImportedRow]:
         """Yield each record of the table. Rows of one group are merged, and yielded when the next group begins."""
         self._repeats.begin()
         self._repeats_0_1.begin()
-        pending: Brought | None = None
+        pending: ImportedRow | None = None
         group = ""
         for row in self._data_rows():
             if row.line == self.total:
@@ -292,19 +292,19 @@ class Table:
     def _cell(self, row: Row, index: int) -> str:
         return cleaned(row.cells[index]) if index < len(row.cells) else ""
 
-    def _record_of(self, row: Row, known_as: str) -> Brought:
+    def _record_of(self, row: Row, known_as: str) -> ImportedRow:
         """Convert a row to its fields, or to the reason why it has none. `known_as` is the result of `_row_id`."""
         if not known_as:
             message = _("{key} is the key of another row above; a key names one record")
-            return Brought(row.line, row.cells, problem=message.format(key=self._cell(row, self._key_column or 0)))
+            return ImportedRow(row.line, row.cells, problem=message.format(key=self._cell(row, self._key_column or 0)))
         if row.problem:
-            return Brought(row.line, row.cells, problem=row.problem, known_as=known_as)
+            return ImportedRow(row.line, row.cells, problem=row.problem, known_as=known_as)
         if any(map(str.strip, row.cells[len(self.names) :])):
             message = _(
                 "it has {count} cells and the header {columns}; put a text with a separator in it in quotation marks"
             )
             problem = message.format(count=len(row.cells), columns=len(self.names))
-            return Brought(row.line, row.cells, problem=problem, known_as=known_as)
+            return ImportedRow(row.line, row.cells, problem=problem, known_as=known_as)
         fields: dict[str, Value] = {}
         try:
             for plan in self._plans:
@@ -316,8 +316,8 @@ class Table:
                     if plan.original_field and (original := self._original_text(plan, row, value)):
                         put_field(fields, plan.original_field, original)
         except UsageError as error:
-            return Brought(row.line, row.cells, problem=spoken(error.told), known_as=known_as)
-        return Brought(row.line, row.cells, fields, known_as=known_as, before=self._import_id_0_1(row))
+            return ImportedRow(row.line, row.cells, problem=translate(error.told), known_as=known_as)
+        return ImportedRow(row.line, row.cells, fields, known_as=known_as, before=self._import_id_0_1(row))
 
     def _original_text(self, plan: _FieldPlan, row: Row, value: Value) -> str:
         """Return the cell's original text if a code or a date replaced it; otherwise ""."""
@@ -419,10 +419,10 @@ def _is_placeholder(text: str, plan: _FieldPlan) -> bool:
     return text in ("", "-", "—", "–", "?") if plan.is_substance else is_empty(text)
 
 
-def _merge_group(first: Brought, later: Brought) -> Brought:
+def _merge_group(first: ImportedRow, later: ImportedRow) -> ImportedRow:
     """Merge a later row of a group into its first: lists are extended, and missing fields are filled in."""
     if first.problem or later.problem:
-        return Brought(first.line, first.cells, problem=first.problem or later.problem, known_as=first.known_as)
+        return ImportedRow(first.line, first.cells, problem=first.problem or later.problem, known_as=first.known_as)
     fields = dict(first.fields)
     for name, value in later.fields.items():
         earlier_value = fields.get(name)
@@ -432,4 +432,4 @@ def _merge_group(first: Brought, later: Brought) -> Brought:
             ]
         elif name not in fields:
             fields[name] = value
-    return Brought(first.line, first.cells, fields, known_as=first.known_as)
+    return ImportedRow(first.line, first.cells, fields, known_as=first.known_as)

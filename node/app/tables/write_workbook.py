@@ -19,7 +19,7 @@ from typing import IO, Any, Final, TextIO
 
 from ledger.records.field_values import decimal, time_ms
 from node.app.core.interaction import notify
-from node.app.tables.cells import Cell, cell_text, guarded, split_long, workbook_rows, would_change
+from node.app.tables.cells import Cell, cell_text, guard_cell, open_workbook_writer, split_long, would_change
 from node.app.tables.column_maps import schema_of
 from node.text.entities import entities_in
 from node.text.field_lines import lines_of
@@ -129,7 +129,7 @@ def _typed_cell(name: str, text: str) -> Cell:
 
 def write_xlsx(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
     """Write a workbook with one sheet. Return the rows written and left out. Memory: one row."""
-    with workbook_rows(out, folder) as append:
+    with open_workbook_writer(out, folder) as append:
 
         def write_rows(columns: list[str], buffered_rows: Waiting) -> None:
             append(columns)
@@ -151,7 +151,7 @@ def write_excel(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
             return value.strftime("%d.%m.%Y %H:%M:%S" if is_localised else "%Y-%m-%d %H:%M:%S").removesuffix(":00")
         if isinstance(value, Decimal):
             return text.replace(".", ",") if is_localised else text
-        return guarded(text)
+        return guard_cell(text)
 
     with text_into(out, "utf-8-sig") as file:
         writer = csv.writer(file, delimiter=";" if is_localised else ",")
@@ -162,7 +162,7 @@ def write_excel(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
                 field_cells = [
                     format_cell(name, fields[name]) if name in fields else "" for name in columns[len(HEAD) :]
                 ]
-                writer.writerow([*map(guarded, head), *field_cells])
+                writer.writerow([*map(guard_cell, head), *field_cells])
 
         return columned(rows, folder, write_rows, sheet=True), 0
 
@@ -190,7 +190,7 @@ def write_i2(rows: Rows, out: IO[bytes], _folder: Path) -> tuple[int, int]:
 
 def write_i2_xlsx(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
     """Write the rows of `write_i2` as a workbook of text cells. The rest of a long text follows the last column."""
-    with workbook_rows(out, folder) as append:
+    with open_workbook_writer(out, folder) as append:
 
         def append_split(cells: Sequence[str]) -> None:
             texts = [list(split_long("", cell).values()) for cell in cells]

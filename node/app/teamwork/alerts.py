@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
-from ledger.records.field_values import message_of, names
+from ledger.records.field_values import extract_message, names
 from node.api.calls.teamwork import AlertRow, AlertsRequest
 from node.api.request import send
 from node.app.core.interaction import can_ask, notify
@@ -96,7 +96,7 @@ def _quote_earlier(session: Session, earlier: Target, to: Sequence[str]) -> None
     if session.json:
         return
     if not earlier.marked:
-        text = message_of("alert", earlier.values).replace("\n", " ")
+        text = extract_message("alert", earlier.values).replace("\n", " ")
         notify(Notice(_("it had said: {text}").format(text=text)))
     if session.key[1].agency != earlier.agency:
         warning = _("the alert is {agency}'s, and only they can end it; your word will stand above it")

@@ -17,11 +17,11 @@ from node.app.core.session import Session
 from node.app.forms.defaults import other_units
 from node.app.forms.normalize import fill_step
 from node.app.reading.reader import open_reading
-from node.app.records.custody import check_holder, holders, is_holder, moves_of
-from node.app.records.write import Target, target_of, tell_readers, write_step
+from node.app.records.custody import check_holder, holders, is_holder, load_moves
+from node.app.records.write import Target, target_of, warn_of_plain_step, write_step
 from node.app.teamwork.sending import NO_FIELDS, declined, stated_fields
 from node.system.clock import wall_ms
-from node.text.changes import difference_lines
+from node.text.changes import describe_handover_differences
 from node.text.i18n import _
 from node.text.labels import amount_text
 from node.text.notices import Notice
@@ -55,7 +55,7 @@ def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
 
 def last_condition(session: Session, exhibit: Target) -> ExhibitCondition:
     """Return the seal and mass of an exhibit when it was last taken over, or else registered; "" if not stated."""
-    takes = [move["take"] for move in moves_of(session, exhibit) if move["take"] is not None]
+    takes = [move["take"] for move in load_moves(session, exhibit) if move["take"] is not None]
     latest = takes[-1] if takes else exhibit.values
     return ExhibitCondition(str(latest.get("seal_no") or ""), str(latest.get("net_mass_g") or ""))
 
@@ -70,7 +70,7 @@ def give_exhibit(
     must_confirm: bool = False,
 ) -> WriteResult:
     """Hand an exhibit to a unit or a person. With `must_confirm`, show a summary and ask before signing."""
-    tell_readers(session, exhibit)
+    warn_of_plain_step(session, exhibit)
     if must_confirm:
         summary = _("To {unit}: seal {seal}, {mass}")
         notify(Notice(summary.format(unit=to, seal=condition.seal_no, mass=amount_text(condition.mass_g, "g"))))
@@ -86,14 +86,14 @@ def begin_taking(session: Session, id_: str) -> PendingHandover:
     `id_` is that of the exhibit, or of the giving step if several are pending. Raises UsageError.
     """
     exhibit = target_of(session, id_, "evidence")
-    gives = [move["give"] for move in moves_of(session, exhibit) if move["take"] is None]
+    gives = [move["give"] for move in load_moves(session, exhibit) if move["take"] is None]
     if not gives:
         raise UsageError("no handover is pending")
     if len(gives) > 1:
         gives = [give for give in gives if give["id"] == exhibit.named]
     if not gives:
         raise UsageError("several handovers are pending; name one by its id")
-    tell_readers(session, exhibit)
+    warn_of_plain_step(session, exhibit)
     return PendingHandover(exhibit, gives[0])
 
 
@@ -104,7 +104,7 @@ def take_exhibit(
     give = handover.give
     take = stated_fields(give=give["id"], seal_no=condition.seal_no, net_mass_g=condition.mass_g) | dict(fields)
     take = fill_step("evidence", "take", take, wall_ms())
-    if not session.json and (differences := difference_lines(give, take)):
+    if not session.json and (differences := describe_handover_differences(give, take)):
         for difference in differences:
             notify(Notice(difference, is_alarm=True))
         if can_ask() and not session.yes and not agreed(_("Take it over with this difference on record?")):

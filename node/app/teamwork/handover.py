@@ -17,10 +17,10 @@ from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.gaps import cut_sentence
 from node.app.teamwork.alerts import is_in_force
-from node.app.teamwork.inbox import InboxRow, inbox_row, start_of
+from node.app.teamwork.inbox import InboxRow, inbox_row, period_start_ms
 from node.app.teamwork.waiting import load_waiting, own_unit, receiver_names, unlisted_count
 from node.client import Node
-from node.requests.handlers.waiting import given_to, holder, units_owing
+from node.requests.handlers.waiting import holder, pending_gives_to, units_owing
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +40,7 @@ class ShiftSummary:
     since_ms: int
 
 
-def shift_summary(session: Session, node: Node, status: StatusAnswer, since: str) -> ShiftSummary:
+def load_shift_summary(session: Session, node: Node, status: StatusAnswer, since: str) -> ShiftSummary:
     """Return the state of the officer's unit, and what changed in the shift that began at `since`, such as "12h"."""
     purpose, unit = session.purpose(), own_unit(session, status)
     receivers = receiver_names(session, unit)
@@ -58,13 +58,13 @@ def shift_summary(session: Session, node: Node, status: StatusAnswer, since: str
         to_take=[
             inbox_row(row, gives=gives)
             for row in exhibits
-            if (gives := given_to(row, receivers)) and holder(row) != unit
+            if (gives := pending_gives_to(row, receivers)) and holder(row) != unit
         ],
         changed=[row for row in news["rows"] if row["ours"] or row["for_us"] or row["new"]],
         unlisted=unlisted_count(news),
         cuts=[sentence for sentence in cuts if sentence],
         now_ms=news["now_ms"],
-        since_ms=start_of(since, news["now_ms"]),
+        since_ms=period_start_ms(since, news["now_ms"]),
     )
 
 

@@ -31,10 +31,10 @@ from node.app.core.session import Session
 from node.app.reading.reader import ReadingNode
 from node.app.teamwork.waiting import is_duty, load_waiting, own_unit, receiver_names, unlisted_count
 from node.client import Node
-from node.requests.handlers.waiting import given_to, units_owing
+from node.requests.handlers.waiting import pending_gives_to, units_owing
 from node.text.formatting import time_left
 from node.text.i18n import _
-from node.text.record_state import clock_time, has_ended, sender
+from node.text.record_state import clock_time, has_ended, sender_name
 
 _SEARCHES_MAX: Final = 20
 _ARRIVALS_MAX: Final = 4000  # in one request
@@ -79,7 +79,7 @@ def inbox_row(row: Mapping[str, object], **more: object) -> InboxRow:
 
 
 @dataclass(slots=True)
-class Gathered:
+class OfficerInbox:
     """An officer's inbox, in the groups in which it is shown."""
 
     since_ms: int | None  # when they last looked
@@ -108,9 +108,9 @@ class Gathered:
         return [*(alert for alert in self.alerts if alert.get("waits")), *self.questions, *self.exhibits]
 
 
-def gathered(
+def load_inbox(
     session: Session, node: ReadingNode, status: StatusAnswer, *, since: str | None = None, limit: int | None = None
-) -> Gathered:
+) -> OfficerInbox:
     """Load the inbox, with the news from the time `since` on, or else since the officer last looked.
 
     `limit` bounds the rows that do not concern the officer.
@@ -138,7 +138,7 @@ def gathered(
     return inbox
 
 
-def mark_read(session: Session, status: StatusAnswer, inbox: Gathered, *, up_to: int | None = None) -> None:
+def mark_read(session: Session, status: StatusAnswer, inbox: OfficerInbox, *, up_to: int | None = None) -> None:
     """Remember that the inbox was shown, or only its news as far as the cursor `up_to`.
 
     The entries that only the officer's key opens stay news while that key is locked, or while one of them waits.
@@ -153,7 +153,7 @@ def mark_read(session: Session, status: StatusAnswer, inbox: Gathered, *, up_to:
         looked(session, name + _OWN_SUFFIX, cursor, inbox.now_ms)
 
 
-def must_wait_for_node(inbox: Gathered) -> bool:
+def must_wait_for_node(inbox: OfficerInbox) -> bool:
     """Return whether sealed entries came that the node can open only when it runs. Until then all news stays new."""
     return bool(inbox.answer.get("must_run") and inbox.answer["sealed"])
 
@@ -164,7 +164,7 @@ def cursor_name(status: StatusAnswer) -> str:
     return own_node["key"][:16] if own_node else ""
 
 
-def start_of(since: str, now_ms: int) -> int:
+def period_start_ms(since: str, now_ms: int) -> int:
     """Return the time in ms at which a period such as "12h" or "yesterday" begins."""
     return span("since", since, now_ms)[0]
 
@@ -175,7 +175,7 @@ def clock_of(row: InboxRow | RfiRow, now_ms: int) -> str:
     return time_left(cast("RfiUnit", open_units[0]), now_ms) if open_units else ""
 
 
-def owed_sentence(row: AlertRow | RfiRow, now_ms: int) -> str:
+def describe_owing_units(row: AlertRow | RfiRow, now_ms: int) -> str:
     """Return, for the sender of an alert or a question, which units have not acknowledged or answered it."""
     owing = units_owing(row)
     if "question" in row:
@@ -193,7 +193,7 @@ def owed_sentence(row: AlertRow | RfiRow, now_ms: int) -> str:
     return f"{sentence}; " + _("acknowledged by {units}").format(units=", ".join(acknowledged))
 
 
-def lost_sentence(row: LostStepsRow) -> str:
+def describe_lost_steps(row: LostStepsRow) -> str:
     """Return the message that another agency has closed or erased its record, and the officer's steps with it."""
     closed = _("{agency} closed its record {id} in order to erase it. Your steps on it will go too: {count}")
     erased = _("{agency} erased its record {id}. Your steps on it went too: {count}")
@@ -215,7 +215,7 @@ def _deadline_ms(unit: AlertUnit | RfiUnit) -> int:
 
 def _load_news(
     session: Session, node: ReadingNode, status: StatusAnswer, since: str | None, limit: int | None
-) -> tuple[Gathered, list[NewsRow]]:
+) -> tuple[OfficerInbox, list[NewsRow]]:
     """Return an inbox whose groups are still empty, and the rows of the news.
 
     These include sealed entries from before the last look that could not be opened then: because the officer's key was
@@ -236,7 +236,7 @@ def _load_news(
         return send(node, NewsRequest(after=arrival, by=officer_key, **purpose))["rows"]
 
     answer = send(node, NewsRequest(after=cursor, since=since, closed=unread, limit=limit, by=officer_key, **purpose))
-    inbox = Gathered(None if since else since_ms, answer["now_ms"], answer, sealed_facts=facts)
+    inbox = OfficerInbox(None if since else since_ms, answer["now_ms"], answer, sealed_facts=facts)
     inbox.lost, inbox.unlisted = answer.get("lost_steps", []), unlisted_count(answer)
     rows = [*answer["rows"]]
     if node.own_entries is None:
@@ -264,7 +264,7 @@ def _load_sealed_facts(node: Node, officer_key: bytes | None, status: StatusAnsw
     return send(node, UnreadForRequest(key=key)) if key else {"arrivals": []}
 
 
-def _add_waiting(inbox: Gathered, node: Node, request: WaitingRequest, unsorted: dict[str, InboxRow]) -> None:
+def _add_waiting(inbox: OfficerInbox, node: Node, request: WaitingRequest, unsorted: dict[str, InboxRow]) -> None:
     """Add what waits for the unit, and what it waits for. A duty that is also news is taken out of `unsorted`."""
     waiting, unit = load_waiting(node, request), request.unit
     inbox.unlisted += unlisted_count(waiting)
@@ -272,7 +272,7 @@ def _add_waiting(inbox: Gathered, node: Node, request: WaitingRequest, unsorted:
         if is_duty(row, request):
             with_news = {**unsorted.pop(row["id"], {}), **row}
             if "moves" in row:
-                inbox.exhibits.append(inbox_row(with_news, gives=given_to(row, request.given)))
+                inbox.exhibits.append(inbox_row(with_news, gives=pending_gives_to(row, request.given)))
             else:
                 own_states = [state for state in row["units"] if state["unit"] == unit]
                 group = inbox.alerts if row["type"] == "alert" else inbox.questions
@@ -282,7 +282,7 @@ def _add_waiting(inbox: Gathered, node: Node, request: WaitingRequest, unsorted:
     inbox.questions.sort(key=lambda question: _deadline_ms(question["units"][0]))
 
 
-def _add_news(inbox: Gathered, row: InboxRow, search_names: Mapping[str, str], unit: str) -> None:
+def _add_news(inbox: OfficerInbox, row: InboxRow, search_names: Mapping[str, str], unit: str) -> None:
     """Put a row of the news into its group. `search_names` gives the saved search that a record matches, by its id."""
     steps, is_ours = row["steps"], row["mine"] or row["ours"]
     earlier_alerts = row.get("follows") or ()
@@ -294,7 +294,7 @@ def _add_news(inbox: Gathered, row: InboxRow, search_names: Mapping[str, str], u
         inbox.alerts.append(row)
     elif row["type"] == "rfi" and is_ours and is_answered:
         inbox.answers.append(row)
-    elif row["type"] == "rfi" and row["for_us"] and any(sender(step) == sender(row) for step in steps):
+    elif row["type"] == "rfi" and row["for_us"] and any(sender_name(step) == sender_name(row) for step in steps):
         inbox.answers.append(row)  # the asker has written back
     elif row["mine"] and (steps or row.get("masked")):
         inbox.mine.append(row)

@@ -7,10 +7,10 @@ from node.api.calls.status import StatusAnswer
 from node.api.request import send
 from node.app.core.officer_files import last_look, officer_of
 from node.app.core.session import Session
-from node.app.teamwork.inbox import Gathered, cursor_name
+from node.app.teamwork.inbox import OfficerInbox, cursor_name
 from node.app.teamwork.waiting import own_unit
 from node.client import Node
-from node.text.access import crossing_text, list_change_text
+from node.text.access import describe_crossed_change, describe_list_change
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -27,7 +27,7 @@ def certificate_notices(session: Session, node: Node) -> list[Notice]:
     return [Notice(text, _("Go on: hamkor officer new"), is_alarm=True)]
 
 
-def reader_list_notices(session: Session, node: Node, status: StatusAnswer, inbox: Gathered) -> list[Notice]:
+def reader_list_notices(session: Session, node: Node, status: StatusAnswer, inbox: OfficerInbox) -> list[Notice]:
     """Name the lists of readers that the officer was put on or taken off since they last looked.
 
     Also name each list in which a change of theirs crossed somebody else's, until that is settled.
@@ -44,8 +44,10 @@ def reader_list_notices(session: Session, node: Node, status: StatusAnswer, inbo
         if officer[1].public.hex() in (crossing["added_by"]["key"], crossing["removed_by"]["key"])
     ]
     return [
-        *(Notice(list_change_text(change), is_alarm=True) for change in changes),
-        *(Notice("", crossing_text(crossing), is_alarm=True) for crossing in crossings),  # only a command settles it
+        *(Notice(describe_list_change(change), is_alarm=True) for change in changes),
+        *(
+            Notice("", describe_crossed_change(crossing), is_alarm=True) for crossing in crossings
+        ),  # only a command settles it
     ]
 
 

@@ -31,7 +31,7 @@ def check_window(from_time: str, to_time: str) -> None:
         raise UsageError("the operation ends before it begins: {begin} – {end}", begin=from_time, end=to_time)
 
 
-def verdict_sentence(session: Session, answer: OperationsAnswer) -> str:
+def describe_overlaps(session: Session, answer: OperationsAnswer) -> str:
     """Return a sentence on whether any of the operations in an answer overlap, and why that may be unknown."""
     if answer["answer"] == "conflict":
         return _("operations overlap: talk to the other unit before you move")

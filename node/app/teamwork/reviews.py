@@ -3,17 +3,17 @@
 from collections.abc import Sequence
 
 from keys.errors import UsageError
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.records.document import REVIEWED
 from ledger.search.language.moments import span
 from ledger.search.reviews import MONTH_MS, day_of
 from node.api.calls.upkeep import ReviewAnswer, ReviewRequest
 from node.api.request import send
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.officer_files import officer_of
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.local_cleanup import drop_leftovers
+from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.records.write import Target, check, target_of, write_record, write_steps
 from node.app.teamwork.sending import stated_fields
 from node.client import Node
@@ -31,7 +31,7 @@ def load_due_records(session: Session, node: Node, *, of_all_agencies: bool = Fa
     officer = officer_of(session)
     agency = "*" if of_all_agencies else officer[1].agency if officer else None
     answer = send(node, ReviewRequest(agency=agency, **session.purpose()))
-    drop_leftovers(session, node)
+    forget_erased_locally(session, node)
     return answer
 
 
@@ -53,7 +53,7 @@ def keep_records(session: Session, ids: Sequence[str], reason: str, *, until: st
         days.add(day)
         fields: dict[str, Value] = {"reason": reason, "review_at": day}
         check(step_problems(target.type, "review", fields), f"{target.type} review")
-        with misuse():
+        with as_usage_error():
             draft = ("step", encode_step(target.record, "review", fields), target.refs([REVIEWED]))
         if target.mine is None:
             plain_drafts.append(draft)
@@ -74,7 +74,7 @@ def set_review_term(
     Searches leave a record out once its review is overdue by `closed_days`.
     """
     if type_name not in type_names():
-        raise UsageError("there is no type {type}", type=repr(type_name), hint=told("see: hamkor types"))
+        raise UsageError("there is no type {type}", type=repr(type_name), hint=translatable("see: hamkor types"))
     fields = stated_fields(record_type=type_name, review_months=months, closed_days=closed_days, narrative=reason)
     return write_record(session, "retention", fields)
 

@@ -6,7 +6,7 @@ from enum import Enum, auto
 from types import MappingProxyType
 from typing import Final
 
-from ledger.records.field_values import message_of
+from ledger.records.field_values import extract_message
 from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.results import DECLINED, WriteResult
 from node.app.core.session import Session
@@ -102,7 +102,7 @@ def quote_answered(session: Session, target: Target) -> None:
     if target.marked:
         text = _("marked {mark}").format(mark=target.marked)
     else:
-        text = message_of(target.type, target.values).replace("\n", " ")
+        text = extract_message(target.type, target.values).replace("\n", " ")
     if target.state:
         text = f"[{target.state}] {text}"
     units = ", ".join(target.to) if is_from_own_unit(session, target) else target.unit or target.agency

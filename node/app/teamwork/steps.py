@@ -12,7 +12,7 @@ from node.app.records.write import target_of, write_step
 from node.app.teamwork.sending import NO_FIELDS, quote_answered
 from node.text.i18n import _
 from node.text.labels import step_label
-from node.text.record_state import has_ended, sender
+from node.text.record_state import has_ended, sender_name
 from protocol.codec import Value
 
 _FOR_ADDRESSEES: Final = {"alert": ("ack",), "sop": ("ack",), "rfi": ("reply", "reply-sealed", "delay", "refuse")}
@@ -26,7 +26,7 @@ def available_steps(record: ShowAnswer, *, unit: str, agency: str) -> list[str]:
     """
     is_alert, is_sealed = record["type"] == "alert", bool(record.get("sealed"))
     addressees = names(record["fields"].get("to"))
-    is_acknowledged = is_alert and any(step["type"] == "ack" and sender(step) == unit for step in record["steps"])
+    is_acknowledged = is_alert and any(step["type"] == "ack" and sender_name(step) == unit for step in record["steps"])
     steps: list[str] = []
     if (not addressees or unit in addressees) and not is_acknowledged:
         steps += _FOR_ADDRESSEES.get(record["type"], ())

@@ -18,7 +18,7 @@ from node.api.request import send
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.client import Node
-from node.requests.handlers.waiting import given_to, units_owing
+from node.requests.handlers.waiting import pending_gives_to, units_owing
 from node.system.clock import wall_ms
 
 
@@ -43,7 +43,7 @@ def load_duties(node: Node, request: WaitingRequest) -> list[WaitingRow]:
 
 def is_duty(row: WaitingRow, request: WaitingRequest) -> bool:
     """Return whether a row of the answer to `request` waits for the unit that asked, and not only for others."""
-    return bool(given_to(row, request.given)) if "moves" in row else request.unit in units_owing(row)
+    return bool(pending_gives_to(row, request.given)) if "moves" in row else request.unit in units_owing(row)
 
 
 def load_waiting(node: Node, request: WaitingRequest) -> WaitingAnswer:

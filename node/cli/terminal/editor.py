@@ -12,12 +12,12 @@ from tempfile import TemporaryDirectory
 
 from keys.errors import LocalError, UsageError
 from keys.files import replace_file
-from keys.translatable import told
+from keys.translatable import translatable
 from node.app.core.officer_files import own_file
 from node.app.core.session import Session
 from node.app.forms.fields import parse_json
 from node.cli.terminal.output import note
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from protocol.codec import Value
 from protocol.schema import resolve, type_schema
 
@@ -95,15 +95,17 @@ def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | 
         try:
             value = parse_json(text)
         except json.JSONDecodeError as error:
-            mistake = told("line {line} is not JSON: {why}; nothing was written", line=error.lineno, why=error.msg)
+            mistake = translatable(
+                "line {line} is not JSON: {why}; nothing was written", line=error.lineno, why=error.msg
+            )
         else:
             if isinstance(value, dict):
                 return value
-            mistake = told("the fields are one JSON object; nothing was written")
+            mistake = translatable("the fields are one JSON object; nothing was written")
         if not sys.stdin.isatty():
             raise UsageError(mistake)
         unsent_text = ""
-        before = f"# {spoken(mistake)}\n{text.strip()}\n\n" + "".join(f"# {line}\n" for line in about)
+        before = f"# {translate(mistake)}\n{text.strip()}\n\n" + "".join(f"# {line}\n" for line in about)
 
 
 def editor_hints(type_name: str) -> list[str]:

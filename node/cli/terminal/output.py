@@ -96,7 +96,7 @@ def say_lines(lines: Iterable[str]) -> None:
         _write(_sanitize(line))
 
 
-def hanging(start: str, text: str, indent: int, style: Callable[[str], str] = str) -> list[str]:
+def hanging_lines(start: str, text: str, indent: int, style: Callable[[str], str] = str) -> list[str]:
     """Lay out `start` and then a whole text, indenting the lines after the first. In a pipe, return a single line."""
     if not sys.stdout.isatty():
         return [start + style(_one_line(text))]
@@ -105,18 +105,22 @@ def hanging(start: str, text: str, indent: int, style: Callable[[str], str] = st
     for paragraph in filter(str.strip, _protect_commands(safe(text)).split("\n")):
         first_indent = " " * (indent if lines else start_width)
         for part in wrap(
-            paragraph, room(), initial_indent=first_indent, subsequent_indent=" " * indent, break_on_hyphens=False
+            paragraph,
+            terminal_width(),
+            initial_indent=first_indent,
+            subsequent_indent=" " * indent,
+            break_on_hyphens=False,
         ):
             lines.append((" " * indent if lines else start) + style(part.strip().replace("\xa0", " ")))
     return lines or [start]
 
 
-def height() -> int:
+def screen_height() -> int:
     """Return how many lines stay visible above the next prompt. In a pipe, that is a large number."""
     return max(10, get_terminal_size().lines - 1) if sys.stdout.isatty() else _PIPE_CHARS
 
 
-def type_shown(row: "AnyTypedRow") -> str:
+def format_type(row: "AnyTypedRow") -> str:
     """Return the type of a record or entry in the reader's words, on one line."""
     from node.text.labels import entry_type_text  # imported late: help needs none of it
 
@@ -146,7 +150,7 @@ def alarm(text: str) -> None:
 
 def flowing(text: str, stream: TextIO) -> str:
     """Wrap a text if `stream` is a terminal, so that no word or command is split between lines."""
-    if not stream.isatty() or max(map(len, _STYLES.sub("", text).split("\n"))) <= room():
+    if not stream.isatty() or max(map(len, _STYLES.sub("", text).split("\n"))) <= terminal_width():
         return text
     return "\n".join(map(_wrap_line, _protect_commands(text).split("\n"))).replace("\xa0", " ")
 
@@ -158,11 +162,13 @@ def _protect_commands(text: str) -> str:
 
 def _wrap_line(line: str) -> str:
     """Wrap a line to the terminal, unless it is a command to copy."""
-    if len(line) <= room() or line.lstrip().startswith("hamkor\xa0"):
+    if len(line) <= terminal_width() or line.lstrip().startswith("hamkor\xa0"):
         return line
     start = len(line) - len(line.lstrip())
     indent = " " * (start and start + 4)  # deeper, so that users' text cannot pass for a line of ours
-    return "\n".join(wrap(line, room(), subsequent_indent=indent, break_long_words=False, break_on_hyphens=False))
+    return "\n".join(
+        wrap(line, terminal_width(), subsequent_indent=indent, break_long_words=False, break_on_hyphens=False)
+    )
 
 
 def table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
@@ -177,7 +183,7 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
         all(isinstance(row[column], (int, Decimal)) or row[column] is None for row in rows)
         for column in range(len(head))
     ]
-    excess = sum(widths) + 2 * (len(widths) - 1) - room() if sys.stdout.isatty() else 0
+    excess = sum(widths) + 2 * (len(widths) - 1) - terminal_width() if sys.stdout.isatty() else 0
     while excess > 0 and max(widths) > _CELL_CHARS_MIN:
         titles = [width if width > cell else 0 for width, cell in zip(widths, cell_widths, strict=True)]
         # Narrow long texts first, then titles that are wider than their cells, and only then times and names.
@@ -200,7 +206,7 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
 _COMMAND: Final = re.compile(r"hamkor [a-z][a-z-]*(?: --?[a-z-]+)*")
 
 
-def tell_zone(*, quiet: bool = False) -> None:
+def print_zone_note(*, quiet: bool = False) -> None:
     """Name the time zone if times were shown since the last call and this machine is in another zone.
 
     With `quiet`, only forget that times were shown.
@@ -211,7 +217,7 @@ def tell_zone(*, quiet: bool = False) -> None:
     _AUDIENCE.has_seen_time = False
 
 
-def room() -> int:
+def terminal_width() -> int:
     """Return the width of a line in characters: that of the terminal or of COLUMNS, and a large number in a pipe."""
     return max(40, get_terminal_size((80 if sys.stdout.isatty() else _PIPE_CHARS, 24)).columns)
 
@@ -224,14 +230,14 @@ def wrapped(text: str, width: int) -> list[str]:
     return [line.replace("\xa0", " ") for line in lines]
 
 
-def field_shown(name: str) -> str:
+def format_field_name(name: str) -> str:
     """Return the name of a field in the reader's words, on one line."""
     from node.text.labels import label  # imported late: help needs none of it
 
     return _one_line(name if shows_codes() else label(name))
 
 
-def value_shown(name: str, value: "FieldValue") -> str:
+def format_field_value(name: str, value: "FieldValue") -> str:
     """Return a field's value in the reader's words. A script gets a text as it is, and anything else as JSON."""
     from node.text.labels import code_label  # imported late: help needs none of it
 

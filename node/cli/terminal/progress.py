@@ -4,7 +4,7 @@ import sys
 from time import perf_counter
 from typing import Final, Self
 
-from node.cli.terminal.output import room
+from node.cli.terminal.output import terminal_width
 from node.text.formatting import fit
 from node.text.i18n import _
 
@@ -42,7 +42,8 @@ class ProgressBar:
         if 0 < part < 1 and (left_s := int((now - self._began) * (1 - part) / part)):
             text += ", " + _("{time} left").format(time=f"{left_s // 3600}:{left_s // 60 % 60:02}:{left_s % 60:02}")
         bar = "#" * int(_WIDTH * min(part, 1))
-        sys.stderr.write(_CLEAR + fit(f"[{bar:.<{_WIDTH}}] {text}", room() - 1))  # a line that wraps would stay
+        # a line that wraps would stay
+        sys.stderr.write(_CLEAR + fit(f"[{bar:.<{_WIDTH}}] {text}", terminal_width() - 1))
         sys.stderr.flush()
 
     def say(self, text: str) -> None:

@@ -10,7 +10,7 @@ from typing import Final
 
 from keys.errors import UsageError
 from node.app.core.interaction import Likeliest, ProgressDisplay, Prompter, Unranked, notify, set_process_prompter
-from node.cli.terminal.output import alarm, flowing, note, room
+from node.cli.terminal.output import alarm, flowing, note, terminal_width
 from node.cli.terminal.progress import ProgressBar
 from node.cli.terminal.prompt import is_no, line, waiting_line, yes_or_no
 from node.text.i18n import _
@@ -131,10 +131,10 @@ def _number_options(options: Sequence[str]) -> list[str]:
 def _offer(question: str, options: Sequence[str]) -> str:
     """Return the start of the prompt: the question and options if they fit one line; otherwise print them above it."""
     listed = "  ".join(_number_options(options))
-    if len(question) + len(listed) <= room() - 16:
+    if len(question) + len(listed) <= terminal_width() - 16:
         return "  " + "  ".join(part for part in (question, listed) if part)
     note(f"  {question}")
     unbreakable = "  ".join(option.replace(" ", "\xa0") for option in _number_options(options))
-    for part in wrap(unbreakable, room() - 8):  # breaks only between the options
+    for part in wrap(unbreakable, terminal_width() - 8):  # breaks only between the options
         note("    " + part.replace("\xa0", " "))
     return "  "

@@ -13,13 +13,13 @@ from typing import TYPE_CHECKING, Final
 from ledger.records.field_values import names
 from node.api.calls.rows import EntryView, FieldValue, RecordRow
 from node.api.calls.search import SearchMatch
-from node.cli.terminal.output import bold, hanging, red, room, say_lines, type_shown
+from node.cli.terminal.output import bold, format_type, hanging_lines, red, say_lines, terminal_width
 from node.system.clock import wall_ms
-from node.text.changes import step_told, take_differences
+from node.text.changes import describe_step, describe_take_differences
 from node.text.field_lines import fields_of
-from node.text.formatting import fit, place_of, when
+from node.text.formatting import fit, format_author_unit, when
 from node.text.i18n import _
-from node.text.record_state import clock_time, days_of, message, sender, state_sentences
+from node.text.record_state import clock_time, event_and_writing_days, message_text, sender_name, state_sentences
 from node.text.summaries import detail_lines, row_marks, row_text
 
 if TYPE_CHECKING:
@@ -35,24 +35,24 @@ def row_lines(row: RecordRow, text: str, now_ms: int, indent: int = 0) -> list[s
     start, text_indent = " " * indent + bold(str(row["short"])) + "  ", indent + 4
     states = state_sentences(row, now_ms)
     if not sys.stdout.isatty():
-        return hanging(start, "".join(f"[{state}] " for state in states) + text, text_indent)
+        return hanging_lines(start, "".join(f"[{state}] " for state in states) + text, text_indent)
     lines: list[str] = []
     for state in states:
-        lines += hanging(" " * text_indent if lines else start, state, text_indent, red)
-    return lines + hanging(" " * text_indent if lines else start, text, text_indent)
+        lines += hanging_lines(" " * text_indent if lines else start, state, text_indent, red)
+    return lines + hanging_lines(" " * text_indent if lines else start, text, text_indent)
 
 
 def step_lines(step: EntryView, record: RecordRow, now_ms: int, indent: int) -> list[str]:
     """Lay out a step on a record: its time, its sender and its whole text."""
     state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
-    start = " " * indent + bold(f"{clock_time(step['time_ms'], now_ms)} {sender(step)}") + " "
-    lines = hanging(start, state + step_told(step, record), indent + 2)
-    return lines + warning_lines(take_differences(step), indent + 2)
+    start = " " * indent + bold(f"{clock_time(step['time_ms'], now_ms)} {sender_name(step)}") + " "
+    lines = hanging_lines(start, state + describe_step(step, record), indent + 2)
+    return lines + warning_lines(describe_take_differences(step), indent + 2)
 
 
 def warning_lines(warnings: Sequence[str], indent: int) -> list[str]:
     """Lay out warnings in red, each beginning on a new line."""
-    return [line for text in warnings for line in hanging(" " * indent, text, indent + 2, red)]
+    return [line for text in warnings for line in hanging_lines(" " * indent, text, indent + 2, red)]
 
 
 def report_text(row: "AnyRecordRow") -> str:
@@ -72,28 +72,28 @@ def hit_line(hit: SearchMatch, query: str = "") -> None:
     A terminal also gets its people, its region, the sentence that matches `query`, and the latest remarks.
     """
     now_ms, is_terminal = wall_ms(), sys.stdout.isatty()
-    day, day_written = days_of(hit)
+    day, day_written = event_and_writing_days(hit)
     marks = row_marks(hit, with_ended=not is_terminal)
     if day_written:
         marks.append(_("written {day}").format(day=day_written) if is_terminal else _("happened {day}").format(day=day))
     fields = hit.get("fields") or {}
-    columns = f"{fit(place_of(hit), _PLACE_CHARS):<13}  {type_shown(hit):<7}  "
+    columns = f"{fit(format_author_unit(hit), _PLACE_CHARS):<13}  {format_type(hit):<7}  "
     if is_terminal:
         start = f"{day}  {columns}"
     else:
         start = f"{when(hit['time_ms'])}  {columns}{fields.get('region', '')!s:<5}  "
     report = report_text(hit)
-    text, width = report or row_text(hit), room() - len(hit["short"]) - 2 - len(start)
+    text, width = report or row_text(hit), terminal_width() - len(hit["short"]) - 2 - len(start)
     if marks:
         tail = " ".join(f"[{mark}]" for mark in marks)
         needs_own_line = is_terminal and len(text) <= width < len(text) + 2 + len(tail)
         text += ("\n" if needs_own_line else "  ") + tail
-    elif not (report or message(hit)) and width >= _TEXT_CHARS_MIN:
+    elif not (report or message_text(hit)) and width >= _TEXT_CHARS_MIN:
         text = fit(text, width)
     say_lines(row_lines(hit, start + text, now_ms))
     if not is_terminal:
         return
-    say_lines(line for detail in detail_lines(fields, query, text) for line in hanging("    ", detail, 6))
+    say_lines(line for detail in detail_lines(fields, query, text) for line in hanging_lines("    ", detail, 6))
     for step in hit.get("remarks") or ():
         say_lines(step_lines(step, hit, now_ms, 4))
     if count := hit.get("remarks_more"):

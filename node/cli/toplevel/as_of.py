@@ -19,7 +19,7 @@ from keys.files import owned_folder
 from ledger.authority.evaluate import Standing
 from ledger.entries.as_of import Lacking, checkpoint_at, lacking, replay
 from ledger.entries.checkpoint_store import Stated, latest, survey
-from ledger.entries.eraser import emptied, tell_copy
+from ledger.entries.eraser import copy_erasure_states, emptied
 from ledger.entries.ledger import Ledger, create
 from ledger.records.view import author_view, short_id
 from ledger.search.language.moments import span
@@ -83,9 +83,8 @@ def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
         note(header)
         note(
             _(
-                "this copy does not match the checkpoint of {name}. Either the checkpoint is wrong, or entries "
-                "that are "
-                "missing here changed which ones are valid. Run: hamkor audit"
+                "this copy does not match the checkpoint of {name}. Either the checkpoint is wrong, or entries that "
+                "are missing here changed which ones are valid. Run: hamkor audit"
             ).format(name=attester.name)
         )
         return 1
@@ -230,7 +229,7 @@ def _build_copy(path: Path, ledger: Ledger, stated: Stated) -> bool:
             if survey(reader).root != stated.whole.root:
                 return False
         with ledger.storage.read() as reader, storage.write() as txn:
-            tell_copy(reader, txn)
+            copy_erasure_states(reader, txn)
         projection = Projection(copy.search_path)
         while projection.catch_up(target):
             progress(_("indexed"), projection.cursor(), total)

@@ -13,7 +13,7 @@ from node.cli.parsing.adapter import Adapter, session_of
 from node.cli.parsing.table import COMMANDS
 from node.cli.toplevel.errors import fail
 from node.text.coverage import coverage_warning
-from node.text.i18n import spoken
+from node.text.i18n import translate
 
 if TYPE_CHECKING:
     from node.app.core.session import Session
@@ -42,12 +42,12 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
         end_where_unreadable(lambda: session.used_home / "store" if session and session.used_home else None)
     status: int = run.call(session, args) if isinstance(run, Adapter) else run(args)
     if (render := sys.modules.get("node.cli.terminal.output")) is not None:
-        render.tell_zone(quiet=sys.stdout.isatty() and _is_routine(getattr(args, "typed", "")))
+        render.print_zone_note(quiet=sys.stdout.isatty() and _is_routine(getattr(args, "typed", "")))
     if session is not None and session.used_home is not None:
-        from node.home.write_check import why_closed
+        from node.home.write_check import why_unwritable
 
-        if why := why_closed(session.used_home):
-            fail(spoken(why), status)
+        if why := why_unwritable(session.used_home):
+            fail(translate(why), status)
     if session is None or status not in (0, 1, STATUS) or (warning := coverage_warning(session.coverage)) is None:
         return status
     status = STATUS if session.coverage.is_lagging else status
@@ -63,7 +63,9 @@ def _is_routine(command: str) -> bool:
 
 def by_selector(args: argparse.Namespace, session: "Session | None" = None) -> None:
     """Replace a plate or phone given as an id by the id of the record that has it."""
-    args.id = import_module("node.app.reading.record_ids").record_named(session or session_of(args), str(args.id))
+    args.id = import_module("node.app.reading.record_ids").resolve_plate_or_phone(
+        session or session_of(args), str(args.id)
+    )
 
 
 def _check_encoding(args: argparse.Namespace) -> None:

@@ -12,9 +12,9 @@ from node.api.request import send
 from node.app.core.interaction import can_ask, choose
 from node.app.core.officer_files import officer_of, own_file, read_own, write_own
 from node.app.core.session import Session
-from node.app.reading.local_cleanup import drop_leftovers
+from node.app.reading.local_cleanup import forget_erased_locally
 from node.cli.parsing.table import COMMANDS
-from node.cli.terminal.output import bold, hanging, height, red, room, say, say_lines
+from node.cli.terminal.output import bold, hanging_lines, red, say, say_lines, screen_height, terminal_width
 from node.cli.terminal.prompter import print_notices
 from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.errors import near
@@ -33,43 +33,43 @@ _RARE: Final = ("stolen", "import", "watch")  # left out first if not all comman
 _ID: Final = re.compile(r"(?=.*\d)[0-9a-f]{7,64}")  # it has a digit, so it is not a name
 
 
-def here(session: Session) -> int:
+def show_first_screen(session: Session) -> int:
     """Print the first screen. This is `hamkor` alone."""
     if not _may_be_home(session.home_path):
         return _print_welcome(session)
     # Imported late: a machine without a node, and a mistyped command, need none of this.
     from node.api.calls.status import StatusRequest
     from node.app.hits.news import read_hit_news
-    from node.app.reading.freshness import freshness
+    from node.app.reading.freshness import check_freshness
     from node.app.reading.reader import open_reading
-    from node.app.teamwork.inbox import gathered
+    from node.app.teamwork.inbox import load_inbox
     from node.app.teamwork.news import certificate_notices
-    from node.cli.views.news_lines import beside, first_lines
+    from node.cli.views.news_lines import first_screen_lines, with_command_at_edge
     from node.client.delivery import unsent_sentence
 
     session.memory.asks_to_open = False
     with open_reading(session) as node:
-        stale_warning, silent_links = freshness(session, node)
+        stale_warning, silent_links = check_freshness(session, node)
         unsent = unsent_sentence(node)
         status = send(node, StatusRequest())
-        drop_leftovers(session, node)
+        forget_erased_locally(session, node)
         try:
-            inbox = gathered(session, node, status)
+            inbox = load_inbox(session, node, status)
         except UsageError:
             inbox = None  # a node that still runs an older version has no news
         hits = read_hit_news(session, node)
         warnings = [notice.with_advice() for notice in certificate_notices(session, node)]
     lines = _node_lines(session, status, stale_warning, silent_links)
     for warning in filter(None, [*warnings, unsent]):
-        lines += hanging("", warning, 2, red)
+        lines += hanging_lines("", warning, 2, red)
     if hits.rows:
-        lines.append(red(beside(f"{_('hits')}: {len(hits.rows)}", "hamkor news", 0)))
+        lines.append(red(with_command_at_edge(f"{_('hits')}: {len(hits.rows)}", "hamkor news", 0)))
     review_due = status.get("review_due")
-    review_lines = [beside(f"{_('to review')}: {review_due}", "hamkor review", 0)] if review_due else []
+    review_lines = [with_command_at_edge(f"{_('to review')}: {review_due}", "hamkor review", 0)] if review_due else []
     if inbox is not None:
-        lines += first_lines(inbox, min(height(), _LINES_MAX) - len(lines) - len(review_lines))
+        lines += first_screen_lines(inbox, min(screen_height(), _LINES_MAX) - len(lines) - len(review_lines))
     lines += review_lines
-    free_lines = height() - len(lines) - 2  # news comes before hints; the time zone may be named below
+    free_lines = screen_height() - len(lines) - 2  # news comes before hints; the time zone may be named below
     say_lines([*lines, "", *_command_hints(free_lines)] if free_lines > 0 else lines)
     print_notices(hits.notices)
     return 0
@@ -78,7 +78,7 @@ def here(session: Session) -> int:
 def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, silent_links: int) -> list[str]:
     """Return the heading with the node, the officer and the links, and in red whatever is wrong with the node."""
     from node.app.reading.status import links, sentence, troubles
-    from node.requests.status.facts import needs_somebody
+    from node.requests.status.facts import requires_attention
 
     officer, own_node = officer_of(session), status["node"]
     node_name = own_node["name"] if own_node and own_node["name"] else _("node without a name")
@@ -89,19 +89,19 @@ def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, si
         _("linked to {linked} of {all}").format(linked=linked, all=peer_count) if status["running"] else _("stopped")
     )
     ending = f" · {state} · {when(wall_ms())[11:]}"
-    if len(f"{node_name} · {officer_name}{ending}") <= room():
+    if len(f"{node_name} · {officer_name}{ending}") <= terminal_width():
         lines: list[str] = [bold(node_name) + f" · {officer_name}{ending}"]
     else:
         lines = [bold(node_name) + ending, officer_name]
-    if needs_somebody(status):
+    if requires_attention(status):
         first_trouble = next(troubles(status), ("", ""))[1]
-        lines += [*hanging("", f"{sentence(status)}: {first_trouble}", 2, red), "  hamkor status"]
+        lines += [*hanging_lines("", f"{sentence(status)}: {first_trouble}", 2, red), "  hamkor status"]
     elif not status["running"] or not status["certified"]:
-        lines += hanging("", sentence(status, start_command(session.home_path)), 2, red)
+        lines += hanging_lines("", sentence(status, start_command(session.home_path)), 2, red)
     elif peer_count and not linked and not stale_warning:
-        lines += hanging("", _("NO LINK: new alerts and answers do not reach you"), 2, red)
+        lines += hanging_lines("", _("NO LINK: new alerts and answers do not reach you"), 2, red)
     if stale_warning and status["running"]:
-        lines += hanging("", stale_warning, 2, red)
+        lines += hanging_lines("", stale_warning, 2, red)
     return lines
 
 
@@ -131,13 +131,13 @@ def _command_hints(count: int) -> list[str]:
         ("watch", _("be told at once of alerts, questions, answers")),
         (_("import FILE"), _("enter a table from Excel")),
         ("stolen", _("a laptop is stolen or lost")),
-        ("help", _("all commands")),
+        ("help all", _("all commands")),
     )
     lines = [f"hamkor {command:<23} {purpose}" for command, purpose in commands]
     if count >= len(lines):
         return lines
     rest = [" ".join(takewhile(str.islower, command.split()[:2])) for command, _purpose in commands[count - 1 :]]
-    while len(last_line := "hamkor " + ", ".join(rest)) > room() and len(rest) > 1:
+    while len(last_line := "hamkor " + ", ".join(rest)) > terminal_width() and len(rest) > 1:
         rest.remove(next((name for name in _RARE if name in rest), rest[0]))
     return [*lines[: count - 1], last_line]
 
@@ -164,7 +164,7 @@ def _print_welcome(session: Session) -> int:
     return 0
 
 
-def stray(session: Session, *, words: list[str]) -> int:
+def handle_unknown_word(session: Session, *, words: list[str]) -> int:
     """Handle a first word that is not a command: suggest one if it is one letter off, else search for it."""
     word = " ".join(words)
     home = ["--home", str(session.home_option)] if session.home_option else []

@@ -33,7 +33,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
         at = len(words) - 1 - words[::-1].index(word) if alone(words, word) else words.index(word)
         args = parse([*words[:at], "find", *words[at:]])  # an unknown first word starts a search
         if not any(later_word.startswith("-") for later_word in words[at + 1 :]) or alone(words, word):
-            args.run = "toplevel.first_screen:stray"
+            args.run = "toplevel.first_screen:handle_unknown_word"
         return args
     args, rest = parser.parse_known_args(words)
     more: tuple[str, type] | None = getattr(args, "more", None)
@@ -70,9 +70,8 @@ def _refuse_dashes(parser: Parser, words: Sequence[str]) -> None:
                 or (is_alone and option in _list_options(build_parser()))
             ):
                 raise UsageError(
-                    "{typed} has a long dash; nothing was done. Write {option}, outside any quotes. If it is text, "
-                    "put "
-                    "a blank after the dash",
+                    "{typed} has a long dash; nothing was done. Write {option}, outside any quotes. If it is text, put"
+                    " a blank after the dash",
                     typed=word.typed,
                     option=option,
                 )
@@ -105,7 +104,7 @@ def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
     message = _("show program's version number and exit")
     parser.add_argument("--version", action=PrintVersion, help=message)
     commands: Commands = parser.add_subparsers(metavar="COMMAND", required=False, parser_class=Parser)
-    parser.set_defaults(run="toplevel.first_screen:here", typed="", json=False)
+    parser.set_defaults(run="toplevel.first_screen:show_first_screen", typed="", json=False)
     chosen = command_in(words)
     if not whole:
         commands.only = chosen or ""  # type: ignore[attr-defined]  # of `Chosen`

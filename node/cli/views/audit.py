@@ -15,7 +15,7 @@ from node.reports.audit import (
 )
 from node.reports.audit_desks import hit_sections
 from node.text.formatting import safe
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 
 _LISTED: Final = 5  # findings of each kind
 
@@ -28,7 +28,7 @@ def print_audit(found: Mapping[str, Any], network: str) -> None:
             for label, value in audit_facts(part.report, network):
                 say(f"  {label + ':':<12} {value}")
             if "damaged" in part.report:
-                say("  " + spoken(part.report["damaged"]))
+                say("  " + translate(part.report["damaged"]))
                 say()
                 continue
             _print_first(compartment_lines(part.report))
@@ -42,7 +42,7 @@ def print_audit(found: Mapping[str, Any], network: str) -> None:
             for kind, group in group_by_kind(findings):
                 say(f"  {_(KINDS.get(kind, kind))} ({kind}): {len(group)}")
                 for finding in group[:_LISTED]:
-                    say(f"    {_location_prefix(finding)}{spoken(finding['detail'])}")
+                    say(f"    {_location_prefix(finding)}{translate(finding['detail'])}")
                 if len(group) > _LISTED:
                     message = _("and {count} more: --json, --csv and --html list them")
                     say("    " + message.format(count=len(group) - _LISTED))

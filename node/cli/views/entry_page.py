@@ -9,21 +9,21 @@ from node.api.calls.rows import EntryView, Fields, FieldValue, FieldVersion, Pro
 from node.cli.terminal.output import (
     _STYLES,
     bold,
-    field_shown,
-    hanging,
+    format_field_name,
+    format_field_value,
+    format_type,
+    hanging_lines,
     red,
-    room,
     say,
     say_lines,
     say_row,
-    type_shown,
-    value_shown,
+    terminal_width,
     wrapped,
 )
 from node.system.clock import wall_ms
 from node.text.access import reader_lines
 from node.text.field_lines import lines_of
-from node.text.formatting import _one_line, entry_note, fit, masked_text, place_of, short_ids, when, who_of
+from node.text.formatting import _one_line, entry_note, fit, format_author_unit, masked_text, shorten_ids, when, who_of
 from node.text.i18n import _
 from node.text.labels import gist, relation_label, step_sentence
 from node.text.notices import Notice
@@ -45,8 +45,8 @@ def entry_line(entry: EntryView) -> None:
     if state_word(entry):
         mark += red(f" [{state_word(entry)}]")
     text = masked_text(entry) or entry_note(entry) or _describe_content(entry)
-    columns = f"  {when(entry.get('time_ms'))}  {fit(place_of(entry), 24):<10} {type_shown(entry):<10}"
-    width = room() - len(str(entry.get("short"))) - len(columns) - len(_STYLES.sub("", mark)) - 1
+    columns = f"  {when(entry.get('time_ms'))}  {fit(format_author_unit(entry), 24):<10} {format_type(entry):<10}"
+    width = terminal_width() - len(str(entry.get("short"))) - len(columns) - len(_STYLES.sub("", mark)) - 1
     say_row(bold(str(entry.get("short"))) + columns + mark + f" {fit(text, max(width, 1))}")
 
 
@@ -57,7 +57,7 @@ def _describe_content(entry: EntryView) -> str:
     if not sys.stdout.isatty():
         return values
     summary = step_sentence(entry["type"], fields).partition(": ")[2] if entry.get("kind") == "step" else gist(fields)
-    return short_ids(summary or str(fields.get("narrative") or values))
+    return shorten_ids(summary or str(fields.get("narrative") or values))
 
 
 def entry_page(entry: ShowAnswer, indent: str = "") -> None:
@@ -74,19 +74,19 @@ def _print_with_fields(entry: EntryView, indent: str) -> None:
     entry_head(entry, indent)
     for name, value in lines_of(printable_fields(entry), ""):
         text = value.replace("\n", f"\n{indent}    ")  # indented, so that users' lines cannot pass for ours
-        say(f"{indent}  {field_shown(name)}: {text}")
+        say(f"{indent}  {format_field_name(name)}: {text}")
 
 
 def entry_head(entry: EntryView, indent: str = "") -> None:
     """Print an entry's type, author and time, and any warnings about it."""
     for sentence in state_sentences(entry, wall_ms()):
-        say_lines(hanging(indent, sentence, len(indent) + 4, red))
+        say_lines(hanging_lines(indent, sentence, len(indent) + 4, red))
     author = entry.get("author")
     status = str(entry.get("status"))
     is_brief = sys.stdout.isatty() and entry.get("kind") in ("record", "step")  # officers need no log position
-    title = f"{type_shown(entry)} {entry.get('short' if is_brief else 'id')}"
+    title = f"{format_type(entry)} {entry.get('short' if is_brief else 'id')}"
     state = "" if status == "ok" else _(status).upper()
-    fits_beside_title = len(indent) + len(title) + len(state) + 2 <= room()
+    fits_beside_title = len(indent) + len(title) + len(state) + 2 <= terminal_width()
     say_row(indent + bold(title) + (red(f"  {state}") if fits_beside_title and state else ""))
     if state and not fits_beside_title:
         _print_warning(indent, state)
@@ -121,7 +121,7 @@ def _print_notices(notices: Iterable[Notice], indent: str) -> None:
 
 def _print_warning(indent: str, text: str) -> None:
     """Print a warning in red, wrapped to the terminal."""
-    for part in wrapped(_one_line(text), room() - len(indent) - 2):
+    for part in wrapped(_one_line(text), terminal_width() - len(indent) - 2):
         say(f"{indent}  " + red(part))
 
 
@@ -161,13 +161,13 @@ def _print_readers(sealed: SealedAccess, indent: str) -> None:
 
 def _print_conflicts(entry: ShowAnswer, indent: str) -> None:
     for name, versions in (entry.get("conflicts") or {}).items():
-        _print_warning(indent, _("{field}: IN CONFLICT").format(field=field_shown(name)))
+        _print_warning(indent, _("{field}: IN CONFLICT").format(field=format_field_name(name)))
         for version in versions:
             _print_value(name, version.get("value"), version, indent, removed=bool(version.get("removed")))
     proposals = entry.get("proposals")
     for proposal in proposals if isinstance(proposals, list) else ():
         for name, value in proposed_values(proposal).items():
-            say(indent + "  " + _one_line(_("{field}: proposed").format(field=field_shown(name))))
+            say(indent + "  " + _one_line(_("{field}: proposed").format(field=format_field_name(name))))
             _print_value(name, value, proposal, indent, removed=value is None)
 
 
@@ -180,10 +180,10 @@ def proposed_values(proposal: ProposedChange) -> Fields:
 
 def _print_value(name: str, value: FieldValue, version: FieldVersion, indent: str, *, removed: bool) -> None:
     """Print one of a field's competing values, with who set it when."""
-    text = _("removed") if removed else value_shown(name, value)
+    text = _("removed") if removed else format_field_value(name, value)
     value, origin = _one_line(text), f"({who_of(version)}, {when(version['time_ms'])}, {version['short']})"
-    if sys.stdout.isatty() and len(indent) + 8 + len(value) + len(origin) > room():
-        for part in [*wrap(value, room() - len(indent) - 6), origin]:
+    if sys.stdout.isatty() and len(indent) + 8 + len(value) + len(origin) > terminal_width():
+        for part in [*wrap(value, terminal_width() - len(indent) - 6), origin]:
             say_row(f"{indent}      {part}")
     else:
         say_row(f"{indent}      {value}  {origin}")

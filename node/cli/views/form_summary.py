@@ -6,8 +6,8 @@ from typing import Final
 
 from node.app.forms.prompts import row_label
 from node.app.forms.questions import Answers, Question
-from node.cli.terminal.output import bold, note, room
-from node.text.formatting import safe, short_ids
+from node.cli.terminal.output import bold, note, terminal_width
+from node.text.formatting import safe, shorten_ids
 from node.text.i18n import _
 from node.text.labels import code_label, is_bookkeeping
 
@@ -24,16 +24,16 @@ def show_summary(questions: Sequence[Question], answers: Answers, *, with_given:
         (question, index) for question in questions for index in range(len(answers.values.get(question.name, ())))
     ]
     rows = [
-        (str(number), row_label(question.name), question.understood(answers.values[question.name][index]))
+        (str(number), row_label(question.name), question.describe(answers.values[question.name][index]))
         for number, (question, index) in enumerate(targets, 1)
     ]
     given_names = [name for name in answers.given if with_given and not is_bookkeeping(name)]
     rows += [("", row_label(name), code_label(name, answers.given[name])) for name in given_names]
     width = min(max((len(name) for _number, name, _text in rows), default=0), _LABEL_CHARS_MAX)
-    note("-" * min(room(), 62))
+    note("-" * min(terminal_width(), 62))
     for number, name, text in rows:
         prefix = f"{number:>3} {name + ':':<{width + 1}} "
-        for part in wrap(short_ids(safe(text)), max(room() - len(prefix), 20)):
+        for part in wrap(shorten_ids(safe(text)), max(terminal_width() - len(prefix), 20)):
             note(prefix + bold(part))
             prefix = " " * len(prefix)
     open_questions = [
@@ -45,6 +45,8 @@ def show_summary(questions: Sequence[Question], answers: Answers, *, with_given:
         f"{number} {row_label(question.name)}".replace(" ", "\xa0")
         for number, question in enumerate(open_questions, len(targets) + 1)
     ]
-    for part in wrap(f"{_('To add:')} {', '.join(choices)}", room(), subsequent_indent="  ") if open_questions else ():
+    for part in (
+        wrap(f"{_('To add:')} {', '.join(choices)}", terminal_width(), subsequent_indent="  ") if open_questions else ()
+    ):
         note(part.replace("\xa0", " "))
     return targets + [(question, len(answers.values.get(question.name, ()))) for question in open_questions]

@@ -18,29 +18,29 @@ if TYPE_CHECKING:
     from node.api.calls.seizures import StatsAnswer
 
 
-def tell_unread(answer: SealedCoverage) -> None:
+def print_unread_notices(answer: SealedCoverage) -> None:
     print_notices(gaps.unread_notices(answer))
 
 
-def tell_left_out(answer: "FindAnswer | StatsAnswer") -> None:
+def print_left_out_notice(answer: "FindAnswer | StatsAnswer") -> None:
     print_notices(gaps.left_out_notices(answer.get("marked_left_out") or 0))
 
 
-def tell_masked(rows: Iterable[Maskable]) -> None:
+def print_masked_notice(rows: Iterable[Maskable]) -> None:
     print_notices(gaps.masked_notices(rows))
 
 
-def tell_cut(shown: int, total: int | None, *, counted: bool = False, more: str | None = None) -> None:
+def print_truncation_notice(shown: int, total: int | None, *, counted: bool = False, more: str | None = None) -> None:
     print_notices(gaps.cut_notices(shown, total, counted=counted, more=more))
 
 
-def tell_limit(count: int, limit: int) -> None:
+def print_limit_notice(count: int, limit: int) -> None:
     """Say how to see more, if the list reached its limit."""
     if count >= limit:
         note(_("the newest {count}; more: --limit {more}").format(count=count, more=min(limit * 5, LIMIT_MAX)))
 
 
-def tell_nothing(node: Node, missing: Sequence[SilentNode] | None = None, *, as_json: bool = False) -> None:
+def print_nothing_found(node: Node, missing: Sequence[SilentNode] | None = None, *, as_json: bool = False) -> None:
     """Say that nothing was found, and which nodes are not heard from.
 
     Unless `missing` lists them, the node is asked.
@@ -50,7 +50,7 @@ def tell_nothing(node: Node, missing: Sequence[SilentNode] | None = None, *, as_
         return
     unheard = gaps.unheard_nodes(node) if missing is None else missing
     print_notices([gaps.nothing_notice(node)])
-    tell_missing(unheard)
+    print_unheard_nodes(unheard)
 
 
 def print_not_found(notices: Iterable[Notice], *, as_json: bool) -> int:
@@ -61,6 +61,6 @@ def print_not_found(notices: Iterable[Notice], *, as_json: bool) -> int:
     return 1
 
 
-def tell_missing(missing: Sequence[SilentNode] | None) -> None:
+def print_unheard_nodes(missing: Sequence[SilentNode] | None) -> None:
     """Print the nodes that are not heard from, and since when."""
     print_notices(gaps.unheard_notices(missing or (), is_brief=sys.stderr.isatty()))

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from node.api.calls.hits import HitApprovalRow, HitTargetRow
 from node.app.hits.summaries import AgencyAnswer, agency_answers, target_text
-from node.cli.terminal.output import bold, hanging, red
+from node.cli.terminal.output import bold, hanging_lines, red
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -12,11 +12,11 @@ from node.text.notices import Notice
 def target_lines(row: HitTargetRow, now_ms: int) -> list[str]:
     """Return the lines for a target, the answers to it, and who has asked about it."""
     head, askers, all_clear = target_text(row, now_ms)
-    lines = hanging(f"  {row['id'][:7]}  ", head, 11)
+    lines = hanging_lines(f"  {row['id'][:7]}  ", head, 11)
     lines += answer_lines(row, agency_answers([row], now_ms, briefly=True), indent=6)
     for asker in askers:
-        lines += hanging(" " * 6, asker, 8, red)
-    return lines + hanging(" " * 6, all_clear, 6) if all_clear else lines
+        lines += hanging_lines(" " * 6, asker, 8, red)
+    return lines + hanging_lines(" " * 6, all_clear, 6) if all_clear else lines
 
 
 def answer_lines(row: HitTargetRow, answers: Sequence[AgencyAnswer], *, indent: int = 2) -> list[str]:
@@ -25,7 +25,7 @@ def answer_lines(row: HitTargetRow, answers: Sequence[AgencyAnswer], *, indent: 
     for answer in answers:
         start = " " * indent + f"{answer.agency:<{width}}  "
         text = Notice(answer.text, command=answer.command).with_advice()
-        lines += hanging(start, text, len(start), bold if answer.is_call else str)
+        lines += hanging_lines(start, text, len(start), bold if answer.is_call else str)
     return lines
 
 
@@ -33,10 +33,10 @@ def waiting_lines(group: HitApprovalRow) -> list[str]:
     """Return the lines for targets or questions that wait for a second person at the desk."""
     if not group["name"]:
         text = _("asks beyond a day's measure: {count} more").format(count=group["count"])
-        return hanging(f"  {group['agency']}  ", text, 6)
+        return hanging_lines(f"  {group['agency']}  ", text, 6)
     if group["silent"]:
         text = _("{name} wants to keep in silence: {what}")
     else:
         text = _("{name} asks beyond a day's measure: {count} more, such as {what}")
     text = text.format(name=group["name"], count=group["count"], what=", ".join(group["selectors"]))
-    return hanging(f"  {group['ids'][0].hex()[:7]}  ", text + (f"; «{group['why']}»" if group["why"] else ""), 11)
+    return hanging_lines(f"  {group['ids'][0].hex()[:7]}  ", text + (f"; «{group['why']}»" if group["why"] else ""), 11)

@@ -10,15 +10,15 @@ from node.api.calls.rows import EntryView, SummaryRow
 from node.api.calls.search import SearchMatch
 from node.api.calls.seizures import SeizureBrief
 from node.api.calls.teamwork import AlertRow, CustodyStep, ExhibitRow, RfiRow
-from node.app.teamwork.inbox import Gathered, InboxRow, clock_of, lost_sentence, owed_sentence
-from node.cli.terminal.output import bold, hanging, red, room, say, say_lines
+from node.app.teamwork.inbox import InboxRow, OfficerInbox, clock_of, describe_lost_steps, describe_owing_units
+from node.cli.terminal.output import bold, hanging_lines, red, say, say_lines, terminal_width
 from node.cli.terminal.row_lines import report_text, row_lines, step_lines
 from node.requests.handlers.waiting import pending_gives
 from node.text import summaries
 from node.text.formatting import fit, masked_text, moment, when
 from node.text.i18n import _
-from node.text.labels import amount_shown, step_sentence, type_label
-from node.text.record_state import clock_time, days_of, has_ended, sender, state_word
+from node.text.labels import format_amount_for_reader, step_sentence, type_label
+from node.text.record_state import clock_time, event_and_writing_days, has_ended, sender_name, state_word
 
 _EDGE_CHARS: Final = 118  # on a wide terminal, a command at the right edge ends at this column
 _FIRST_LINES: Final = 20
@@ -32,16 +32,16 @@ def news_lines(row: InboxRow, now_ms: int, *, clock: bool = False, named: bool =
     """
     marks = [clock_of(row, now_ms)] if clock or (row.get("waits") and row["type"] == "rfi") else []
     marks += [_("sealed")] if row.get("sealed") else []
-    day, day_written = days_of(row)
+    day, day_written = event_and_writing_days(row)
     kind = " ".join(filter(None, (type_label(row["type"]) if named else "", day_written and day)))
     text = "".join(f"[{mark}] " for mark in marks) + (f"{kind}: " if kind else "") + row_text(row)
-    lines = row_lines(row, f"{moment(row['time_ms'], now_ms)}  {sender(row)}  {text}", now_ms, 2)
+    lines = row_lines(row, f"{moment(row['time_ms'], now_ms)}  {sender_name(row)}  {text}", now_ms, 2)
     if sys.stdout.isatty() and (people := summaries.people_text(row.get("people") or (), text)):
-        lines += hanging(" " * 6, people, 8)
+        lines += hanging_lines(" " * 6, people, 8)
     if row.get("new") and row.get("narrative") and str(row["narrative"]) not in text:
-        lines += hanging(" " * 6, str(row["narrative"]), 8)
+        lines += hanging_lines(" " * 6, str(row["narrative"]), 8)
     for earlier in row.get("follows") or ():
-        lines += hanging(" " * 6, _("it had said: {text}").format(text=earlier["text"]), 8)
+        lines += hanging_lines(" " * 6, _("it had said: {text}").format(text=earlier["text"]), 8)
     for step in row.get("steps") or ():
         if not (step["type"] == "retract" and step["fields"].get("reason") == row.get("retracted", "")):
             lines += step_lines(step, row, now_ms, 6)
@@ -56,13 +56,13 @@ def _may_answer_back(row: InboxRow) -> bool:
     """Return whether the last step on a question came from the other side."""
     if row["type"] != "rfi" or not row.get("steps"):
         return False
-    by_asker = sender(row["steps"][-1]) == sender(row)
+    by_asker = sender_name(row["steps"][-1]) == sender_name(row)
     return bool(row["for_us"] if by_asker else row["ours"] or row["mine"])
 
 
 def seal_text(row: InboxRow | ExhibitRow | CustodyStep) -> str:
     """Return the seal and the mass of an exhibit, or of one side of its handover."""
-    grams = amount_shown(str(row["net_mass_g"] or "-"))
+    grams = format_amount_for_reader(str(row["net_mass_g"] or "-"))
     return _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=grams)
 
 
@@ -73,7 +73,7 @@ def exhibit_lines(row: InboxRow, now_ms: int) -> list[str]:
     for give in pending:
         text = _("{time}: {unit} gave it to {taker}; NOT TAKEN YET")
         time = clock_time(give["time_ms"], now_ms)
-        lines += hanging(" " * 6, text.format(time=time, unit=sender(give), taker=give.get("to")), 8)
+        lines += hanging_lines(" " * 6, text.format(time=time, unit=sender_name(give), taker=give.get("to")), 8)
         if give in row.get("gives", ()):
             lines.append(" " * 6 + bold(f"hamkor evidence take {(row if len(pending) == 1 else give)['short']}"))
     return lines
@@ -97,8 +97,8 @@ def step_text(step: EntryView) -> str:
 def awaited_lines(row: AlertRow | RfiRow, now_ms: int) -> list[str]:
     """Lay out an alert or question of ours, and the units that have yet to acknowledge or answer it."""
     text = f"{type_label(row['type'])}: {row_text(row)}"
-    lines = row_lines(row, fit(text, room() - len(row["short"]) - 4), now_ms, 2)
-    lines += hanging(" " * 6, owed_sentence(row, now_ms), 6, red if row["type"] == "alert" else str)
+    lines = row_lines(row, fit(text, terminal_width() - len(row["short"]) - 4), now_ms, 2)
+    lines += hanging_lines(" " * 6, describe_owing_units(row, now_ms), 6, red if row["type"] == "alert" else str)
     if row["type"] == "alert" and row.get("kind") != "cancel" and not has_ended(row) and sys.stdout.isatty():
         lines.append(" " * 6 + _("to cancel it: {command}").format(command=f"hamkor alert cancel {row['short']}"))
     return lines
@@ -117,7 +117,11 @@ def other_blocks(rows: Sequence[InboxRow], now_ms: int) -> Iterator[list[str]]:
 
     def file_of(row: InboxRow) -> tuple[str, str, str] | None:
         can_merge = all(step["type"] == "retract" for step in row["steps"] or ()) and sys.stdout.isatty()
-        return (sender(row), str(row["import_file"]), state_word(row)) if can_merge and row.get("import_file") else None
+        return (
+            (sender_name(row), str(row["import_file"]), state_word(row))
+            if can_merge and row.get("import_file")
+            else None
+        )
 
     counts, listed_files = Counter(map(file_of, rows)), set()
     for row in rows:
@@ -127,10 +131,10 @@ def other_blocks(rows: Sequence[InboxRow], now_ms: int) -> Iterator[list[str]]:
         elif file not in listed_files:
             listed_files.add(file)
             text = _("{unit} imported {file}; records: {count}").format(unit=file[0], file=file[1], count=counts[file])
-            yield hanging("  " + red(f"{file[2]} " if file[2] else ""), text, 6)
+            yield hanging_lines("  " + red(f"{file[2]} " if file[2] else ""), text, 6)
 
 
-def pressing_sections(inbox: Gathered) -> list[tuple[str, list[list[str]]]]:
+def pressing_sections(inbox: OfficerInbox) -> list[tuple[str, list[list[str]]]]:
     """Return each section that concerns this officer as (title, lines of each row), the most pressing first."""
     now_ms = inbox.now_ms
     sections = [
@@ -151,21 +155,21 @@ def pressing_sections(inbox: Gathered) -> list[tuple[str, list[list[str]]]]:
 
 def _format_same_seizures(pairs: Sequence[Sequence[SeizureBrief]]) -> list[str]:
     """Say that other units are waiting to hear whether a seizure of theirs is the same as one of ours."""
-    units = ", ".join(dict.fromkeys(sender(other_report) for _own_report, other_report in pairs))
+    units = ", ".join(dict.fromkeys(sender_name(other_report) for _own_report, other_report in pairs))
     text = _("{units}: the same seizure as yours? Questions: {count}").format(units=units, count=len(pairs))
-    return [*hanging("  ", text, 6), " " * 6 + bold("hamkor same")]
+    return [*hanging_lines("  ", text, 6), " " * 6 + bold("hamkor same")]
 
 
 def _format_lost_steps(row: LostStepsRow) -> list[str]:
-    return [*hanging("  ", lost_sentence(row), 6), " " * 6 + bold(f"hamkor erased {row['short']}")]
+    return [*hanging_lines("  ", describe_lost_steps(row), 6), " " * 6 + bold(f"hamkor erased {row['short']}")]
 
 
-def closed_sentence(inbox: Gathered) -> str:
+def describe_unopened(inbox: OfficerInbox) -> str:
     """Say how many entries are sealed for the officer and need their key."""
     return _("sealed for you, to be opened with your key: {count}").format(count=inbox.closed)
 
 
-def first_lines(inbox: Gathered, height: int) -> list[str]:
+def first_screen_lines(inbox: OfficerInbox, height: int) -> list[str]:
     """Lay out the news of the first screen in about `height` lines.
 
     A row is either shown whole or only counted. The first row is always shown.
@@ -197,20 +201,22 @@ def first_lines(inbox: Gathered, height: int) -> list[str]:
     omitted_counts += [f"{kind}: {count}" for kind, count in kinds.items()]
     omitted_counts += [_("and {count} more").format(count=inbox.unlisted)] if inbox.unlisted else []
     if inbox.closed:
-        lines += hanging("", f"{closed_sentence(inbox)} → hamkor news", 2, red)
+        lines += hanging_lines("", f"{describe_unopened(inbox)} → hamkor news", 2, red)
     if omitted_counts:
-        lines += hanging("", f"{_('also new') if lines else _('new')} — {', '.join(omitted_counts)} → hamkor news", 2)
+        lines += hanging_lines(
+            "", f"{_('also new') if lines else _('new')} — {', '.join(omitted_counts)} → hamkor news", 2
+        )
     if lines:
         return lines
     return [_("nothing new since {time}").format(time=when(inbox.since_ms)) if inbox.since_ms else _("nothing new")]
 
 
-def say_gathered(found: Gathered) -> None:
+def print_inbox(found: OfficerInbox) -> None:
     """Print the news of the first screen."""
-    say_lines(first_lines(found, _FIRST_LINES))
+    say_lines(first_screen_lines(found, _FIRST_LINES))
 
 
-def say_sections(sections: Sequence[tuple[str, list[list[str]]]], height: int) -> bool:
+def print_sections(sections: Sequence[tuple[str, list[list[str]]]], height: int) -> bool:
     """Print sections, and return whether they fit the screen.
 
     If not, the most pressing is printed last, to stay visible.
@@ -222,7 +228,7 @@ def say_sections(sections: Sequence[tuple[str, list[list[str]]]], height: int) -
     return count <= height
 
 
-def beside(text: str, command: str, used: int) -> str:
+def with_command_at_edge(text: str, command: str, used: int) -> str:
     """Return `text`, cut to fit, with `command` at the right edge. `used` is the width already taken on that line."""
-    width = room() - used - len(command) - 2
+    width = terminal_width() - used - len(command) - 2
     return f"{fit(text, width):<{min(width, _EDGE_CHARS - used - len(command))}}  {command}"

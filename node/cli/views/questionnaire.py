@@ -12,10 +12,10 @@ from typing import Final
 from keys.errors import HamkorError
 from node.app.core.plain_text_rules import Readers
 from node.app.core.session import Session
-from node.app.forms.defaults import implied, menu, offered
+from node.app.forms.defaults import answer_menu, implied_answers, suggested_answers
 from node.app.forms.prompts import code_explained
-from node.app.forms.questions import Answers, Question, asked_first
-from node.app.reading.prior_records import known
+from node.app.forms.questions import Answers, Question, first_questions
+from node.app.reading.prior_records import describe_prior_records
 from node.app.records.drafts import keep
 from node.app.submission.answers import (
     add_implied_answers,
@@ -24,11 +24,11 @@ from node.app.submission.answers import (
     read_answer,
     split_line,
 )
-from node.cli.terminal.output import alarm, note, room
+from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.prompt import line, yes_or_no
 from node.cli.views.form_summary import show_summary
-from node.text.formatting import fit, short_ids
-from node.text.i18n import _, noted, spoken
+from node.text.formatting import fit, shorten_ids
+from node.text.i18n import _, noted, translate
 from node.text.labels import code_label
 from protocol.codec import Value
 
@@ -51,7 +51,7 @@ def ask_all(
 ) -> None:
     """Ask the unanswered questions, saving a draft after each. With `again`, ask all and offer the earlier answers."""
     index = 0
-    offers = {} if again else offered(session, answers)
+    offers = {} if again else suggested_answers(session, answers)
     while index < len(questions):
         question = questions[index]
         must_ask = not answers.is_given(question) and (
@@ -66,8 +66,8 @@ def ask_all(
 
 def fill_in(session: Session, questions: Sequence[Question], answers: Answers, *, readers: Readers = None) -> None:
     """Ask the first questions of a new record. Implied answers are not asked for, but only shown in the summary."""
-    implied_names = implied(session, answers).keys() - {"exhibit_no"}  # that is usually on the bag already
-    first = [question for question in asked_first(answers.type, questions) if question.name not in implied_names]
+    implied_names = implied_answers(session, answers).keys() - {"exhibit_no"}  # that is usually on the bag already
+    first = [question for question in first_questions(answers.type, questions) if question.name not in implied_names]
     left_open = [question for question in questions if question.name == answers.unfinished and question not in first]
     ask_all(session, [*first, *left_open], answers, readers=readers)
     add_implied_answers(session, questions, answers)
@@ -98,12 +98,16 @@ def review(
             note("  " + _("type a number from 1 to {count}").format(count=len(targets)))
         if wants_to_sign:
             return
-        region = implied(session, answers).get("region")
+        region = implied_answers(session, answers).get("region")
         if wants_to_sign is None:
             _change_answer(session, *targets[int(reply) - 1], answers)
         else:
-            ask_all(session, asked_first(answers.type, questions), answers, again=True, readers=readers)
-        if region and answers.values.get("region") == [region] and implied(session, answers).get("region") != region:
+            ask_all(session, first_questions(answers.type, questions), answers, again=True, readers=readers)
+        if (
+            region
+            and answers.values.get("region") == [region]
+            and implied_answers(session, answers).get("region") != region
+        ):
             answers.values.pop("region")  # it was implied by a place that has changed
             answers.lines.pop("region")
             add_implied_answers(session, [question for question in questions if question.name == "region"], answers)
@@ -142,7 +146,7 @@ def _ask_question(
     lines: list[str] = []
     new_values: list[Value] = []
     pending_lines, rejected_text = _lines_to_review(question, answers), ""  # the latter was not understood
-    picks = menu(session, question, answers)
+    picks = answer_menu(session, question, answers)
     has_menu = _show_menu(question, picks)
     while True:
         initial_text = rejected_text or (pending_lines.pop(0) if pending_lines else "")
@@ -179,7 +183,7 @@ def _ask_question(
                 _print_rejection(error)
                 rejected_text = "; ".join(parts[index:])  # keep the rest of the line too
                 break
-            lines.append(str(value) if question.allowed else short_ids(part) if picks else part)
+            lines.append(str(value) if question.allowed else shorten_ids(part) if picks else part)
             new_values.append(value)
             if question.many:  # save each line at once, with the earlier ones that are still to be reviewed
                 unreviewed = [old_line for old_line in pending_lines if old_line in old_lines]
@@ -211,7 +215,7 @@ def _split_reply(
 
 
 def _print_rejection(error: HamkorError) -> None:
-    alarm("  " + spoken(error.told))
+    alarm("  " + translate(error.told))
     note("  " + _("Edit the line, then Enter. Ctrl-U empties it."))
 
 
@@ -228,7 +232,7 @@ def _format_repeat_question(question: Question) -> str:
 
 def _read_line(question_text: str, initial_text: str) -> str:
     """Read a line after a question. A long question is printed on a line of its own, so that it is never cut."""
-    if len(question_text) > room() - _ANSWER_CHARS_MIN:
+    if len(question_text) > terminal_width() - _ANSWER_CHARS_MIN:
         note(question_text)
         question_text = ""
     return line(f"{question_text:<{_TITLE_WIDTH}} > " if question_text else "  > ", initial_text)
@@ -240,7 +244,7 @@ def _show_menu(question: Question, picks: Sequence[tuple[str, str]]) -> bool:
         text for _answer, text in picks
     ]
     if question.name == "record":
-        texts = [fit(text, room() - 8) for text in texts]
+        texts = [fit(text, terminal_width() - 8) for text in texts]
     if texts:
         note(_format_title(question) + (" " + _("(a number, or type it)") if picks else ""))
     for number, text in enumerate(texts, 1):
@@ -265,9 +269,9 @@ def _print_understood(
     session: Session, question: Question, answers: Answers, value: Value, typed_text: str, *, is_new: bool
 ) -> None:
     """Print the earlier records of a new plate, phone or name, or else the parsed value if it differs from the text."""
-    text = short_ids(question.understood(value))
+    text = shorten_ids(question.describe(value))
     if question.about and is_new:  # else a record that is corrected would find itself
-        note("    " + known(session, question.about, text))
+        note("    " + describe_prior_records(session, question.about, text))
     elif text != typed_text and question.name != "photos":
         note("    = " + text)
     if remark := describe_plate_words(answers.type, question, typed_text):

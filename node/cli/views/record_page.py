@@ -7,14 +7,14 @@ from typing import Final
 from node.api.calls.records import HistoryRow, ShowAnswer
 from node.api.calls.rows import EntryView
 from node.app.forms.prompts import code_explained
-from node.app.records.history import BY_NODES, handover_warnings, history_sentences, missing_entry_sentences
+from node.app.records.history import AUTOMATIC_STEPS, handover_warnings, history_sentences, missing_entry_sentences
 from node.app.records.show import displayed_fields
-from node.cli.terminal.output import bold, field_shown, hanging, red, room, say_lines, wrapped
+from node.cli.terminal.output import bold, format_field_name, hanging_lines, red, say_lines, terminal_width, wrapped
 from node.cli.terminal.row_lines import warning_lines
 from node.cli.views.entry_page import entry_faults, entry_head, entry_ties
 from node.text.audience import shows_codes
-from node.text.changes import step_told
-from node.text.formatting import entry_note, fit, masked_text, moment, short_ids, who_of
+from node.text.changes import describe_step
+from node.text.formatting import entry_note, fit, masked_text, moment, shorten_ids, who_of
 from node.text.i18n import _
 from node.text.labels import GIST, code_label, value_text
 
@@ -27,30 +27,30 @@ def record_page(record: ShowAnswer, now_ms: int) -> None:
     entry_head(record)
     _print_fields(record, is_brief=is_brief)
     entry_ties(record)
-    steps = [step for step in record["steps"] if not (is_brief and step["type"] in BY_NODES)]
+    steps = [step for step in record["steps"] if not (is_brief and step["type"] in AUTOMATIC_STEPS)]
     warnings = handover_warnings(steps)
     for step, start in zip(steps, starts(steps, now_ms), strict=True):
         state = "" if step["status"] == "ok" else f"[{_(step['status'])}] "
-        text = masked_text(step) or entry_note(step) or step_told(step, record)
-        say_lines(hanging("  " + bold(step["short"]) + start + red(state), text, 6))
+        text = masked_text(step) or entry_note(step) or describe_step(step, record)
+        say_lines(hanging_lines("  " + bold(step["short"]) + start + red(state), text, 6))
         say_lines(warning_lines(warnings.get(step["id"], ()), 6))
     entry_faults(record)
 
 
 def _print_fields(record: ShowAnswer, *, is_brief: bool) -> None:
     fields = displayed_fields(record, with_bookkeeping=not is_brief)
-    width = min(_NAME_CHARS, max((len(field_shown(name)) for name in fields), default=0))
+    width = min(_NAME_CHARS, max((len(format_field_name(name)) for name in fields), default=0))
     for name in sorted(fields, key=lambda name: is_brief and name not in GIST):
         values = fields[name] if name == "items" and isinstance(fields[name], list) else [fields[name]]
         text = "\n".join(value_text(value) if shows_codes() else code_label(name, value) for value in values)
         if is_brief and f"{name}_as_written" in record["fields"]:  # only the day was typed
             text = text.removesuffix(" 00:00")
         if is_brief and name == "record":
-            text = short_ids(text)
+            text = shorten_ids(text)
         if is_brief and name.endswith("_grade"):
             text = code_explained(name, text)
         for number, line in enumerate(text.split("\n")):
-            say_lines(hanging(f"  {'' if number else field_shown(name):<{width}}  ", line, width + 4))
+            say_lines(hanging_lines(f"  {'' if number else format_field_name(name):<{width}}  ", line, width + 4))
 
 
 def starts(rows: Sequence[EntryView | HistoryRow], now_ms: int) -> list[str]:
@@ -64,8 +64,8 @@ def starts(rows: Sequence[EntryView | HistoryRow], now_ms: int) -> list[str]:
 def history_lines(row: HistoryRow, start: str) -> Iterator[str]:
     """Yield the lines for one operation: its id, its time and author (`start`, from `starts`), and its changes."""
     indent = len(row["short"]) + len(start) + 2
-    sentences = [short_ids(text) if sys.stdout.isatty() else text for text in history_sentences(row)]
-    lines = [line for text in sentences for line in wrapped(text, room() - indent)]
+    sentences = [shorten_ids(text) if sys.stdout.isatty() else text for text in history_sentences(row)]
+    lines = [line for text in sentences for line in wrapped(text, terminal_width() - indent)]
     for number, line in enumerate(lines):
         yield (
             " " * indent + line if number else "  " + bold(row["short"]) + start + (red(line) if row["state"] else line)

@@ -35,17 +35,17 @@ from node.api.calls.status import DisagreeingNode, StatusAnswer, StatusRequest
 from node.api.calls.writing import SentAnswer, SentRequest, SubmitAnswer, SubmitRequest
 from node.api.incomplete import Partial, with_coming
 from node.api.request import Handler, as_value
-from node.api.submit import import_answer, run_of, submit_answer
-from node.api.table import Asked
+from node.api.submit import import_answer, submit_answer, submitted_run
+from node.api.table import RequestSpec
 from node.daemon.control.status import disagreements, list_peers, running_status
 from node.daemon.driver import Driver
 from node.daemon.links.ping import heard_ms
 from node.daemon.signing.node_writer import submitted
 from node.engine.peer import Peer
 from node.home.health import may_be_swapped
-from node.requests.dispatch import SendItems, dispatch, with_sealed
-from node.requests.handlers.router import Desk
-from node.requests.handlers.stick import note_words, use_key
+from node.requests.dispatch import SendItems, dispatch, merge_sealed_records
+from node.requests.handlers.router import RequestRouter
+from node.requests.handlers.stick import store_stick_reports, use_key_for_stick
 from node.requests.handlers.table import load_all_handlers
 from node.requests.sealed.merge import joined_status
 from node.requests.views.witness_note import sign_witness_note
@@ -77,7 +77,7 @@ class LiveRequests:
         self._slow_requests = trio.CapacityLimiter(_SLOW_REQUESTS_MAX)
         self._stream_count = 0
         load_all_handlers()
-        self.desk = Desk(
+        self.desk = RequestRouter(
             driver.ledger,
             driver.projection,
             driver.signer.public,
@@ -141,7 +141,7 @@ class LiveRequests:
         finally:
             self._stream_count -= 1
 
-    async def catch_up(self, row: Asked) -> int:
+    async def catch_up(self, row: RequestSpec) -> int:
         """Wait for the indexer, briefly for a reader and longer for a writer. Return how many entries it lacks."""
         indexing = self._driver.indexing
         if row.answers:
@@ -155,7 +155,7 @@ class LiveRequests:
     def index_trouble(self) -> str:
         return self._driver.indexing.trouble()
 
-    async def look_up(self, request: Request, row: Asked) -> Value:
+    async def look_up(self, request: Request, row: RequestSpec) -> Value:
         """Call the request's handler, in a thread if it may be slow."""
         if row.long:
             return await trio.to_thread.run_sync(self.desk.look_up, request, limiter=self._slow_requests)
@@ -257,7 +257,7 @@ class LiveRequests:
         return cast("HitsAnswer", await self._driver.indexing.ask({"op": "hits", "request": request.as_map()}))
 
     async def on_submit(self, request: SubmitRequest) -> SubmitAnswer:
-        run = run_of(request)
+        run = submitted_run(request)
         self._driver.confirmations.outbox.add(run)
         return submit_answer(await self._driver.ask(partial(submitted, run)))
 
@@ -297,7 +297,7 @@ class LiveRequests:
     async def on_stick(self, request: StickRequest) -> None:
         """Store what other nodes have reported on a stick. If the node may sign, wait for its receipts."""
         driver = self._driver
-        note_words(driver.home, request, driver.last_heard, driver.confirmations.outbox)
+        store_stick_reports(driver.home, request, driver.last_heard, driver.confirmations.outbox)
         await driver.traffic.copies.look_again(self._ledger)
         if request.met:
             driver.meet()
@@ -306,7 +306,7 @@ class LiveRequests:
             await driver.own.settle(_WRITER_WAIT_S)
 
     def on_stick_key(self, request: StickKeyRequest) -> bytes | None:
-        return use_key(self._driver.signer, self._ledger.network_id, request)
+        return use_key_for_stick(self._driver.signer, self._ledger.network_id, request)
 
     # -- streams ----------------------------------------------------------------------------------
 
@@ -364,7 +364,7 @@ class LiveRequests:
 
     async def _search(self, request: Request) -> FindAnswer:
         """Return the plain and sealed matches of a "find" request. Marked records are not yet logged or hidden."""
-        answer, _unopened = await with_sealed(self, request, self.desk.look_up(request))
+        answer, _unopened = await merge_sealed_records(self, request, self.desk.look_up(request))
         return cast("FindAnswer", answer)
 
     async def _unread_arrivals(self, request: WatchRequest) -> set[int]:

@@ -20,7 +20,7 @@ from node.api.arguments import Request
 from node.api.errors import error_value
 from node.api.framing import REQUEST_BYTES_MAX, MessageReader, framed
 from node.api.incomplete import Partial
-from node.api.table import row_of
+from node.api.table import spec_of
 from node.daemon.control.access import Caller, caller, give_to_group
 from node.daemon.support.supervisor import report_failure
 from node.home.layout import socket_address
@@ -99,7 +99,7 @@ async def _serve_client(stream: trio.SocketStream, answer: Answer, account: Call
         async def send_items(items: Sequence[Value]) -> None:
             await _send(stream, *({"item": streamed} for streamed in items))
 
-        row = row_of(request["op"])
+        row = spec_of(request["op"])
         try:
             if row.operating:
                 _require_own_account(account)

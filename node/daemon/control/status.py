@@ -4,7 +4,7 @@ from collections import Counter
 from typing import Final, cast
 
 from keys.signing import PublicKey
-from keys.translatable import parted
+from keys.translatable import serialize_message
 from ledger.authority.evaluate import Standing
 from node.api.calls.checkpoints import EntryBacklog
 from node.api.calls.operating import PeerRow, PeersAnswer, PeerTraffic, StrangerRow
@@ -18,7 +18,7 @@ from node.requests.status.handler import failed_parts, ledger_status
 from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
 from node.system.clock import now, wall_ms
-from node.text.clock_warnings import is_off
+from node.text.clock_warnings import is_clock_wrong
 from protocol.limits import CLOCK_OFF_MS
 from protocol.version import UNKNOWN, Version, troubles_of
 
@@ -38,7 +38,7 @@ def running_status(driver: Driver, sources: Sources, counts: dict[str, int] | No
         "peers": len(driver.engine.peers),
         "far": len(driver.engine.routes.far()),
         "failure": str(driver.engine.failure or driver.ledger.damage) or None,
-        "failed_services": [cast("SentenceParts", parted(reason)) for reason in service_failures],
+        "failed_services": [cast("SentenceParts", serialize_message(reason)) for reason in service_failures],
         "crowded": sorted(quota.full) if quota is not None else [],
         "unwell": failed_parts(sources, driver.home, index_trouble, driver.own.failure, driver.dialler.wrong),
         "disagreements": disagreements(driver),
@@ -86,7 +86,7 @@ def list_peers(driver: Driver, sources: Sources) -> PeersAnswer:
     refusals: dict[PublicKey, Counter[str]] = {}
     for (key, reason), count in driver.engine.past_refusals.items():
         refusals.setdefault(key, Counter())[reason] = count
-    trusts_own_clock = not is_off(own_clock(driver))
+    trusts_own_clock = not is_clock_wrong(own_clock(driver))
     answer: PeersAnswer = {
         "peers": [
             _peer_row(

@@ -10,9 +10,9 @@ from typing import Final, Protocol, TypeAlias
 import trio
 
 from keys.signing import PublicKey
-from node.daemon.support.signal import Bell
+from node.daemon.support.signal import RepeatingEvent
 from node.engine.events import ChunkAsked
-from node.engine.flow import Room
+from node.engine.flow import SendAllowance
 from node.files.store import SERVE_QUEUE_BYTES_MAX, FileStore
 from protocol.limits import CHUNK_BYTES_MAX
 from protocol.message import Chunk, Piece, encode_message
@@ -21,7 +21,7 @@ _PENDING_MAX: Final = 64  # outstanding chunk requests for one peer; it needs 4,
 _FAST_LINK_PENDING: Final = 4  # a peer that asks for more chunks at a time has a fast link
 _READ_BATCH: Final = 8  # chunks that are read at once for such a peer
 _DRAIN_WAIT_MS: Final = 5  # before checking again whether a peer's queue has drained
-Pieces: TypeAlias = Callable[[PublicKey], Room | None]
+Pieces: TypeAlias = Callable[[PublicKey], SendAllowance | None]
 
 
 class ChunkLinks(Protocol):
@@ -49,7 +49,7 @@ class ChunkServer:
         self._links = links
         self._pieces = pieces
         self._pending: dict[PublicKey, dict[bytes, int]] = {}  # per peer, in request order: chunk hash -> offset
-        self._requested = Bell()
+        self._requested = RepeatingEvent()
         self._last_chunk: tuple[bytes, bytes | None] = b"", None  # the chunk that was served last
 
     def asked(self, event: ChunkAsked) -> None:
@@ -88,9 +88,11 @@ class ChunkServer:
                 with trio.move_on_after(wait_ms / 1000):
                     await requested.wait()
 
-    def _whole_chunk_allowance(self, peer: PublicKey) -> Room:
+    def _whole_chunk_allowance(self, peer: PublicKey) -> SendAllowance:
         """Return the allowance of a peer that accepts only whole chunks: one, or none while its queue is full."""
-        return Room(CHUNK_BYTES_MAX if self._links.queued_bytes(peer) < SERVE_QUEUE_BYTES_MAX else 0, _DRAIN_WAIT_MS)
+        return SendAllowance(
+            CHUNK_BYTES_MAX if self._links.queued_bytes(peer) < SERVE_QUEUE_BYTES_MAX else 0, _DRAIN_WAIT_MS
+        )
 
     def _next_batch(self, peer: PublicKey) -> list[bytes]:
         """Return the next chunks to send together if the peer shows a fast link by requesting many; else none."""

@@ -16,7 +16,7 @@ from keys.errors import StorageError
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import Projection
-from node.daemon.support.signal import Bell
+from node.daemon.support.signal import RepeatingEvent
 from node.engine.events import ChunkBrought
 from node.files.store import FileStore
 from protocol.message import Get, encode_message
@@ -50,12 +50,12 @@ class FileCopies:
         self._rng = rng
         self._offer = offer
         self.only_here: set[bytes] = set()  # files, by the hash of their chunk list
-        self._changed = Bell()  # signalled when there is a new file
+        self._changed = RepeatingEvent()  # signalled when there is a new file
         self._pending_question: tuple[PublicKey, bytes] | None = None
         self._has_chunk = False
-        self._answered = Bell()
+        self._answered = RepeatingEvent()
 
-    async def follow(self, ledger: Ledger, projection: Projection, indexed: Bell) -> None:
+    async def follow(self, ledger: Ledger, projection: Projection, indexed: RepeatingEvent) -> None:
         """Track the files attached at this node.
 
         After an act, check all of them again, since a holder may be revoked.

@@ -14,7 +14,7 @@ import trio
 
 from keys.errors import HamkorError
 from ledger.entries.eraser import ErasedText
-from node.daemon.support.signal import Bell
+from node.daemon.support.signal import RepeatingEvent
 from protocol.codec import Value
 
 _BATCH_SIZE: Final = 100  # texts of up to 260 KB each
@@ -30,7 +30,7 @@ class SealedFiles:
         self._ask = ask
         self._drop = drop
         self._texts: deque[ErasedText] = deque()
-        self._queued = Bell()
+        self._queued = RepeatingEvent()
 
     def went(self, texts: Iterable[ErasedText]) -> None:
         """Queue erased texts, so that the files of the sealed ones are deleted."""

@@ -19,8 +19,8 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from node.daemon.files.replication import FileCopies
 from node.daemon.indexer.process import Indexing
-from node.daemon.support.signal import Bell
-from node.engine.events import KeepAsked
+from node.daemon.support.signal import RepeatingEvent
+from node.engine.events import KeepRequested
 from node.files.store import FileStore
 from node.home.scrub import erased_files
 from protocol.entry import EntryId
@@ -35,12 +35,12 @@ _GAP_S: Final = 1.0  # between checks; `attach` records its step a moment after 
 _RETRY_S: Final = 5.0  # before asking again an indexer that has not decrypted everything yet
 
 
-def keeping(peers: Mapping[PublicKey, Version | None]) -> list[PublicKey]:
+def replica_peers(peers: Mapping[PublicKey, Version | None]) -> list[PublicKey]:
     """Return the peers whose `hello` says that they keep files."""
     return [key for key, runs in peers.items() if runs is not None and KEEP in runs.can]
 
 
-class SealedCopies:
+class SealedReplicator:
     """Offers this node's sealed files to other nodes, and accepts their offers.
 
     `keepers` returns the connected nodes that keep files. `send` queues a message. `want` starts fetching a file, and
@@ -65,9 +65,9 @@ class SealedCopies:
         self.copies = FileCopies(store, keepers, send, rng, self._offer)
         self._steps: dict[bytes, set[EntryId]] = {}  # by the hash of a file's list
         self._complete_files: set[bytes] = set()
-        self._offers: deque[KeepAsked] = deque(maxlen=_OFFERS_MAX)
-        self._offered = Bell()
-        self.changed = Bell()  # entries have arrived, or a step was noted
+        self._offers: deque[KeepRequested] = deque(maxlen=_OFFERS_MAX)
+        self._offered = RepeatingEvent()
+        self.changed = RepeatingEvent()  # entries have arrived, or a step was noted
 
     async def follow(self) -> None:
         """Keep the recorded files current: fetch missing ones, find holders for complete ones, delete erased ones."""
@@ -104,7 +104,7 @@ class SealedCopies:
         for step in sorted(self._steps.get(file, ())):
             self._send(peer, encode_message(Keep(file, step)))
 
-    def offered(self, event: KeepAsked) -> None:
+    def offered(self, event: KeepRequested) -> None:
         """Queue a peer's request that this node keep a file."""
         if self._want is not None and event.step not in self._steps.get(event.hash, ()):
             self._offers.append(event)
@@ -121,7 +121,7 @@ class SealedCopies:
                     self.changed.ring()
             await offered.wait()
 
-    def _accept_offer(self, offer: KeepAsked) -> bool:
+    def _accept_offer(self, offer: KeepRequested) -> bool:
         """Record an offered file and its step, and return whether the offer was accepted."""
         try:
             if not self._is_acceptable(offer):
@@ -133,7 +133,7 @@ class SealedCopies:
             return False
         return True
 
-    def _is_acceptable(self, offer: KeepAsked) -> bool:
+    def _is_acceptable(self, offer: KeepRequested) -> bool:
         """Return whether there is space and the step is a sealed entry here.
 
         Offers of files attached here are refused.

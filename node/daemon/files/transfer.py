@@ -23,9 +23,9 @@ from ledger.search.sqlite.projection import Projection
 from node.api.arguments import Request
 from node.daemon.files.chunk_server import ChunkServer, Pieces, whole_only
 from node.daemon.files.replication import FileCopies
-from node.daemon.support.signal import Bell
+from node.daemon.support.signal import RepeatingEvent
 from node.engine.events import ChunkAsked, ChunkBrought
-from node.files.pieces import Parts
+from node.files.pieces import PartialChunks
 from node.files.store import DISK_WAIT_S, SAVED_TOGETHER, Exchange, FileStore
 from protocol.codec import Value
 from protocol.limits import CHUNK_BYTES_MAX
@@ -64,13 +64,13 @@ class FileTraffic:
         self._store = store
         self._links = links
         self.exchange = Exchange(store, self._send_get, links.received_bytes, rng, self._has_pieces)
-        self._changed = Bell()  # there may be something to ask for
+        self._changed = RepeatingEvent()  # there may be something to ask for
         self._takes_pieces = pieces
         self._serving = ChunkServer(store, links, pieces)
         self.copies = FileCopies(store, lambda: [*filter(self._has_pieces, links.linked())], links.send, rng)
         self._fetched_s = float("-inf")  # when a person last asked for a file
         self._by_settings = False
-        self._parts = Parts()
+        self._parts = PartialChunks()
         self._brought: deque[tuple[bytes, bytes]] = deque()  # hash and content; `Exchange` bounds it
         self._idle_savers = trio.lowlevel.ParkingLot()
         self._dropped = 0  # how many times files were deleted

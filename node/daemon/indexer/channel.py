@@ -9,7 +9,7 @@ import trio
 
 from keys.errors import BusyError
 from keys.signing import SigningKey
-from node.api.errors import raised
+from node.api.errors import error_from_value
 from node.api.framing import MessageReader, framed
 from node.text.i18n import noted
 from protocol.codec import Value
@@ -19,7 +19,7 @@ _CHUNK_BYTES: Final = 1 << 18
 SILENT: Final = noted("the process that opens what is sealed does not answer")
 
 
-class Asking:
+class IndexerChannel:
     """The daemon's end of the channel. Questions raise BusyError if the indexer does not answer."""
 
     def __init__(self, stream: socket.socket, key: SigningKey) -> None:
@@ -58,6 +58,6 @@ class Asking:
             if reply.get("number") != self._number:
                 continue  # it answers an earlier question that was cancelled
             if isinstance(error := reply.get("error"), dict):
-                raise raised(error)
+                raise error_from_value(error)
             answer = reply.get("answer")
             return answer if isinstance(answer, dict) else {}

@@ -24,7 +24,7 @@ from keys.locked_memory import close_to_others
 from ledger.entries.follower import Follower
 from ledger.search.index import IndexWriter
 from ledger.search.sqlite.projection import Projection
-from node.daemon.indexer.sealed_handler import Answering
+from node.daemon.indexer.sealed_handler import SealedQuestionHandler
 from node.home import open_home
 from node.home.health import has_passphrase
 from node.system.clock import wall_ms
@@ -53,7 +53,7 @@ def main(path: Path, *, steps_back: bool = True, asked: int | None = None) -> in
         projection = Projection(home.search_path)
         with closing(home.open_store(readonly=True)) as storage:
             follower = Follower(storage)
-            sealed = None if asked is None else Answering(asked, projection, follower)
+            sealed = None if asked is None else SealedQuestionHandler(asked, projection, follower)
             while _wait_for_entries(sealed):
                 while _index_some(projection, follower) or (sealed is not None and _decrypt_some(sealed)):
                     _report(".")
@@ -72,7 +72,7 @@ def main(path: Path, *, steps_back: bool = True, asked: int | None = None) -> in
     return 0
 
 
-def _wait_for_entries(sealed: Answering | None) -> bool:
+def _wait_for_entries(sealed: SealedQuestionHandler | None) -> bool:
     """Wait until there is work, answering the daemon's questions meanwhile. Return False if the daemon has gone."""
     signals = sys.stdin.fileno()
     while sealed is not None:
@@ -85,7 +85,7 @@ def _wait_for_entries(sealed: Answering | None) -> bool:
     return bool(os.read(signals, 1 << 16))
 
 
-def _decrypt_some(sealed: Answering) -> bool:
+def _decrypt_some(sealed: SealedQuestionHandler) -> bool:
     """Decrypt some sealed entries, and return whether more are left. The daemon sees any error when it asks."""
     try:
         return sealed.follow()

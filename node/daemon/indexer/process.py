@@ -17,13 +17,13 @@ import trio
 
 from keys.errors import BusyError, StorageError
 from keys.signing import SigningKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import Projection
-from node.daemon.indexer.channel import SILENT, Asking
+from node.daemon.indexer.channel import SILENT, IndexerChannel
 from node.daemon.support.parent_death import Lifeline
 from node.daemon.support.program_files import REPLACED, is_replaced
-from node.daemon.support.signal import Bell
+from node.daemon.support.signal import RepeatingEvent
 from node.home.restart import SIGNALS, begin_again
 from node.system.clock import retry_wait_s
 from node.system.subprocesses import python
@@ -55,21 +55,21 @@ class Indexing:
     """
 
     def __init__(
-        self, home: Path, ledger: Ledger, projection: Projection, arrived: Bell, key: SigningKey | None = None
+        self, home: Path, ledger: Ledger, projection: Projection, arrived: RepeatingEvent, key: SigningKey | None = None
     ) -> None:
         self._home = home
         self._ledger = ledger
         self._projection = projection
         self._arrived = arrived
-        self.indexed = Bell()  # rung when the index has grown, or the indexer has failed
+        self.indexed = RepeatingEvent()  # rung when the index has grown, or the indexer has failed
         self.rebuilding = False  # the next indexer rebuilds the index
         self.failure = ""  # why the last indexer ended, until another has taken a step
         self._failures = 0  # in a row
         self._signalled_at: float | None = None  # when new entries were signalled; None once it has replied
-        self._hurry = Bell()  # rung when a request waits for the index
+        self._hurry = RepeatingEvent()  # rung when a request waits for the index
         self._process: trio.Process | None = None
         self._key = key
-        self._channel: Asking | None = None
+        self._channel: IndexerChannel | None = None
 
     async def run(self) -> None:
         """Keep the indexer running, and tell it when entries have arrived."""
@@ -118,7 +118,7 @@ class Indexing:
             try:
                 lifeline.tie(process.pid)
                 if self._key is not None:
-                    self._channel = Asking(daemon_end, self._key)
+                    self._channel = IndexerChannel(daemon_end, self._key)
                     with suppress(trio.BrokenResourceError):  # it has exited; the reason is reported below
                         await self._channel.start()
                 last_line = await self._read_progress(process)
@@ -211,7 +211,7 @@ class Indexing:
 
 
 def _describe_start_failure(error: OSError) -> str:
-    return told("the process that keeps the search index cannot be started: {why}", why=error.strerror)
+    return translatable("the process that keeps the search index cannot be started: {why}", why=error.strerror)
 
 
 def _describe_exit(status: int, last_line: str) -> str:
@@ -221,5 +221,5 @@ def _describe_exit(status: int, last_line: str) -> str:
     if status == -signal.SIGKILL:
         return _KILLED
     if status < 0:
-        return told("signal {number} ended the process that keeps the search index", number=-status)
+        return translatable("signal {number} ended the process that keeps the search index", number=-status)
     return last_line if last_line.strip(".") else _SILENT

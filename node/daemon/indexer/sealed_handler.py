@@ -29,7 +29,7 @@ from protocol.entry import EntryId
 _FOLLOW_NS: Final = 500_000_000  # the longest time spent on catching up before an answer
 
 
-class Answering:
+class SealedQuestionHandler:
     """The indexer's end of the channel. `more` is True while entries are left to decrypt."""
 
     def __init__(self, descriptor: int, search: Index, follower: Follower) -> None:

@@ -11,7 +11,7 @@ from typing import Final
 import trio
 
 from keys.signing import PublicKey
-from node.daemon.support.signal import Bell
+from node.daemon.support.signal import RepeatingEvent
 from node.engine.peer import Peer
 from node.requests.handlers.outbox import UnsentEntries
 from protocol.entry import Entry
@@ -31,7 +31,7 @@ class Confirmations:
         outbox: UnsentEntries,
         peers: Mapping[PublicKey, Peer],
         send: Callable[[PublicKey, bytes], object],
-        arrived: Bell,
+        arrived: RepeatingEvent,
     ) -> None:
         self.outbox = outbox
         self._peers = peers

@@ -14,7 +14,7 @@ import trio
 from keys.signing import PublicKey
 from ledger.authority.evaluate import Authority
 from ledger.entries.ledger import Ledger
-from node.daemon.support.signal import Bell
+from node.daemon.support.signal import RepeatingEvent
 from node.engine.link_choice import LinkChoice
 from node.home.layout import whole_address
 from node.system.clock import now, retry_wait_s
@@ -60,7 +60,7 @@ class Dialler:
         self._allowed = allowed
         self._is_offline = is_offline
         self._rng = rng
-        self.online = Bell()  # signal it to dial everybody at once
+        self.online = RepeatingEvent()  # signal it to dial everybody at once
         self.wrong: list[str] = []  # the invalid addresses in the settings
         self._addresses: tuple[int, Authority | None, Mapping[PublicKey, Sequence[str]]] = (-1, None, {})
         self._nodes: tuple[Authority | None, frozenset[PublicKey]] = (None, frozenset())
@@ -88,7 +88,7 @@ class Dialler:
                         tried[address] = (failures + 1, trio.current_time() + wait_s * self._rng.uniform(0.8, 1.2))
                         under_way.add(address)
                         nursery.start_soon(self._dial, transport, address, tried, under_way)
-                if self._choice is not None and (spare := self._choice.to_end(now())) is not None:
+                if self._choice is not None and (spare := self._choice.choose_to_close(now())) is not None:
                     transport.disconnect(spare, "this node has enough other links")
                 with trio.move_on_after(_DIAL_EVERY_S):
                     await online.wait()
@@ -115,7 +115,7 @@ class Dialler:
             elif earliest <= now_s:
                 due[key] = min(failures, due.get(key, failures))
         due = {key: failures for key, failures in due.items() if key not in dialling and self._allowed(key)}
-        self._chosen = dialling.union(self._choice.to_dial(due, dialling, now()))
+        self._chosen = dialling.union(self._choice.choose_to_dial(due, dialling, now()))
         return {
             address: min(addresses[address], _HEAD_START_S)  # the other node has usually chosen somebody else
             for address, key in keys.items()

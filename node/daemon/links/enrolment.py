@@ -19,7 +19,7 @@ _MEETINGS_MAX: Final = 16
 _LINGER_S: Final = 300.0  # after a guest was admitted or refused, so that the guest can learn the result
 
 
-class Visitors:
+class EnrolmentService:
     """The open invitation codes ("meetings") of a running node, and its answers to machines that enrol with them."""
 
     def __init__(self, me: PublicKey, is_offline: Callable[[], bool]) -> None:

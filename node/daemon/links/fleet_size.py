@@ -6,14 +6,14 @@ from keys.errors import StorageError
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
-from node.engine.link_choice import Census, is_metered
+from node.engine.link_choice import FleetSummary, is_metered
 from protocol.version import CHECKPOINT_S_MAX, FLEETS, METERED, RELEASED
 
 _SMALL_FLEET: Final = 8  # up to this many nodes, each writes checkpoints as often as its settings say
 _OLDER_WAIT_S: Final = 540  # version 0.2.0 reports a node as behind after 600 s, whatever interval it has stated
 
 
-def take_census(ledger: Ledger, me: PublicKey, links: int) -> Census:
+def take_census(ledger: Ledger, me: PublicKey, links: int) -> FleetSummary:
     """Return the size and make-up of the fleet as the ledger shows it.
 
     `links` is the setting of node `me`. O(nodes).
@@ -24,7 +24,7 @@ def take_census(ledger: Ledger, me: PublicKey, links: int) -> Census:
         stated = dict.fromkeys(filter(ledger.authority.is_node, ledger.authority.standings), RELEASED)
     running = {key: version for key, version in stated.items() if key != me and ledger.heads.get(key).size}
     metered = {key for key, version in running.items() if METERED in version.can}
-    return Census(
+    return FleetSummary(
         frozenset(stated),
         len(running) + 1,
         frozenset(key for key, addresses in ledger.addresses().items() if addresses),
@@ -33,7 +33,7 @@ def take_census(ledger: Ledger, me: PublicKey, links: int) -> Census:
     )
 
 
-def checkpoint_interval_s(setting_s: int, census: Census) -> int:
+def checkpoint_interval_s(setting_s: int, census: FleetSummary) -> int:
     """Return the seconds between a node's checkpoints, which grow with the fleet.
 
     Each checkpoint lists all logs that grew, and makes one grow. At a fixed interval, the traffic to every node would
@@ -43,7 +43,7 @@ def checkpoint_interval_s(setting_s: int, census: Census) -> int:
     return max(setting_s, min(setting_s * census.running // _SMALL_FLEET, most_s))
 
 
-def stated_interval_s(setting_s: int, census: Census) -> int:
+def stated_interval_s(setting_s: int, census: FleetSummary) -> int:
     """Return the checkpoint interval that a node states in its log, rounded up so that a new node rarely changes it."""
     stated_s, interval_s = setting_s, checkpoint_interval_s(setting_s, census)
     while stated_s < interval_s:
@@ -51,7 +51,7 @@ def stated_interval_s(setting_s: int, census: Census) -> int:
     return min(stated_s, CHECKPOINT_S_MAX)
 
 
-def checkpoint_wait_s(setting_s: int, census: Census, me: PublicKey, last_ms: int) -> float:
+def checkpoint_wait_s(setting_s: int, census: FleetSummary, me: PublicKey, last_ms: int) -> float:
     """Return how many seconds after its checkpoint at `last_ms` the node `me` may write the next one.
 
     In a large fleet each node has its own moment in every interval, so that some node attests any entry soon.

@@ -6,7 +6,7 @@ from typing import Final
 import trio
 
 from keys.signing import PublicKey
-from node.engine.events import Doubted
+from node.engine.events import LinkCheckRequested
 from node.engine.peer import Peer
 from node.engine.settings import MS
 from node.system.clock import mono_ns, wall_ms
@@ -21,10 +21,10 @@ def heard_ms(peer: Peer) -> int:
     return wall_ms() - (mono_ns() - peer.heard_ns) // MS
 
 
-class RollCall:
+class LivenessCheck:
     """Pings the nodes in `peers`, each only once until it answers. The engine closes a link that never answers."""
 
-    def __init__(self, peers: Mapping[PublicKey, Peer], feed: Callable[[Doubted], None]) -> None:
+    def __init__(self, peers: Mapping[PublicKey, Peer], feed: Callable[[LinkCheckRequested], None]) -> None:
         self._peers = peers
         self._feed = feed
         self._asked_ns: dict[PublicKey, int] = {}
@@ -40,7 +40,7 @@ class RollCall:
         for peer in quiet:
             if peer.key not in spared and peer.key not in self._asked_ns:
                 self._asked_ns[peer.key] = began_ns
-                self._feed(Doubted(peer.key))
+                self._feed(LinkCheckRequested(peer.key))
         while any(mono_ns() < min(began_ns, self._asked_ns[peer.key]) + _WAIT_NS for peer in self._unanswered()):
             await trio.sleep(_POLL_S + (mono_ns() - began_ns) / 1e10)
         silent = [peer for peer in self._unanswered() if self._asked_ns[peer.key] <= began_ns]

@@ -23,7 +23,7 @@ class _Attempts:
     hosts: dict[str, None] = field(default_factory=dict)
 
 
-class Strangers:
+class RejectedPeers:
     """Counts refused connections by key and by host. Those that proved no key share one counter."""
 
     def __init__(self) -> None:

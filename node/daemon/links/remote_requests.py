@@ -38,7 +38,7 @@ _BACKGROUND_GAP_S_MAX: Final = 86_400.0
 _ANSWER_S: Final = 60.0  # how long after our call for a file we accept a call for a link
 
 
-class Calls:
+class RemoteRequests:
     """Makes, forwards and answers the calls of one node. `attest` makes the node write a checkpoint soon."""
 
     def __init__(
@@ -120,14 +120,14 @@ class Calls:
         if call.purpose == FILE:
             if not self._holds(call.subject):
                 self._broadcast(call, source)
-            elif call.caller not in self._engine.peers and self._choice.wish(call.caller, now()):
+            elif call.caller not in self._engine.peers and self._choice.request_link(call.caller, now()):
                 self._forward(NodeCall(LINK, me, call.caller))
         elif call.subject != me:
             self._forward(call)
         elif call.purpose == ATTEST:
             self._attest()
         elif call.purpose == LINK and any(trio.current_time() - at < _ANSWER_S for at in self._called_s.values()):
-            self._choice.wish(call.caller, now())
+            self._choice.request_link(call.caller, now())
 
     def _holds(self, list_hash: bytes) -> bool:
         """Return whether the file is complete and readable here."""

@@ -7,8 +7,8 @@ from typing import Final
 import trio
 
 from keys.errors import HamkorError
-from node.daemon.signing.node_writer import OwnLog
-from node.daemon.support.signal import Bell
+from node.daemon.signing.node_writer import NodeWriter
+from node.daemon.support.signal import RepeatingEvent
 from node.home import Home
 from node.home.addresses import announced, note_first_address, reachable_at
 from node.home.layout import whole_address
@@ -21,7 +21,7 @@ _POLL_S: Final = 3.0  # between checks of the network interfaces
 _BACKOFF_WINDOW_S: Final = 600.0  # each change costs an entry, so those within this time are published ever more slowly
 
 
-class Roaming:
+class AddressWatcher:
     """Keeps `transport.addresses` current as the machine changes networks. `redial` makes the node dial everybody."""
 
     def __init__(self, home: Home, transport: Transport, redial: Callable[[], None]) -> None:
@@ -31,7 +31,7 @@ class Roaming:
         self._configured_addresses = transport.addresses
         self._hosts: Sequence[str] = ()
         self._addresses: list[str] = []  # changed in place, so that a task waiting to sign them signs the newest
-        self._moved = Bell()
+        self._moved = RepeatingEvent()
         self._adopt_hosts(machine_hosts())
 
     async def watch(self) -> None:
@@ -52,7 +52,7 @@ class Roaming:
                 self._redial()
             previous_hosts = hosts
 
-    async def publish(self, own: OwnLog) -> None:
+    async def publish(self, own: NodeWriter) -> None:
         """Write the addresses into the node's log whenever they have changed."""
         moves = 0
         while True:

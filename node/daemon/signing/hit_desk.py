@@ -13,8 +13,8 @@ import trio
 from keys.errors import HamkorError
 from ledger.entries.ledger import Ledger
 from node.daemon.indexer.process import Indexing
-from node.daemon.signing.node_writer import OwnLog, Sealed
-from node.daemon.support.signal import Bell
+from node.daemon.signing.node_writer import NodeWriter, Sealed
+from node.daemon.support.signal import RepeatingEvent
 
 log = logging.getLogger("hamkor")
 _DESK_POLL_S: Final = 0.05  # what arrives between two polls is answered together
@@ -36,7 +36,7 @@ class _DueDrafts(NamedTuple):
 class DeskService:
     """The daemon task that signs the hit desk's drafts. `arrived` is signalled when the ledger grows."""
 
-    def __init__(self, ledger: Ledger, indexing: Indexing, own: OwnLog, arrived: Bell) -> None:
+    def __init__(self, ledger: Ledger, indexing: Indexing, own: NodeWriter, arrived: RepeatingEvent) -> None:
         self._ledger, self._indexing, self._own, self._arrived = ledger, indexing, own, arrived
         self._is_desk = False
 

@@ -8,14 +8,14 @@ import trio
 from keys.errors import HamkorError
 from ledger.search.sqlite.projection import Projection
 from node.daemon.indexer.process import Indexing
-from node.daemon.signing.node_writer import OwnLog
+from node.daemon.signing.node_writer import NodeWriter
 
 log = logging.getLogger("hamkor")
 _GAP_S = 2.0  # between checks of who lacks keys; one costs the indexer about 1 ms for each compartment
 _Keys = Sequence[tuple[str, bytes | None, bytes]]
 
 
-async def helping(indexing: Indexing, projection: Projection, own: OwnLog) -> None:
+async def share_missing_keys(indexing: Indexing, projection: Projection, own: NodeWriter) -> None:
     """Share compartment keys with readers who lack them. Runs forever.
 
     Nodes take turns: the first acts at once, and each further one a minute later.

@@ -15,7 +15,7 @@ import trio
 from keys.errors import BusyError, HamkorError, IndexDamagedError, StorageError
 from keys.signing import PublicKey, SigningKey
 from ledger.entries.causal_past import acts_to_name
-from ledger.entries.clock_check import doubt
+from ledger.entries.clock_check import find_clock_problem
 from ledger.entries.ingest import Outcome
 from ledger.entries.ledger import CommitResult, Ledger
 from ledger.entries.versions import versions
@@ -23,9 +23,9 @@ from ledger.records.field_values import names
 from ledger.search.sqlite.projection import Projection
 from node.api.submit import batch_size, naming, pending_runs, sign_batch, submit_answer
 from node.daemon.links.fleet_size import checkpoint_wait_s, stated_interval_s
-from node.daemon.support.signal import Bell
+from node.daemon.support.signal import RepeatingEvent
 from node.engine.events import Event, Submitted
-from node.engine.link_choice import Census, is_metered
+from node.engine.link_choice import FleetSummary, is_metered
 from node.engine.pace import RateLimit
 from node.engine.peer import Peer
 from node.home import Home
@@ -36,7 +36,7 @@ from node.requests.views.boards import RECEIPTED, receipts_due
 from node.requests.views.checkpoint_writer import draft_alarms, draft_checkpoint, is_due, last_ms
 from node.requests.views.rows import doubt_row
 from node.system.clock import now, wall_ms
-from node.text.clock_warnings import told
+from node.text.clock_warnings import describe_clock_doubt
 from protocol.body import encode_address, encode_consultation, encode_search, encode_step
 from protocol.codec import Value
 from protocol.entry import EntryId, Place
@@ -92,7 +92,7 @@ class _WriteLock:
         self._lock.release()
 
 
-class OwnLog:
+class NodeWriter:
     """Writes the log of the node whose key is `signer`.
 
     `peers` are the connected nodes. `ask` submits an event to the engine and waits for its outcome. `arrived` and
@@ -111,15 +111,15 @@ class OwnLog:
         signer: SigningKey,
         peers: Mapping[PublicKey, Peer],
         ask: Callable[[Callable[[int], Event]], Awaitable[Outcome]],
-        arrived: Bell,
-        indexed: Bell,
+        arrived: RepeatingEvent,
+        indexed: RepeatingEvent,
         *,
         clock_is_right: bool = False,
         seal: Seal | None = None,
         sealed_due: Due | None = None,
         scrub: Callable[[], None] = lambda: None,
         send: object = None,
-        census: Callable[[], Census] = Census,
+        census: Callable[[], FleetSummary] = FleetSummary,
     ) -> None:
         self._home = home
         self._ledger = ledger
@@ -132,9 +132,8 @@ class OwnLog:
         self._indexed = indexed
         self.clock_is_right = clock_is_right
         self._seal = seal
-        self._recent_steps: dict[
-            tuple[EntryId, str], None
-        ] = {}  # for sealed records, until the index has them a moment later
+        # for sealed records, until the index has them a moment later
+        self._recent_steps: dict[tuple[EntryId, str], None] = {}
         self._sealed_due = sealed_due  # returns the sealed records that lack a receipt from this node
         self._scrub = scrub
         self._census = census
@@ -142,8 +141,8 @@ class OwnLog:
         self._addresses: Sequence[str] | None = None  # the addresses to publish, once the node listens
         self._awaited = trio.Event()  # set while others wait for this node's next checkpoint
         self.met = False  # since it started, this node has held the same entries as another node
-        self.changed = Bell()  # signalled by new entries and by fork proofs
-        self.noted = Bell()  # signalled when the journal has a new line
+        self.changed = RepeatingEvent()  # signalled by new entries and by fork proofs
+        self.noted = RepeatingEvent()  # signalled when the journal has a new line
         self._read: set[EntryId] = set()  # records that were read here and have no `read` step yet
         self._receipted = 0  # the number of arrivals whose receipts are written or journalled
         self._clock_doubt = ""  # why nothing is signed with this clock
@@ -222,7 +221,7 @@ class OwnLog:
         async with self._write_lock:
             me = self._signer.public
             mark = self._home.open_mark(me)
-            mark.refuse_lost()
+            mark.check_not_lost()
             await self._wait_for_peer_heads()
             await self._wait_for_plausible_clock()
             for run in pending_runs(mark):
@@ -253,11 +252,11 @@ class OwnLog:
         """
         while not self.clock_is_right:
             now_ms = wall_ms()
-            clock_doubt = doubt(self._ledger, self._signer.public, now_ms)
+            clock_doubt = find_clock_problem(self._ledger, self._signer.public, now_ms)
             if clock_doubt is None or not clock_doubt.sure:
                 break
             if not self._clock_doubt:
-                self._clock_doubt = told(doubt_row(clock_doubt), now_ms)
+                self._clock_doubt = describe_clock_doubt(doubt_row(clock_doubt), now_ms)
                 log.error("this node signs nothing by this clock", extra={"why": self._clock_doubt})
             await trio.sleep(_CLOCK_S)
         self._clock_doubt = ""
@@ -507,9 +506,8 @@ class OwnLog:
         refs: Sequence[EntryId] = ()
         # A crash may have left this very line signed but not submitted. In that case it is in the log by now.
         if space is None:
-            signed_reading = (
-                signed if kind == CONSULTATION else None
-            )  # version 0.1 accepts no further fields in a consultation
+            # version 0.1 accepts no further fields in a consultation
+            signed_reading = signed if kind == CONSULTATION else None
             drafts: list[Draft] = [(kind, encode(replace(note.read, signed=None if signed_reading else signed)), ())]
             if signed_reading is not None:
                 drafts.insert(0, ("reading", encode_reading(signed_reading), ()))

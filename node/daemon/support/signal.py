@@ -3,7 +3,7 @@
 import trio
 
 
-class Bell:
+class RepeatingEvent:
     """A repeating event.
 
     Read `next` before checking for work and wait on it afterwards, so that no signal is missed.

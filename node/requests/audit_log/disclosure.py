@@ -12,10 +12,10 @@ from ledger.entries.ledger import Ledger
 from ledger.search.index import Index
 from ledger.search.marked_records import late_marks
 from node.api.arguments import Request, ids_in
-from node.api.masking import content_rows, drop_links, hide_or_collect, record_id_of, take_counted
+from node.api.masking import content_rows, drop_links, hide_or_collect, pop_counted_records, record_id_of
 from node.api.signed_reading import check_purpose
-from node.api.table import row_of
-from node.requests.audit_log.journal import Noted
+from node.api.table import spec_of
+from node.requests.audit_log.journal import JournalLine
 from node.system.clock import wall_ms
 from protocol.body import Consultation, encode_consultation, encode_search
 from protocol.charter import CONTROL
@@ -29,10 +29,10 @@ _UNSIGNED_MAX: Final = 16  # answers awaiting a signature; older ones are taken 
 class Readings(Protocol):
     """The log of who is shown marked records; see `journal.py`."""
 
-    def add(self, notes: Sequence[Noted]) -> None:
+    def add(self, notes: Sequence[JournalLine]) -> None:
         """Log the readings. They are durable when this returns."""
 
-    def to_sign(self, notes: Sequence[Noted], officer: PublicKey) -> dict[str, Value]:
+    def to_sign(self, notes: Sequence[JournalLine], officer: PublicKey) -> dict[str, Value]:
         """Return the statement for an officer to sign (`node/api/signed_reading.py`); {} if that is not possible."""
 
     def signed(self, time_ms: int, signature: Signature) -> Value:
@@ -41,7 +41,7 @@ class Readings(Protocol):
     def parts(self, records: Collection[EntryId]) -> Sequence[tuple[EntryId, ...]]:
         """Group the records into consultations."""
 
-    def pending(self) -> Sequence[Noted]:
+    def pending(self) -> Sequence[JournalLine]:
         """Return the readings that have not become entries yet."""
 
     def marks(self, records: Collection[EntryId]) -> Mapping[EntryId, str]:
@@ -96,7 +96,7 @@ class Disclosure:
         The instructor's readings are not logged, because the instructor looks at everything all the time.
         """
         own_standing = self._ledger.authority.of(self._me) if self._me is not None else None
-        new_records = records - self._read_in_exercise if row_of(request.get("op")).answers else set()
+        new_records = records - self._read_in_exercise if spec_of(request.get("op")).answers else set()
         if new_records and self._journal is not None and own_standing is not None and own_standing.unit != CONTROL:
             reader_fields = {name: request[name] for name in ("op", "command", "user") if name in request}
             self._journal.add(self.notes({**reader_fields, "why": "exercise"}, new_records))
@@ -138,7 +138,7 @@ class Disclosure:
         return {"answer": answer, "read": read}
 
     def note(
-        self, request: Request, answer: Value, notes: Sequence[Noted], statistics_key: tuple[object, ...] = ()
+        self, request: Request, answer: Value, notes: Sequence[JournalLine], statistics_key: tuple[object, ...] = ()
     ) -> Value:
         """Log readings and return the answer. If the caller can sign, return a request for the signature instead."""
         if self._journal is None:
@@ -156,7 +156,7 @@ class Disclosure:
         self._last_statistics = (wall_ms(), *statistics_key) if statistics_key else self._last_statistics
         return answer
 
-    def notes(self, request: Request, records: Collection[EntryId], *, own: bool = False) -> list[Noted]:
+    def notes(self, request: Request, records: Collection[EntryId], *, own: bool = False) -> list[JournalLine]:
         """Return the journal lines for a reading, or for a search that found nothing.
 
         No officer is named until one signs.
@@ -174,7 +174,7 @@ class Disclosure:
         except FormatError as error:
             raise UsageError("the purpose cannot be written down: {error}", error=error) from None
         now_ms = wall_ms()
-        return [Noted(now_ms, read, own=own and not records) for read in reads]
+        return [JournalLine(now_ms, read, own=own and not records) for read in reads]
 
 
 def _take_search_counts(request: Request, answer: Value) -> tuple[set[EntryId], int, int]:
@@ -185,4 +185,4 @@ def _take_search_counts(request: Request, answer: Value) -> tuple[set[EntryId], 
     if not isinstance(answer, dict) or request.get("op") not in ("find", "stats"):
         return set(), 0, 0
     plain, sealed = (answer.pop(name, None) for name in ("searched", "searched_sealed"))
-    return take_counted(answer), plain if isinstance(plain, int) else 0, sealed if isinstance(sealed, int) else 0
+    return pop_counted_records(answer), plain if isinstance(plain, int) else 0, sealed if isinstance(sealed, int) else 0

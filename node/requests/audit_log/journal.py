@@ -31,7 +31,7 @@ from keys.errors import LocalError, UsageError
 from keys.files import give_to_owner, replace_file, sync_folder
 from keys.sealing import seal_text
 from keys.signing import PublicKey, Signature
-from keys.translatable import told
+from keys.translatable import translatable
 from node.api.signed_reading import to_be_signed
 from node.requests.audit_log.journal_copy import copied as copied_lines
 from node.requests.audit_log.journal_copy import copy
@@ -56,7 +56,7 @@ _UNSIGNED_MAX: Final = 64  # readings awaiting a signature; older ones are taken
 
 
 @dataclass(frozen=True, slots=True)
-class Noted:
+class JournalLine:
     """One line of the journal: a consultation and its time.
 
     With `own`, only this node's people may read it, although it names no record. If `step` is "receipt" or "read", the
@@ -106,10 +106,10 @@ class ReadingJournal:
         self._me = me
         self._copies = copies
         self._unseal = unseal
-        self._unsigned: dict[int, list[Noted]] = {}  # by the time of their statement
+        self._unsigned: dict[int, list[JournalLine]] = {}  # by the time of their statement
         self._last_ms = 0
 
-    def to_sign(self, notes: Sequence[Noted], officer: PublicKey) -> dict[str, Value]:
+    def to_sign(self, notes: Sequence[JournalLine], officer: PublicKey) -> dict[str, Value]:
         """Return the statement that an officer signs for a reading, or {} if this node has no key."""
         if self._me is None:
             return {}
@@ -152,15 +152,15 @@ class ReadingJournal:
         entry = self._ledger.entry(record)
         return entry.space if entry is not None and entry.kind == "sealed" else None
 
-    def space_of(self, note: Noted) -> bytes | None:
+    def space_of(self, note: JournalLine) -> bytes | None:
         """Return the compartment whose readers may read a line: b"" for this node's own people, None for everybody."""
         return self.space(note.read.records[0]) if note.read.records else b"" if note.own else None
 
-    def holds(self, note: Noted) -> bool:
+    def holds(self, note: JournalLine) -> bool:
         """Return whether the signature on a line is valid for this node's key, which may have changed since then."""
         return self._me is not None and is_signed(note.read, self._ledger.network_id, self._me)
 
-    def add(self, notes: Sequence[Noted]) -> None:
+    def add(self, notes: Sequence[JournalLine]) -> None:
         """Append consultations durably. Cost: reading the journal, and one or two syncs of the disk.
 
         Raises:
@@ -181,7 +181,7 @@ class ReadingJournal:
                 raise LocalError(
                     "{count} readings of marked records wait here to be written into the ledger, and there is no "
                     "room for more",
-                    hint=told("start the node (hamkor run) and let it link with another"),
+                    hint=translatable("start the node (hamkor run) and let it link with another"),
                     count=len(old_lines),
                 )
             os.ftruncate(descriptor, valid_bytes)  # drop a line torn by a power cut; nothing was shown for it
@@ -200,7 +200,7 @@ class ReadingJournal:
             content = raw[: self._parse(raw)[2]] if self._pending_lines(raw) else b""
         copy(self._ledger.storage, content.splitlines(keepends=True))
 
-    def pending(self) -> list[Noted]:
+    def pending(self) -> list[JournalLine]:
         """Return the readings that are not entries yet, in order, except those that cannot be decrypted here."""
         with self._open() as (_, raw):
             pending = self._pending_lines(raw)
@@ -215,7 +215,9 @@ class ReadingJournal:
         waiting = {(note.read.records[0], note.step) for note in pending}
         new_steps = [step for step in steps if (record, step) not in waiting]
         if new_steps:
-            self.add([Noted(wall_ms(), Consultation((record,), "", None, "", ""), step=step) for step in new_steps])
+            self.add(
+                [JournalLine(wall_ms(), Consultation((record,), "", None, "", ""), step=step) for step in new_steps]
+            )
 
     def sealed(self) -> int:
         """Return how many pending lines only the node's key can decrypt."""
@@ -226,7 +228,7 @@ class ReadingJournal:
         """Return no marks, because the ledger of the present already has them all."""
         return {}
 
-    def next(self) -> Noted | None:
+    def next(self) -> JournalLine | None:
         """Return the next line for the daemon to write into the log.
 
         If all are written, delete the file and return None.
@@ -253,7 +255,7 @@ class ReadingJournal:
         log = self._ledger.log(self._me) if self._me is not None else None
         return _FirstLine(self._me, log.held if log is not None else 0)
 
-    def _restart(self, pending: Sequence[Noted | _SealedLine]) -> Noted | None:
+    def _restart(self, pending: Sequence[JournalLine | _SealedLine]) -> JournalLine | None:
         """Rewrite the journal and its copy for the node's new key, and return the first pending line."""
         notes = [note for note in map(self._unseal_line, pending) if note is not None]
         if lost := len(pending) - len(notes):
@@ -263,21 +265,21 @@ class ReadingJournal:
         replace_file(self._path, b"".join(lines))
         return notes[0] if notes else None
 
-    def _encode_note(self, note: Noted) -> bytes:
+    def _encode_note(self, note: JournalLine) -> bytes:
         """Encode a note as a line, sealed to the node's key unless everybody may read it."""
         fields = _note_fields(note)
         if self._me is None or self.space_of(note) is None:
             return _encode_line(fields)
         return _encode_line({"sealed": b64encode(seal_text(_encode_json(fields), self._me)).decode()})
 
-    def _unseal_line(self, line: Noted | _SealedLine) -> Noted | None:
+    def _unseal_line(self, line: JournalLine | _SealedLine) -> JournalLine | None:
         """Return a line's content, or None if it is sealed to a key that is not available."""
-        if isinstance(line, Noted):
+        if isinstance(line, JournalLine):
             return line
         text = self._unseal(line.box) if self._unseal is not None else None
         return _parse_note(json.loads(text)) if text is not None else None
 
-    def _pending_lines(self, raw: bytes) -> list[Noted | _SealedLine]:
+    def _pending_lines(self, raw: bytes) -> list[JournalLine | _SealedLine]:
         """Return the lines in the file content `raw` that have not become entries yet."""
         start, notes, _ = self._parse(raw)
         return notes[self._count_written(start) :] if start is not None else []
@@ -352,7 +354,7 @@ class ReadingJournal:
                 pass  # it was deleted meanwhile, so try again
             os.close(descriptor)
 
-    def _parse(self, raw: bytes) -> tuple[_FirstLine | None, list[Noted | _SealedLine], int]:
+    def _parse(self, raw: bytes) -> tuple[_FirstLine | None, list[JournalLine | _SealedLine], int]:
         """Return the first line, the other lines and the size of all of them. A torn end is ignored.
 
         The first line is None if no line is complete. Raises LocalError if any earlier line is damaged.
@@ -412,7 +414,7 @@ def _first_line_fields(start: _FirstLine) -> dict[str, Any]:
     return {"key": start.key.hex() if start.key is not None else None, "seq": start.seq}
 
 
-def _note_fields(note: Noted) -> dict[str, Any]:
+def _note_fields(note: JournalLine) -> dict[str, Any]:
     read = note.read
     return {
         "time_ms": note.time_ms,
@@ -437,7 +439,7 @@ def _signature_fields(signed: Reading) -> dict[str, Any]:
     }
 
 
-def _parse_note(fields: Mapping[str, Any]) -> Noted:
+def _parse_note(fields: Mapping[str, Any]) -> JournalLine:
     records = tuple(EntryId(bytes.fromhex(record)) for record in fields["records"])
     time_ms, signed = int(fields["time_ms"]), None
     if "signature" in fields:  # 0.1 had none
@@ -447,7 +449,7 @@ def _parse_note(fields: Mapping[str, Any]) -> Noted:
     read = Consultation(
         records, fields["command"], _parse_key(fields["officer"]), fields["user"], fields["why"], signed
     )
-    return Noted(time_ms, read, own=fields.get("own") is True, step=fields.get("step", ""))
+    return JournalLine(time_ms, read, own=fields.get("own") is True, step=fields.get("step", ""))
 
 
 def _parse_key(digits: str | None) -> PublicKey | None:

@@ -13,7 +13,7 @@ from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.records.view import short_id
 from ledger.search.index import Hit, Index
-from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, alike_pairs
+from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, find_alike_pairs
 from ledger.search.query import Query
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -148,7 +148,9 @@ class Searched:
         """Return the unlinked pairs of seizures that look like one, and whether older ones went uncompared."""
         reports = self._search.seizure_facts(query, CHECKED_MAX + 1, now_ms=self._now_ms(), authors=authors)
         counted = [report for report in reports[:CHECKED_MAX] if report.record not in left_out]
-        return alike_pairs(counted, [*self._search.said_same(), *self._find_denied_pairs()]), len(reports) > CHECKED_MAX
+        return find_alike_pairs(counted, [*self._search.said_same(), *self._find_denied_pairs()]), len(
+            reports
+        ) > CHECKED_MAX
 
     def _find_denied_pairs(self) -> set[Pair]:
         """Return the pairs of reports that the agency of either one says are two different seizures."""

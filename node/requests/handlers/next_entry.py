@@ -5,12 +5,12 @@ from typing import Final
 
 from keys.errors import AdmissionError, BusyError
 from keys.signing import PublicKey
-from keys.translatable import either, told
+from keys.translatable import either, translatable
 from ledger.authority.evaluate import Authority, Standing
 from ledger.entries.causal_past import acts_to_name
-from ledger.entries.clock_check import doubt
+from ledger.entries.clock_check import find_clock_problem
 from ledger.entries.ledger import Ledger
-from ledger.entries.versions import cannot_read
+from ledger.entries.versions import find_nodes_lacking_any
 from node.api.calls.writing import PrepareAnswer, PrepareRequest
 from node.api.submit import log_is_full
 from node.requests.views.rows import doubt_row
@@ -47,7 +47,7 @@ def prepare(sources: Sources, request: PrepareRequest) -> PrepareAnswer:
         "acts": list(acts_to_name(ledger, key)),
         "whole": sources.whole() or (not ledger.awaited and alone(ledger.authority, sources.me)),
         "awaited": _AWAITED if ledger.awaited else "",
-        "clock": doubt_row(doubt(ledger, key, wall_ms() if request.now_ms is None else request.now_ms)),
+        "clock": doubt_row(find_clock_problem(ledger, key, wall_ms() if request.now_ms is None else request.now_ms)),
     }
 
 
@@ -78,7 +78,7 @@ def _check_may_write(ledger: Ledger, key: PublicKey, kind: str) -> Standing:
             "rank",
             "{name} is of rank {rank}; entries of kind {kind} are by {allowed}",
             name=standing.name,
-            rank=told(standing.rank),
+            rank=translatable(standing.rank),
             kind=kind,
             allowed=either(allowed),
         )
@@ -87,7 +87,9 @@ def _check_may_write(ledger: Ledger, key: PublicKey, kind: str) -> Standing:
 
 def _check_all_nodes_can_read(sources: Sources, capabilities: Sequence[str]) -> None:
     """Raise AdmissionError if a certified node lacks a capability that it needs to understand the new act."""
-    outdated = cannot_read(sources.ledger, capabilities, sources.me, sources.programs()) if capabilities else {}
+    outdated = (
+        find_nodes_lacking_any(sources.ledger, capabilities, sources.me, sources.programs()) if capabilities else {}
+    )
     if outdated:
         standings = sources.ledger.authority.standings
         raise AdmissionError(

@@ -9,7 +9,7 @@ from node.requests.views.sources import Sources
 from protocol.codec import Value
 
 
-class Desk(Sources):
+class RequestRouter(Sources):
     """Answers requests of the form {"op": name, ...}.
 
     It neither waits for the index nor opens sealed entries: `node/requests/dispatch.py` does that.
@@ -37,4 +37,4 @@ class Desk(Sources):
         return self.disclosure.disclose(request, answer, follows=follows)
 
 
-keep_moved_members(Desk)
+keep_moved_members(RequestRouter)

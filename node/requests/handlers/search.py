@@ -9,19 +9,19 @@ from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import DamagedError
 from ledger.records.view import short_id, summary
-from ledger.search.best_fit import best_fits
+from ledger.search.best_fit import find_partial_matches
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from node.api.arguments import COUNTED_MAX, LIMIT_MAX
 from node.requests.handlers.record import marked_views
-from node.requests.views.alert_chain import earlier_alerts, followers, validity
+from node.requests.views.alert_chain import earlier_alerts, later_alerts_of, validity
 from node.requests.views.rows import author_row, document_state, entry_row
 from protocol.limits import SEQ_MAX
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from ledger.search.best_fit import Fit
+    from ledger.search.best_fit import PartialMatch
     from ledger.search.index import Hit
     from ledger.search.query import Query
     from node.api.calls.imports import ImportedByOldVersionRequest, ImportedRequest
@@ -46,9 +46,9 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     total = len(search(query, COUNTED_MAX)) if request.total and len(hits) == request.limit else len(hits)
     if after >= 0:
         hits += _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})
-    partial_fits: dict[EntryId, Fit] = {}
+    partial_fits: dict[EntryId, PartialMatch] = {}
     if request.partly and len(hits) < request.limit:
-        for fit in best_fits(request.words, query, hits, request.limit - len(hits), search):
+        for fit in find_partial_matches(request.words, query, hits, request.limit - len(hits), search):
             hits.append(fit.hit)
             partial_fits[fit.hit.id] = fit
     rows: list[SearchMatch] = []
@@ -95,7 +95,7 @@ def _newly_ended_alerts(
     ended_ids = {
         alert.record
         for alert in sources.boards.documents([hit.id for hit in hits if hit.id not in listed_ids])
-        for row in followers(sources.ledger, sources.index, alert.record, alert.agency)
+        for row in later_alerts_of(sources.ledger, sources.index, alert.record, alert.agency)
         if bytes.fromhex(row["id"]) in ending_ids
     }
     return [replace(hit, matched=()) for hit in hits if hit.id in ended_ids]

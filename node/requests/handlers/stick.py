@@ -14,13 +14,15 @@ from node.home.last_seen import save_heard
 from node.requests.handlers.outbox import UnsentEntries
 from node.system.clock import wall_ms
 from protocol.stick import box_pad
-from protocol.stick_word import word_signature
+from protocol.stick_word import sign_word
 
 _KEY_AND_NUMBER: Final = Struct(">32sQ")
 _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
 
 
-def note_words(home: Home, request: StickRequest, last_heard: dict[PublicKey, int], outbox: UnsentEntries) -> None:
+def store_stick_reports(
+    home: Home, request: StickRequest, last_heard: dict[PublicKey, int], outbox: UnsentEntries
+) -> None:
     """Update `last_heard` and the outbox from what other nodes have reported on a stick, and save both."""
     for node, time_ms in _unpack_pairs(request.heard, "heard"):
         last_heard[node] = max(last_heard.get(node, 0), min(time_ms, wall_ms()))
@@ -38,7 +40,7 @@ def _unpack_pairs(packed: bytes | None, name: str) -> list[tuple[PublicKey, int]
     return list(_KEY_AND_NUMBER.iter_unpack(packed))
 
 
-def use_key(signer: SigningKey, network_id: bytes, request: StickKeyRequest) -> bytes | None:
+def use_key_for_stick(signer: SigningKey, network_id: bytes, request: StickKeyRequest) -> bytes | None:
     """Return the pad of the node's box on a stick, or its signature on a report. Neither is of any other use.
 
     Returns None if the ephemeral key is not a usable key.
@@ -46,7 +48,7 @@ def use_key(signer: SigningKey, network_id: bytes, request: StickKeyRequest) -> 
     if request.ephemeral is not None and len(request.ephemeral) == 32:
         return box_pad(signer, network_id, request.ephemeral)
     if request.digest is not None and len(request.digest) == 32:
-        return word_signature(signer, network_id, request.digest)
+        return sign_word(signer, network_id, request.digest)
     raise UsageError("{name} is {size} bytes", name="ephemeral, digest", size=32)
 
 

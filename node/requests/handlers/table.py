@@ -9,7 +9,7 @@ from functools import cache
 from typing import Final
 
 from node.api.request import Handler
-from node.api.table import row_of
+from node.api.table import spec_of
 from node.requests.views.sources import Sources
 
 _Table = list[tuple[str, Handler[Sources]]]
@@ -17,7 +17,7 @@ _Table = list[tuple[str, Handler[Sources]]]
 
 def find_handler(op: str) -> Handler[Sources] | None:
     """Return the function that checks a request and answers it; None if the ledger alone cannot answer `op`."""
-    subject = row_of(op).subject
+    subject = spec_of(op).subject
     return _load_subject(subject)[op] if subject else None
 
 

@@ -49,7 +49,7 @@ def waiting(sources: Sources, request: WaitingRequest) -> WaitingAnswer:
     if request.given:
         for exhibit in map(boards.exhibit_row, boards.documents(boards.ids("evidence", "pending"))):
             may_be_listed = request.why or not exhibit["marked"]  # to whom it was given is part of its content
-            if may_be_listed and given_to(exhibit, request.given) and exhibit not in outgoing:
+            if may_be_listed and pending_gives_to(exhibit, request.given) and exhibit not in outgoing:
                 incoming.append(exhibit)
     return {"rows": incoming[:ROWS_MAX] + outgoing[:ROWS_MAX], "total": len(incoming) + len(outgoing), "now_ms": now_ms}
 
@@ -87,7 +87,7 @@ def pending_gives(row: ExhibitRow) -> list[CustodyStep]:
     return [move["give"] for move in row.get("moves") or () if move["take"] is None]
 
 
-def given_to(row: ExhibitRow, takers: Iterable[str]) -> list[CustodyStep]:
+def pending_gives_to(row: ExhibitRow, takers: Iterable[str]) -> list[CustodyStep]:
     """Return the pending steps by which an exhibit was given to one of these units or officers."""
     folded_takers = {fold(name) for name in takers if name}
     return [give for give in pending_gives(row) if fold(str(give.get("to"))) in folded_takers]

@@ -17,18 +17,18 @@ from ledger.compartments.encryption import prepare
 from ledger.compartments.key_repair import Draft
 from ledger.compartments.teams import entries
 from ledger.entries.ledger import Arrived, Ledger
-from ledger.hits.clerk import Clerk
-from ledger.hits.desks import DESK, AgencyDesk, desks_of
-from ledger.hits.letters import Letter
-from ledger.hits.papers import Papers, papers_of
+from ledger.hits.clerk import DeskWorker
+from ledger.hits.desks import DESK, AgencyDesk, find_desks
+from ledger.hits.letters import OutgoingHitMessage
+from ledger.hits.papers import HitMessages, select_hit_messages
 from ledger.hits.reports import GATHER_MS
 from ledger.hits.turns import DeskTurn
 from node.api.arguments import Request
 from node.requests.sealed.hit_rows import hits_view
-from node.requests.sealed.reader import Reach, SealedReader
+from node.requests.sealed.reader import ReaderSnapshot, SealedReader
 from node.requests.views.reader_names import spaces_for
 from protocol.compartment import hit_definition, is_for_hits
-from protocol.hit import HIT_KINDS, encode_hit, kind_of
+from protocol.hit import HIT_KINDS, encode_hit, hit_kind_of
 from protocol.sealed_body import contents
 
 
@@ -46,7 +46,7 @@ class HitDesk:
         self._reader = reader
         self._turn: DeskTurn | None = None
         self._desks: tuple[object, dict[str, AgencyDesk]] = (None, {})  # (what they were derived from, the desks)
-        self._clerk: tuple[object, Clerk] | None = None
+        self._clerk: tuple[object, DeskWorker] | None = None
         self._entries_seen = 0  # how many of the decrypted entries the clerk has got
         self._undefined: list[Arrived] = []  # decrypted, but their compartment's definition has not arrived
 
@@ -89,7 +89,7 @@ class HitDesk:
             return {"busy": True}
         return hits_view(clerk, officer or reach.ring.public, request, now_ms)
 
-    def _arrivals_for_officer(self, reach: Reach, desk: AgencyDesk, officer: PublicKey) -> list[int]:
+    def _arrivals_for_officer(self, reach: ReaderSnapshot, desk: AgencyDesk, officer: PublicKey) -> list[int]:
         """Return the arrivals of all entries between an officer and the desk, or [] if the node decrypts them all."""
         catalogue = reach.catalogue
         desk_spaces = (
@@ -104,7 +104,7 @@ class HitDesk:
         decrypted = reach.opened.records.items.values() if undecrypted else ()
         return sorted(undecrypted + [arrived.arrival for arrived in decrypted if arrived.space in spaces])
 
-    def _current_desks(self, reach: Reach) -> dict[str, AgencyDesk]:
+    def _current_desks(self, reach: ReaderSnapshot) -> dict[str, AgencyDesk]:
         """Return each agency's desk. The result is cached until the people or a certifier's log change."""
         ledger, members = _ledger_of(reach), reach.catalogue.people
         certifiers = (
@@ -114,10 +114,10 @@ class HitDesk:
         if basis != self._desks[0]:
             desk_entries = entries(ledger, DESK)
             is_complete = all(entry.body is not None for entry in desk_entries)  # otherwise look again next time
-            self._desks = (basis if is_complete else None), desks_of(members, desk_entries)
+            self._desks = (basis if is_complete else None), find_desks(members, desk_entries)
         return self._desks[1]
 
-    def _update_clerk(self, reach: Reach) -> Clerk | None:
+    def _update_clerk(self, reach: ReaderSnapshot) -> DeskWorker | None:
         """Give the newly decrypted entries to the clerk of this node's agency and return it; None if it has no desk."""
         members, desks = reach.catalogue.people, self._current_desks(reach)
         standing = members.authority.of(reach.ring.public)
@@ -126,7 +126,7 @@ class HitDesk:
             return None
         basis = reach.opened, members, desks
         if self._clerk is None or self._clerk[0] != basis:
-            self._clerk = basis, Clerk(Papers(standing.agency, desks, members))
+            self._clerk = basis, DeskWorker(HitMessages(standing.agency, desks, members))
             self._entries_seen = 0
             self._undefined = []
         decrypted = reach.opened.records.items
@@ -134,17 +134,17 @@ class HitDesk:
         new_entries = [*self._undefined, *(arrived for arrived in unseen if arrived.entry.kind in HIT_KINDS)]
         self._entries_seen = len(decrypted)
         self._undefined = [arrived for arrived in new_entries if arrived.space not in reach.catalogue.definitions]
-        self._clerk[1].papers.take(papers_of(reach.catalogue, new_entries))
+        self._clerk[1].papers.take(select_hit_messages(reach.catalogue, new_entries))
         return self._clerk[1]
 
 
-def _ledger_of(reach: Reach) -> Ledger:
+def _ledger_of(reach: ReaderSnapshot) -> Ledger:
     ledger = reach.opened.ledger.beside
     assert ledger is not None, "a node opens what stands in its ledger"
     return ledger
 
 
-def _seal_letters(reach: Reach, letters: list[Letter], entropy: Entropy) -> list[Draft]:
+def _seal_letters(reach: ReaderSnapshot, letters: list[OutgoingHitMessage], entropy: Entropy) -> list[Draft]:
     """Return the drafts for these letters, up to and including the first compartment that needs a new key.
 
     The others wait for the next round, because the catalogue must have that key first.
@@ -154,7 +154,7 @@ def _seal_letters(reach: Reach, letters: list[Letter], entropy: Entropy) -> list
         pen = prepare(reach.catalogue, reach.ring, hit_definition(readers), entropy)
         drafts += [
             *pen.drafts,
-            *(pen.seal(contents(kind_of(letter.body), (), encode_hit(letter.body))) for letter in group),
+            *(pen.seal(contents(hit_kind_of(letter.body), (), encode_hit(letter.body))) for letter in group),
         ]
         if pen.drafts:
             break

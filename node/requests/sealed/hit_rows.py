@@ -7,10 +7,10 @@ from typing import Final, cast
 
 from keys.errors import UsageError
 from keys.signing import PublicKey
-from ledger.hits.clerk import Clerk
+from ledger.hits.clerk import DeskWorker
 from ledger.hits.forms import read_selector
-from ledger.hits.papers import OwnTarget, Papers
-from ledger.hits.standing import TargetStanding, standing_of, standings
+from ledger.hits.papers import HitMessages, OwnTarget
+from ledger.hits.standing import TargetStatus, get_target_status, list_target_statuses
 from node.api.arguments import Request, ids_in
 from node.api.calls.hits import HitAgencyRow, HitApprovalRow, HitAskerRow, HitsAnswer, HitTargetRow
 from node.requests.views.rows import author_row
@@ -25,7 +25,7 @@ _DEFAULT_LIMIT: Final = 500
 _ID_DIGITS_MIN: Final = 6
 
 
-def hits_view(clerk: Clerk, key: PublicKey, request: Request, now_ms: int) -> dict[str, Value]:
+def hits_view(clerk: DeskWorker, key: PublicKey, request: Request, now_ms: int) -> dict[str, Value]:
     """Return the targets that a key may read, with the most recent activity last. The clerk must have compared all.
 
     `request` has the arguments of `HitsRequest`. "total" counts the targets beyond its limit too. For a member of the
@@ -35,9 +35,11 @@ def hits_view(clerk: Clerk, key: PublicKey, request: Request, now_ms: int) -> di
     own_grantees = set(papers.who.grantees(key))
     at_desk = key in papers.desk.members
     if ids is not None and not request.get("news"):
-        targets = [standing_of(papers, papers.targets[target_id]) for target_id in ids if target_id in papers.targets]
+        targets = [
+            get_target_status(papers, papers.targets[target_id]) for target_id in ids if target_id in papers.targets
+        ]
     else:
-        targets = standings(papers, clerk.reporter.inquiries(now_ms) if at_desk else ())
+        targets = list_target_statuses(papers, clerk.reporter.inquiries(now_ms) if at_desk else ())
     targets = [standing for standing in targets if not own_grantees.isdisjoint(standing.target.readers)]
     if request.get("news"):
         awaited = set(ids or ())
@@ -61,12 +63,12 @@ def hits_view(clerk: Clerk, key: PublicKey, request: Request, now_ms: int) -> di
     return cast("dict[str, Value]", answer)
 
 
-def _last_activity_ms(standing: TargetStanding) -> int:
+def _last_activity_ms(standing: TargetStatus) -> int:
     """Return when a target was written or last asked about, whichever is later."""
     return max(standing.target.from_ms, *(asker.time_ms for asker in standing.askers), 0)
 
 
-def _filter_by_words(targets: Iterable[TargetStanding], words: str) -> list[TargetStanding]:
+def _filter_by_words(targets: Iterable[TargetStatus], words: str) -> list[TargetStatus]:
     """Return the targets for which `words` is a selector, the telephone words of an asker, or the start of an id."""
     forms, phone_words, id_prefix = set[str](), b"", words.lower() if len(words) >= _ID_DIGITS_MIN else "-"
     with suppress(UsageError):
@@ -85,7 +87,7 @@ def _filter_by_words(targets: Iterable[TargetStanding], words: str) -> list[Targ
     ]
 
 
-def _target_row(papers: Papers, standing: TargetStanding) -> HitTargetRow:
+def _target_row(papers: HitMessages, standing: TargetStatus) -> HitTargetRow:
     target, body = standing.target, standing.target.body
     answers: list[HitAgencyRow] = [
         {
@@ -142,11 +144,11 @@ def _describe_selector(selector: Selector) -> str:
     return f"{selector.text} [{'; '.join(selector.forms)}]"
 
 
-def _approval_rows(clerk: Clerk, key: PublicKey, now_ms: int) -> list[HitApprovalRow]:
+def _approval_rows(clerk: DeskWorker, key: PublicKey, now_ms: int) -> list[HitApprovalRow]:
     """Return what waits for a second person: each silent target, and what exceeds the quota of an officer or agency."""
     papers, rows = clerk.papers, list[HitApprovalRow]()
     groups: dict[tuple[str, bytes], list[OwnTarget]] = defaultdict(list)
-    for target in clerk.sort_targets(now_ms)[1]:
+    for target in clerk.partition_targets(now_ms)[1]:
         groups[papers.name_of(target.author), target.id if target.is_silent else b""].append(target)
     for (name, silent), targets in groups.items():
         selectors = [selector for target in targets for selector in target.body.selectors]

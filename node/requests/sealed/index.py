@@ -1,6 +1,6 @@
 """The entries that one key decrypts, as a small in-memory ledger with its own search index.
 
-    opened = Opened(InMemory(charter_file, charter, authority))
+    opened = DecryptedIndex(InMemory(charter_file, charter, authority))
     opened.decrypt(catalogue, ring, sealed_entries)
     opened.answer({"op": "find", "words": "geroin"})
 
@@ -18,7 +18,7 @@ from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived
-from ledger.hits.companions import companions
+from ledger.hits.companions import find_entries_erased_together
 from ledger.records.document import Document
 from ledger.records.view import author_view, document_view, entry_view, short_id
 from ledger.search.index import HISTORY_MAX, Hit, Index
@@ -30,9 +30,9 @@ from ledger.search.sqlite.projection import MemoryIndex
 from node.api.calls.news import NewsRequest
 from node.api.request import as_value
 from node.requests.handlers.record import marked_views
-from node.requests.handlers.router import Desk
-from node.requests.sealed.open_records import OpenRecords
-from node.requests.views.alert_chain import followers
+from node.requests.handlers.router import RequestRouter
+from node.requests.sealed.open_records import DecryptedRecords
+from node.requests.views.alert_chain import later_alerts_of
 from node.requests.views.boards import receipts_due
 from node.requests.views.news import News
 from node.requests.views.same_event import Events, indexed
@@ -116,16 +116,16 @@ class _Index(MemoryIndex):
             yield from self._plain.changed(records)
 
 
-class Opened:
+class DecryptedIndex:
     """An index of decrypted entries that answers requests about them.
 
     `me` is the key from whose unit's point of view rows are built, and `plain` is the index of the plain records.
-    `in_plain` looks up the plain reports of the same seizures, if that is possible. `viewers` has the keys of those who
-    get the answers: a withdrawn record is shown only if all of them belong to its agency.
+    `decrypt_entry` looks up the plain reports of the same seizures, if that is possible. `viewers` has the keys of
+    those who get the answers: a withdrawn record is shown only if all of them belong to its agency.
     """
 
     def __init__(self, ledger: InMemory, me: PublicKey | None = None, plain: Index | None = None) -> None:
-        self.records = OpenRecords()
+        self.records = DecryptedRecords()
         self.viewers = frozenset([] if me is None else [me])
         self.hidden = frozenset[EntryId]()
         self.in_plain: Events | None = indexed(plain) if plain is not None else None
@@ -137,7 +137,7 @@ class Opened:
     def _start_index(self, ledger: InMemory) -> None:
         self.ledger = ledger
         self._index = _Index(ledger, self._plain)
-        self.desk = Desk(ledger, self._index, self._me)
+        self.desk = RequestRouter(ledger, self._index, self._me)
         self.desk.searched.elsewhere = self._counted_in_plain
         self._receipts_cursor = -1  # the position up to which `receipts_due` has looked
 
@@ -223,7 +223,7 @@ class Opened:
         answer, alerts = self._answer(question), question.get("alerts")
         if isinstance(answer, dict) and isinstance(alerts, dict):
             answer["followers"] = {
-                alert: cast("Value", followers(self.ledger, self._index, bytes.fromhex(alert), str(agency)))
+                alert: cast("Value", later_alerts_of(self.ledger, self._index, bytes.fromhex(alert), str(agency)))
                 for alert, agency in alerts.items()
             }
         return answer
@@ -255,7 +255,7 @@ class Opened:
     def _erased_with(self, record: EntryId) -> Value:
         """Return the entries that are erased with a record or target: its steps, its targets and their questions."""
         steps = filter(None, map(self.ledger.opened, self._index.steps_of(record, HISTORY_MAX)))
-        hit_entries = companions(self.ledger.authority, self.records.items.values(), record)
+        hit_entries = find_entries_erased_together(self.ledger.authority, self.records.items.values(), record)
         return [
             {"id": entry_id.hex(), "agency": author_view(self.ledger.authority, key)["agency"]}
             | ({"hit": True} if entry_id in hit_entries else {})

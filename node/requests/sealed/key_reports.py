@@ -7,7 +7,7 @@ from typing import Final
 from keys.signing import PublicKey
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.holders import Envelope, Holders
-from ledger.compartments.lists import crossings, members_of, named_lists
+from ledger.compartments.lists import find_list_conflicts, find_named_lists, members_of
 from ledger.compartments.people import People
 from ledger.compartments.scope import effective_changes
 from node.api.calls.rows import KeysAwaited
@@ -93,7 +93,7 @@ def crossings_view(catalogue: Catalogue, agency: PublicKey | None) -> list[Cross
     """Return the conflicting changes of all lists of readers in which somebody of an agency took part."""
     if not agency:
         return []
-    return [row for definition in named_lists(catalogue) for row in crossing_rows(catalogue, definition, agency)]
+    return [row for definition in find_named_lists(catalogue) for row in crossing_rows(catalogue, definition, agency)]
 
 
 def crossing_rows(
@@ -111,7 +111,7 @@ def crossing_rows(
             "added_by": author_row(members.authority, crossing.addition.author),
             "removed_by": author_row(members.authority, crossing.removal.author),
         }
-        for crossing in crossings(catalogue, definition)
+        for crossing in find_list_conflicts(catalogue, definition)
         if agency in (None, members.agency(crossing.addition.author), members.agency(crossing.removal.author))
     ]
 
@@ -120,7 +120,7 @@ def list_news_view(catalogue: Catalogue, key: PublicKey) -> list[ListChange]:
     """Return, for each list, the latest change that put a key on it or took it off, unless that key made it."""
     members, rows = catalogue.people, list[ListChange]()
     own_grantees = members.grantees(key)
-    for definition in named_lists(catalogue):
+    for definition in find_named_lists(catalogue):
         is_on = not set(own_grantees).isdisjoint(members_of(catalogue, definition))
         changes = [
             change

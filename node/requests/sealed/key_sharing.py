@@ -11,19 +11,19 @@ from typing import Final, NamedTuple
 
 from keys.entropy import Entropy
 from keys.signing import PublicKey
-from ledger.compartments.audiences import Audiences, audiences_of, hand_over
+from ledger.compartments.audiences import Audiences, draft_grants, find_audiences
 from ledger.compartments.catalogue import Catalogue, GrantEntry
-from ledger.compartments.encryption import Pen, key_of_body, prepare_any
+from ledger.compartments.encryption import Encryptor, find_body_key, prepare_for_any_writer
 from ledger.compartments.key_repair import Draft
 from ledger.compartments.ring import Ring
-from node.requests.sealed.index import Opened
+from node.requests.sealed.index import DecryptedIndex
 from protocol.compartment import Space
 from protocol.entry import Entry, EntryId
 
 _RESTRICTED: Final = frozenset({"H1", "H2"})
 
 
-class Debt(NamedTuple):
+class UnsharedKeys(NamedTuple):
     """The entries of a shared record whose keys one audience lacks. `tell` is the grant that shared it."""
 
     audiences: Audiences
@@ -37,12 +37,12 @@ class Debt(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Courier:
+class KeyDistributor:
     """Shares the keys of the entries that one ring decrypts. `sealed` looks up an entry as it was signed."""
 
     held: Catalogue
     ring: Ring
-    opened: Opened
+    opened: DecryptedIndex
     sealed: Callable[[EntryId], Entry | None]
 
     def restricted_to(self, record: EntryId) -> PublicKey | None:
@@ -56,16 +56,16 @@ class Courier:
         """Return who reads a sealed record; None if the record or its compartment's definition has not arrived."""
         entry = self.sealed(record)
         home = self.held.definitions.get(Space(entry.space or b"")) if entry is not None else None
-        return None if home is None else audiences_of(self.held, record, home, self.restricted_to(record))
+        return None if home is None else find_audiences(self.held, record, home, self.restricted_to(record))
 
-    def debts(self) -> Iterator[Debt]:
+    def debts(self) -> Iterator[UnsharedKeys]:
         """Yield the missing keys that this ring's owner can supply. Cost: O(steps and grants of shared records)."""
         for record in sorted(self.held.grants.keys() & self.opened.records.items.keys()):
             audiences = self.audiences(record)
             if audiences is not None and audiences.admits(self.ring.public):
                 for space, tell in audiences.tells.items():
                     if unshared_ids := audiences.owed(space, self.entries(record, tell.author)):
-                        yield Debt(audiences, tell, unshared_ids)
+                        yield UnsharedKeys(audiences, tell, unshared_ids)
 
     def entries(self, record: EntryId, teller: PublicKey) -> list[EntryId]:
         """Return the entries that are shared along with a record.
@@ -75,7 +75,7 @@ class Courier:
         records, members = self.opened.records, self.held.people
         chain = [record] if records.is_withdrawn(members.authority, record) else records.with_sequels(record)
         chain = [chained for chained in chain if self.restricted_to(chained) in (None, members.agency(teller))]
-        return [entry for chained in chain for entry in records.to_hand_on(members.authority, chained)]
+        return [entry for chained in chain for entry in records.entries_to_share(members.authority, chained)]
 
     def admits(self, record: EntryId) -> bool:
         """Return whether this ring's owner is a reader of a decrypted record now, or of the alert that it updates."""
@@ -87,18 +87,20 @@ class Courier:
             audiences is not None and audiences.admits(self.ring.public) for audiences in map(self.audiences, records)
         )
 
-    def pay(self, debts: Iterable[Debt], entropy: Entropy) -> list[Draft]:
+    def pay(self, debts: Iterable[UnsharedKeys], entropy: Entropy) -> list[Draft]:
         """Return the entries to sign, in order, that supply the keys of these debts."""
-        pens, drafts = dict[Space, Pen](), list[Draft]()
+        pens, drafts = dict[Space, Encryptor](), list[Draft]()
         for audiences, tell, entries in debts:
             if keys := self.keys(entries):
                 if tell.space not in pens:
-                    pens[tell.space] = prepare_any(self.held, self.ring, self.held.definitions[tell.space], entropy)
+                    pens[tell.space] = prepare_for_any_writer(
+                        self.held, self.ring, self.held.definitions[tell.space], entropy
+                    )
                     drafts += pens[tell.space].drafts
-                drafts += hand_over(pens[tell.space], audiences.record, keys, tell.id)
+                drafts += draft_grants(pens[tell.space], audiences.record, keys, tell.id)
         return drafts
 
     def keys(self, entries: Iterable[EntryId]) -> dict[EntryId, bytes]:
         """Return the key of each of these entries that this ring can decrypt."""
         rows = [entry for entry in map(self.sealed, entries) if entry is not None and entry.body is not None]
-        return {row.id: key.key for row in rows if (key := key_of_body(self.held, self.ring, row)) is not None}
+        return {row.id: key.key for row in rows if (key := find_body_key(self.held, self.ring, row)) is not None}

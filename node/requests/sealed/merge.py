@@ -1,7 +1,7 @@
 """Merges the answer about plain records with the answer about decrypted ones (`index.py`).
 
     sealed_question = question(request, plain)  # None if the decrypted entries can add nothing
-    answer = joined(request, plain, {"answer": opened.answer(sealed_question), "unread": 3})
+    answer = merge_answer(request, plain, {"answer": opened.answer(sealed_question), "unread": 3})
 
 A node merges the entries that are sealed for it, and an officer's program those that only the officer's key decrypts.
 Rows that were sealed say "sealed": true. "sealed_unread" says how many sealed entries nobody here can read.
@@ -20,8 +20,8 @@ from node.api.arguments import Request
 from node.api.calls.rows import EntryView, KeysAwaited, LinkRow, RecordRow, RelatedAlert, SealedAccess, SealedCoverage
 from node.api.masking import content_rows
 from node.api.request import as_value
-from node.requests.views.alert_chain import last_word_first
-from node.requests.views.boards import note_meeting
+from node.requests.views.alert_chain import decisive_alerts_first
+from node.requests.views.boards import note_overlap
 from protocol.codec import Value
 from protocol.ids import EntryId
 
@@ -100,7 +100,7 @@ def sealed_subject(sealed_question: Mapping[str, Value]) -> EntryId | None:
     )
 
 
-def joined(request: Mapping[str, Value], plain: Value, read: Mapping[str, Value]) -> Value:
+def merge_answer(request: Mapping[str, Value], plain: Value, read: Mapping[str, Value]) -> Value:
     """Return the plain answer merged with `read`, which is the `SealedResult` for its `question`."""
     sealed = cast("SealedResult", read)
     _add_sealed_followers(request, plain, sealed)
@@ -116,7 +116,7 @@ def _add_sealed_followers(request: Request, plain: Value, sealed: SealedResult) 
     for alert in _alerts_in(request, plain):
         later_alerts = [later for alert_id in _chain_ids(alert) for later in _flag_sealed(followers.get(alert_id))]
         if later_alerts:
-            alert["followed_by"] = last_word_first([*alert.get("followed_by", ()), *later_alerts])
+            alert["followed_by"] = decisive_alerts_first([*alert.get("followed_by", ()), *later_alerts])
 
 
 def _alerts_in(request: Request, answer: Value) -> list[RecordRow]:
@@ -382,7 +382,7 @@ def _note_overlaps(plain_rows: list[OperationRow], sealed_rows: list[OperationRo
         for sealed_row, sealed_area in sealed_areas:
             is_other_unit = sealed_row["lead_unit"] != plain_row["lead_unit"]
             if plain_area and sealed_area and is_other_unit and plain_area.meets(sealed_area):
-                note_meeting(plain_row, sealed_row)
+                note_overlap(plain_row, sealed_row)
 
 
 def _merge_by_time(plain_rows: list[_Row], sealed_rows: list[_Row]) -> list[_Row]:

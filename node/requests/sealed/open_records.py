@@ -12,7 +12,7 @@ from protocol.body import Step, encode_record, parse_record, parse_step
 from protocol.entry import EntryId
 
 
-class OpenRecords:
+class DecryptedRecords:
     """All entries that one key has decrypted, including those that must not be shown."""
 
     def __init__(self) -> None:
@@ -61,7 +61,7 @@ class OpenRecords:
             unvisited += new_ids
         return sorted(chain)
 
-    def to_hand_on(self, authority: Authority, record: EntryId) -> list[EntryId]:
+    def entries_to_share(self, authority: Authority, record: EntryId) -> list[EntryId]:
         """Return the entries that a record's audiences should get.
 
         For a withdrawn record, those are only the retractions.

@@ -19,23 +19,30 @@ from typing import Final, NamedTuple
 from keys.entropy import Entropy, system_entropy
 from keys.errors import DamagedError, FormatError, LocalError
 from keys.signing import PublicKey, SigningKey
-from ledger.compartments.catalogue import Catalogue, hold
-from ledger.compartments.encryption import NoWriterError, Unread, prepare, prepare_any, read_sealed
+from ledger.compartments.catalogue import Catalogue, empty_catalogue
+from ledger.compartments.encryption import NoWriterError, Unread, prepare, prepare_for_any_writer, read_sealed
 from ledger.compartments.holders import Envelope, Holders, envelope_of
-from ledger.compartments.key_repair import WAIT_MS, Draft, Lack, help_out, lacks, wanting
+from ledger.compartments.key_repair import (
+    WAIT_MS,
+    Draft,
+    MissingKey,
+    draft_missing_keys,
+    list_members_without_key,
+    schedule_missing_keys,
+)
 from ledger.compartments.people import People, people
 from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
-from ledger.compartments.shared_node import other_users, unshown_spaces
+from ledger.compartments.shared_node import find_hidden_spaces, find_other_agency_users
 from ledger.entries.eraser import ErasedText, file_of
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived, Ledger
-from ledger.entries.rows import Kept
+from ledger.entries.rows import StoredEntry
 from ledger.search.index import Index
 from ledger.search.sqlite.index_rows import SEALING
 from node.api.calls.sealed import UnreadForAnswer
 from node.api.request import as_value
-from node.requests.sealed.index import Opened
+from node.requests.sealed.index import DecryptedIndex
 from node.requests.sealed.key_reports import (
     awaited_view,
     crossings_view,
@@ -43,8 +50,8 @@ from node.requests.sealed.key_reports import (
     list_news_view,
     sole_readers_view,
 )
-from node.requests.sealed.key_sharing import Courier, Debt
-from node.requests.views.reader_names import DefiningEntry, access_view, handed_to, spaces_for
+from node.requests.sealed.key_sharing import KeyDistributor, UnsharedKeys
+from node.requests.views.reader_names import DefiningEntry, access_view, granted_entries, spaces_for
 from node.requests.views.rows import author_row
 from node.requests.views.sealed_rows import first_forks, stretches
 from protocol.codec import Value
@@ -52,7 +59,7 @@ from protocol.compartment import Definition, Space, is_for_hits, parse_readers
 from protocol.compartment import definition as definition_of
 from protocol.entry import EntryId
 from protocol.sealed_body import contents
-from protocol.sealed_keys import Known
+from protocol.sealed_keys import KnownPosition
 
 _PAGE_ENTRIES: Final = 1000  # read from the index at a time
 _DECRYPT_BATCH: Final = 500  # entries, which take 50 ms
@@ -60,7 +67,7 @@ _WRITER_GRACE_MS: Final = 10_000  # for the writer of a step to share its key, b
 _EPOCH: Final = slice(1, 17)  # the bytes of a sealed body that name its key
 
 
-class Reach(NamedTuple):
+class ReaderSnapshot(NamedTuple):
     """A snapshot of a `SealedReader`.
 
     `closed` has the arrivals of the undecrypted entries, by compartment and epoch. `is_whole` is True if no indexed
@@ -69,7 +76,7 @@ class Reach(NamedTuple):
 
     catalogue: Catalogue
     ring: Ring
-    opened: Opened
+    opened: DecryptedIndex
     closed: Mapping[tuple[Space, bytes], Mapping[EntryId, int]]
     is_whole: bool
 
@@ -84,13 +91,13 @@ class SealedReader:
         self._basis: tuple[object, Mapping[PublicKey, int]] = (None, {})  # the authority and cuts behind the catalogue
         self._catalogue: Catalogue | None = None
         self._keys_checked_for: Catalogue | None = None  # the catalogue at the last search for our keys
-        self._index: Opened | None = None
+        self._index: DecryptedIndex | None = None
         self._erasure_count = 0  # `Ledger.emptied` at the last check
         self._lacks_checked_for: Catalogue | None = None  # the catalogue at the last check of who lacks keys
-        self._lacks: Sequence[Lack] = ()
+        self._lacks: Sequence[MissingKey] = ()
         self._lacking_since_ms: dict[tuple[Space, bytes], int] = {}  # when each missing key was first noticed
-        self._unknown_places: set[Known] = set()  # log positions that `keys` entries name, not stored yet
-        self._debts: Sequence[Debt] = ()
+        self._unknown_places: set[KnownPosition] = set()  # log positions that `keys` entries name, not stored yet
+        self._debts: Sequence[UnsharedKeys] = ()
         self._hidden_spaces = frozenset[Space]()  # at a joint team's node: those that are not for the whole team
         self._visible_spaces = frozenset[Space]()
         self._cached_holders: Holders | None = None
@@ -119,7 +126,7 @@ class SealedReader:
             self._catalogue = self._register_rows(catalogue, rows)
             return True
         if self._keys_checked_for is not catalogue:
-            self._hidden_spaces = unshown_spaces(catalogue, self._me)
+            self._hidden_spaces = find_hidden_spaces(catalogue, self._me)
             visible_before = self._visible_spaces
             self._visible_spaces = frozenset(catalogue.epochs.keys() - self._hidden_spaces)
             if not visible_before.isdisjoint(self._hidden_spaces):  # a new team member may not see what is decrypted
@@ -158,7 +165,7 @@ class SealedReader:
             return False
         return bool(open_all(catalogue, self._ring, _load_entries(ledger, [arrival]), self._hidden_spaces))
 
-    def _next_rows(self, ledger: Ledger) -> list[Kept]:
+    def _next_rows(self, ledger: Ledger) -> list[StoredEntry]:
         """Return the next page of new rows or, if there are none, rows whose missing bodies have arrived since."""
         while arrivals := self._search.sealed(self._cursor, _PAGE_ENTRIES):
             rows = _rows_at(ledger, arrivals)
@@ -173,7 +180,7 @@ class SealedReader:
             self._basis_token = system_entropy(16)
         return completed
 
-    def _register_rows(self, catalogue: Catalogue, rows: Sequence[Kept]) -> Catalogue:
+    def _register_rows(self, catalogue: Catalogue, rows: Sequence[StoredEntry]) -> Catalogue:
         """Sort new rows into the lists of undecrypted and withheld entries.
 
         Return the catalogue with their keys added.
@@ -193,7 +200,7 @@ class SealedReader:
                         )
         return catalogue.with_rows(rows)
 
-    def _refresh_readers(self, ledger: Ledger) -> tuple[Catalogue, Opened]:
+    def _refresh_readers(self, ledger: Ledger) -> tuple[Catalogue, DecryptedIndex]:
         """Return the catalogue and the index, after rebuilding them if acts, forks or cutoffs have changed.
 
         A rebuild costs 5 us for each sealed entry, plus indexing them all if any has started or stopped counting.
@@ -214,21 +221,21 @@ class SealedReader:
             self._basis = ledger.authority, cuts
             return catalogue, index
         self._restart_scan()
-        catalogue = hold(ledger.network_id, members)
+        catalogue = empty_catalogue(ledger.network_id, members)
         disputed: dict[EntryId, bool] = {}
         while rows := self._next_rows(ledger):
             catalogue = self._register_rows(catalogue, rows)
             disputed |= {row.id: row.disputed for row in rows if row.kind == "sealed"}
         self._catalogue, self._index = (
             catalogue,
-            self._update_disputed(ledger, disputed, other_users(members, self._me) | {self._me}),
+            self._update_disputed(ledger, disputed, find_other_agency_users(members, self._me) | {self._me}),
         )
         self._basis = ledger.authority, ledger.cuts
         return catalogue, self._index
 
     def _update_disputed(
         self, ledger: Ledger, disputed: Mapping[EntryId, bool], viewers: frozenset[PublicKey]
-    ) -> Opened:
+    ) -> DecryptedIndex:
         """Return the index of the decrypted entries, built again if any of them has started or stopped counting."""
         decrypted = self._index.records.items.values() if self._index is not None else ()
         if self._index is not None and all(disputed.get(arrived.entry.id) == arrived.disputed for arrived in decrypted):
@@ -236,7 +243,7 @@ class SealedReader:
             self._index.take(())  # a viewer may have changed agency, which changes what is hidden
             return self._index
         memory = InMemory(ledger.charter_file, ledger.charter, ledger.authority, beside=ledger)
-        index = Opened(memory, self._me, self._search)
+        index = DecryptedIndex(memory, self._me, self._search)
         index.viewers = viewers
         remaining = [
             replace(arrived, disputed=disputed[arrived.entry.id])
@@ -276,7 +283,7 @@ class SealedReader:
             )
         return sealed_result | {"answer": self._index.answer(question)}
 
-    def reach(self) -> Reach:
+    def reach(self) -> ReaderSnapshot:
         """Return what is decrypted and what is not, for the desk (`hit_desk.py`)."""
         courier = self._courier
         is_whole = (
@@ -284,7 +291,7 @@ class SealedReader:
             and not self._decryptable
             and not self._search.sealed(self._cursor, 1)
         )
-        return Reach(courier.held, self._ring, courier.opened, self._undecrypted, is_whole)
+        return ReaderSnapshot(courier.held, self._ring, courier.opened, self._undecrypted, is_whole)
 
     def _describe_access(self, entry_id: EntryId) -> Value:
         """Return the `SealedAccess` of a sealed entry: who reads it, and who still holds its key.
@@ -307,10 +314,10 @@ class SealedReader:
         return as_value(access_view(self._holders, envelope_of(entry), audiences, self._defining_entries.get(space)))
 
     @property
-    def _courier(self) -> Courier:
+    def _courier(self) -> KeyDistributor:
         assert self._catalogue is not None, "it follows before it answers"
         assert self._index is not None
-        return Courier(self._catalogue, self._ring, self._index, self._index.ledger.sealed)
+        return KeyDistributor(self._catalogue, self._ring, self._index, self._index.ledger.sealed)
 
     @property
     def _holders(self) -> Holders:
@@ -324,7 +331,7 @@ class SealedReader:
             return
         # Entries about hits are left to `hit_desk.py`.
         spaces = {space for space, _ in self._undecrypted if not self._is_for_hits(space)}
-        own_spaces, shared_ids = spaces_for(self._catalogue, key, spaces), handed_to(self._catalogue, key)
+        own_spaces, shared_ids = spaces_for(self._catalogue, key, spaces), granted_entries(self._catalogue, key)
         for (space, epoch), arrivals in self._undecrypted.items():
             if space in own_spaces:
                 yield space, epoch, arrivals
@@ -397,7 +404,7 @@ class SealedReader:
             return None
         list_hashes = set[bytes]()
         for key, space, body in texts:
-            row = Kept(0, EntryId(b""), key, 0, "sealed", 0, (), space, body, disputed=False, forked=False)
+            row = StoredEntry(0, EntryId(b""), key, 0, "sealed", 0, (), space, body, disputed=False, forked=False)
             content = read_sealed(self._catalogue, self._ring, row)
             if not isinstance(content, Unread) and content.kind == "step":
                 list_hash = file_of(content.body)
@@ -418,7 +425,7 @@ class SealedReader:
         is_guest = any(
             audiences and audiences.home == home and self._me in audiences.people for audiences in shared_audiences
         )
-        prepare_pen = prepare_any if is_guest else prepare
+        prepare_pen = prepare_for_any_writer if is_guest else prepare
         own_definitions = [definition_of([circle]) for circle in catalogue.people.circles(self._me)[:1]]
         for definition in (*filter(None, [home]), *own_definitions):
             with suppress(NoWriterError):
@@ -436,7 +443,7 @@ class SealedReader:
         if self._catalogue is None:
             return [], None
         if self._lacks_checked_for is not self._catalogue:
-            self._lacks_checked_for, self._lacks = self._catalogue, lacks(self._catalogue, self._ring)
+            self._lacks_checked_for, self._lacks = self._catalogue, schedule_missing_keys(self._catalogue, self._ring)
             self._debts = [] if self._decryptable else list(self._courier.debts())
         lacking = {(lack.scope.space, lack.asked): lack for lack in self._lacks}
         debts = {(debt.tell.space, bytes(debt.tell.id)): debt for debt in self._debts}
@@ -446,15 +453,17 @@ class SealedReader:
         remaining_ms = {need: self._lacking_since_ms[need] + wait_ms - now_ms for need, wait_ms in waits.items()}
         due_lacks = [lack for need, lack in lacking.items() if remaining_ms[need] <= 0]
         due_debts = [debt for need, debt in debts.items() if remaining_ms[need] <= 0]
-        drafts = help_out(self._catalogue, self._ring, due_lacks, entropy) or self._courier.pay(due_debts, entropy)
+        drafts = draft_missing_keys(self._catalogue, self._ring, due_lacks, entropy) or self._courier.pay(
+            due_debts, entropy
+        )
         return drafts, min((wait_ms for wait_ms in remaining_ms.values() if wait_ms > 0), default=None)
 
     def status(self) -> dict[str, Value]:
         """Return the sealed part of a node's status: readable records by type ("types"), and who lacks keys."""
         counts: dict[str, Value] = dict(self._index.counts()) if self._index is not None else {}
-        return self.answer(None) | {"types": counts, "lacking": self.lacking()} | self.key_facts(self._me)
+        return self.answer(None) | {"types": counts, "lacking": self.lacking()} | self.key_warnings(self._me)
 
-    def key_facts(self, node: PublicKey) -> dict[str, Value]:
+    def key_warnings(self, node: PublicKey) -> dict[str, Value]:
         """Return, for a node's agency, the entries that only one person can decrypt, and conflicting list changes."""
         holders = self._holders
         agency = holders.held.people.agency(node)
@@ -475,7 +484,7 @@ class SealedReader:
             return []
         authority = self._catalogue.people.authority
         rows = {row["key"]: row for row in lacking_view(self._holders, self._catalogue.people.agency(self._me))}
-        for key, helpers in wanting(self._catalogue, self._ring):
+        for key, helpers in list_members_without_key(self._catalogue, self._ring):
             nodes = [author_row(authority, node)["name"] for node in helpers]
             row = rows.setdefault(key.hex(), {**author_row(authority, key), "helpers": []})
             row["helpers"] = nodes
@@ -490,7 +499,7 @@ def _membership(members: People) -> tuple[object, ...]:
     return members.roots, members.readers, members.left, members.stopped, members.last, members.forks
 
 
-def _rows_at(ledger: Ledger, arrivals: Sequence[int]) -> list[Kept]:
+def _rows_at(ledger: Ledger, arrivals: Sequence[int]) -> list[StoredEntry]:
     """Return the rows about compartments among these arrivals, in ascending order."""
     return [
         row

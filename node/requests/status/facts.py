@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Final, Literal
 
-from keys.translatable import joined
+from keys.translatable import deserialize_message
 from node.api.calls.status import StatusAnswer
 from node.requests.status.capped_lines import capped_before, capped_in_use, long_logs, needs_new_key
 from node.requests.status.checkpoint_lines import agreement, disagreeing_nodes, is_alarmed, late_nodes, mismatches
-from node.text.access import crossing_text, sole_reader_text
-from node.text.clock_warnings import clock_rows, is_off
+from node.text.access import describe_crossed_change, describe_sole_reader
+from node.text.clock_warnings import clock_rows, is_clock_wrong
 from node.text.formatting import last_heard, when
 from node.text.i18n import _, noted
 from node.text.notices import Notice, notice_of
@@ -66,14 +66,14 @@ def lines(answer: StatusAnswer, kind: LineKind, *keys: str) -> Iterator[tuple[st
     return ((label, notice.with_advice()) for label, notice in status_notices(answer, kind, *keys))
 
 
-def needs_somebody(answer: StatusAnswer) -> bool:
+def requires_attention(answer: StatusAnswer) -> bool:
     """Return whether any fact needs somebody's attention."""
     return bool(_alarming_facts(answer))
 
 
 def passes_check(answer: StatusAnswer) -> bool:
     """Return whether the node runs, is certified, and needs no attention."""
-    return bool(answer["running"] and answer.get("certified", True)) and not needs_somebody(answer)
+    return bool(answer["running"] and answer.get("certified", True)) and not requires_attention(answer)
 
 
 def always_fails(answer: StatusAnswer) -> bool:
@@ -109,13 +109,13 @@ def _explain_full_disk(answer: StatusAnswer) -> _Lines:
 def _explain_failed_parts(answer: StatusAnswer) -> _Lines:
     for failure in answer["unwell"]:
         part_name = _(_PART_NAMES.get(failure["part"], failure["part"]))
-        reason = notice_of(joined(failure.get("told")) or failure["why"])
+        reason = notice_of(deserialize_message(failure.get("told")) or failure["why"])
         yield _("NOT WELL"), Notice(f"{part_name}: {reason.text}", reason.advice)
 
 
 def _explain_failed_services(answer: StatusAnswer) -> _Lines:
     for reason in answer["failed_services"]:
-        yield _("NOT WELL"), notice_of(joined(reason) or str(reason))
+        yield _("NOT WELL"), notice_of(deserialize_message(reason) or str(reason))
 
 
 def _explain_files_only_here(answer: StatusAnswer) -> _Lines:
@@ -180,14 +180,14 @@ def _explain_lacking_keys(answer: StatusAnswer) -> _Lines:
 def _explain_sole_readers(answer: StatusAnswer) -> _Lines:
     readers = answer["sole_readers"]
     for reader in readers[:_ROWS_SHOWN]:
-        yield _("one key"), sole_reader_text(reader)
+        yield _("one key"), describe_sole_reader(reader)
     if len(readers) > _ROWS_SHOWN:
         yield _("one key"), Notice(_("and more"), _("--json lists them"))
 
 
 def _explain_crossed_lists(answer: StatusAnswer) -> _Lines:
     for crossing in answer["crossed_lists"]:
-        yield _("unsettled"), crossing_text(crossing)
+        yield _("unsettled"), describe_crossed_change(crossing)
 
 
 def _explain_unlinked(answer: StatusAnswer) -> _Lines:
@@ -237,7 +237,7 @@ FACTS: Final = (
         lag=_unless_outdated(late_nodes),
         detail=agreement,
     ),
-    StatusFact("clock", alarm=lambda answer: is_off(answer["clock"]), trouble=clock_rows),
+    StatusFact("clock", alarm=lambda answer: is_clock_wrong(answer["clock"]), trouble=clock_rows),
     StatusFact("cut_off_ms", alarm=True, trouble=_explain_cut_off),
     StatusFact("open_forks", alarm=True, trouble=_explain_open_forks),
     StatusFact("capped_logs", alarm=needs_new_key, trouble=capped_in_use, detail=capped_before),

@@ -5,12 +5,12 @@ from collections.abc import Mapping, Sequence
 from typing import cast
 
 from keys.signing import PublicKey
-from ledger.entries.capped_logs import capped_logs
+from ledger.entries.capped_logs import find_capped_logs
 from ledger.entries.what_if import not_for_all
 from node.api.calls.status import CappedLogRow, FailedPart, LedgerStatus, StatusAnswer
 from node.home import Home
-from node.home.health import unwell, why_silent
-from node.home.write_check import why_closed
+from node.home.health import list_failed_parts, why_cannot_sign
+from node.home.write_check import why_unwritable
 from node.requests.views.clocks import clock_view
 from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
@@ -74,8 +74,10 @@ def failed_parts(
     Only a daemon knows why its last signature failed, and which addresses in its settings are invalid.
     """
     awaited = sources.ledger.awaited
-    why_not_signing = ("" if awaited else why_silent(home, sources.ledger, sources.me)) or signing_failure
-    parts = unwell(index_trouble, why_not_signing, bad_addresses, disk=why_closed(home.path), awaited=awaited)
+    why_not_signing = ("" if awaited else why_cannot_sign(home, sources.ledger, sources.me)) or signing_failure
+    parts = list_failed_parts(
+        index_trouble, why_not_signing, bad_addresses, disk=why_unwritable(home.path), awaited=awaited
+    )
     return cast("list[FailedPart]", parts)
 
 
@@ -103,7 +105,7 @@ def _capped_log_rows(sources: Sources) -> list[CappedLogRow]:
             "ended": standing.ended is not None,
             "ours": _is_of_own_agency(sources, standing.key),
         }
-        for standing, proposal, room, lost in capped_logs(sources.ledger)
+        for standing, proposal, room, lost in find_capped_logs(sources.ledger)
     ]
 
 

@@ -10,7 +10,7 @@ from typing import Final
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import LINK, Document
-from ledger.records.field_values import message_of, names, time_ms
+from ledger.records.field_values import extract_message, names, time_ms
 from ledger.records.handling import document_mark
 from ledger.records.view import short_id
 from ledger.search.index import Index
@@ -31,17 +31,17 @@ def validity(ledger: Ledger, index: Index, type_name: str, document: Document, n
         state["retracted"] = document.retracted
     if type_name != "alert":
         return state
-    later_alerts = followers(ledger, index, document.record, document.agency)
+    later_alerts = later_alerts_of(ledger, index, document.record, document.agency)
     if document.fields().get("kind") == "update":
         # Whoever cancels the first alert of a chain means its updates too.
         for first_id in _first_alerts(ledger, index, document):
             later_alerts += [
                 row
-                for row in followers(ledger, index, first_id, document.agency)
+                for row in later_alerts_of(ledger, index, first_id, document.agency)
                 if row["relation"] == "cancels" and row["time_ms"] >= document.time_ms
             ]
     if later_alerts:
-        state["followed_by"] = last_word_first(later_alerts)
+        state["followed_by"] = decisive_alerts_first(later_alerts)
     if predecessors := list(_load_alerts(ledger, index, earlier_alerts(document))):
         state["follows"] = [_alert_row(ledger, alert) for alert in predecessors]
     return state
@@ -53,7 +53,7 @@ def ended(type_name: str, fields: Mapping[str, Value], now_ms: int) -> Validity:
     return {"ended_ms": end_ms} if end_ms is not None and end_ms <= now_ms else {}
 
 
-def followers(ledger: Ledger, index: Index, record: bytes, agency: str) -> list[RelatedAlert]:
+def later_alerts_of(ledger: Ledger, index: Index, record: bytes, agency: str) -> list[RelatedAlert]:
     """Return the alerts that cancel or update the alert `record` of `agency`, directly or through its updates."""
     rows: dict[bytes, RelatedAlert] = {}
     chain = [(record, 0)]
@@ -71,7 +71,7 @@ def followers(ledger: Ledger, index: Index, record: bytes, agency: str) -> list[
     return list(rows.values())
 
 
-def last_word_first(rows: Iterable[RelatedAlert]) -> list[RelatedAlert]:
+def decisive_alerts_first(rows: Iterable[RelatedAlert]) -> list[RelatedAlert]:
     """Return the first few of these later alerts without duplicates: the binding ones first, and then the newest."""
     by_id = {row["id"]: row.copy() for row in rows}
     ordered = sorted(by_id.values(), key=lambda row: (not row["binding"], -row["order_ms"], row["id"]))
@@ -116,5 +116,5 @@ def _alert_row(ledger: Ledger, alert: Document) -> RelatedAlert:
         "marked": document_mark(alert),
         "to": names(fields.get("to")),
         "relation": _RELATIONS.get(str(fields.get("kind")), ""),
-        "text": message_of("alert", fields),
+        "text": extract_message("alert", fields),
     }

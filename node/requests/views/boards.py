@@ -8,10 +8,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.moved import keep_moved_members
-from ledger.records.field_values import message_of, names
+from ledger.records.field_values import extract_message, names
 from ledger.records.handling import document_mark
 from ledger.records.view import plain, short_id, summary
-from ledger.records.workflow import area, asked_units, custody, in_name_of, told_units
+from ledger.records.workflow import area, compute_alert_progress, compute_request_progress, custody, in_name_of
 from ledger.search.marked_records import record_marks
 from ledger.search.operations import step_operations
 from node.requests.views.alert_chain import validity
@@ -73,7 +73,7 @@ class Boards:
                 "answer": None if progress.answer is None else progress.answer.hex(),
                 "others": self._unauthorised_steps(progress.unit, document, steps, voices),
             }
-            for progress in asked_units(fields, steps, voices, document.agency)
+            for progress in compute_request_progress(fields, steps, voices, document.agency)
         ]
         deadlines = [
             _NEVER_MS if unit["due_ms"] is None else unit["due_ms"]
@@ -106,12 +106,12 @@ class Boards:
                 "acknowledged_ms": progress.acknowledged_ms,
                 "others": self._unauthorised_steps(progress.unit, document, steps, voices),
             }
-            for progress in told_units(fields, steps, voices, document.agency)
+            for progress in compute_alert_progress(fields, steps, voices, document.agency)
         ]
         return {
             **self._common_keys("alert", document),
             "units": units,
-            "message": message_of("alert", fields),
+            "message": extract_message("alert", fields),
             "kind": fields.get("kind"),
             "status": fields.get("status"),
             "headline": fields.get("headline"),
@@ -310,11 +310,11 @@ def _note_overlaps(planned: list[tuple[teamwork.OperationRow, Area]]) -> None:
         running = [pair for pair in running if pair[1].to_ms >= place.from_ms]
         for other, other_place in running:
             if other["lead_unit"] != row["lead_unit"] and place.meets(other_place):
-                note_meeting(row, other)
+                note_overlap(row, other)
         running.append((row, place))
 
 
-def note_meeting(first: teamwork.OperationRow, second: teamwork.OperationRow) -> None:
+def note_overlap(first: teamwork.OperationRow, second: teamwork.OperationRow) -> None:
     """Add each of two overlapping operations to the other's "meets"."""
     for row, other in ((first, second), (second, first)):
         if len(row["meets"]) < _OVERLAPS_MAX:

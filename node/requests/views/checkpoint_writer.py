@@ -10,7 +10,7 @@ from keys.errors import FormatError
 from keys.signing import PublicKey, SigningKey
 from ledger.entries import checkpoint_store
 from ledger.entries.ledger import Ledger
-from ledger.entries.rows import log_of, said_at, seqs_of
+from ledger.entries.rows import log_of, read_row_content, seqs_of
 from ledger.search.index import Index
 from protocol.body import Alarm, encode_alarm, parse_alarm
 from protocol.entry import EntryId
@@ -76,7 +76,7 @@ def _reported_checkpoints(ledger: Ledger, node: PublicKey) -> set[EntryId]:
             return set()
         for seq in seqs_of(view, log, ALARM, 0, log.held):
             try:
-                checkpoint_ids.add(parse_alarm(said_at(view, log, seq).body or b"").checkpoint)
+                checkpoint_ids.add(parse_alarm(read_row_content(view, log, seq).body or b"").checkpoint)
             except FormatError:
                 continue  # another program wrote it, and a malformed alarm says nothing
     return checkpoint_ids

@@ -16,7 +16,7 @@ from ledger.entries.checkpoint_store import KIND, checkpoints_in, latest
 from ledger.entries.count_mismatch import counted_otherwise, held_then
 from ledger.entries.ledger import Ledger
 from ledger.entries.old_rules import counts_as_released
-from ledger.entries.rows import held_id, log_of, said_at, seqs_back
+from ledger.entries.rows import held_id, log_of, read_row_content, seqs_back
 from ledger.entries.versions import versions
 from ledger.entries.what_counts import may_count
 from ledger.records.view import short_id
@@ -311,7 +311,7 @@ def _read_logs(view: Reader) -> dict[PublicKey, LogState]:
 
 def _last_ids(view: Reader, log: LogState, kind: str, count_max: int) -> list[bytes]:
     """Return the ids of a log's last entries of one kind that count, the newest first."""
-    return [said_at(view, log, seq).id for seq in islice(seqs_back(view, log, kind, log.size), count_max)]
+    return [read_row_content(view, log, seq).id for seq in islice(seqs_back(view, log, kind, log.size), count_max)]
 
 
 def _checkpoint_row(judged: JudgedCheckpoint) -> CheckpointRow:

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from statistics import median_low
 
 from keys.signing import PublicKey
-from ledger.entries.clock_check import doubt
+from ledger.entries.clock_check import find_clock_problem
 from ledger.entries.ledger import Ledger
 from node.api.calls.status import ClockStatus, WrongClockNode
 from node.requests.views.rows import doubt_row
@@ -18,7 +18,7 @@ def clock_view(
 
     `linked` gives how many ms each linked node's clock is ahead of ours, or None if it has not reported yet.
     """
-    own_doubt = doubt(ledger, me, now_ms) if me is not None else None
+    own_doubt = find_clock_problem(ledger, me, now_ms) if me is not None else None
     nodes: list[WrongClockNode] = []
     for key, standing in sorted(ledger.authority.standings.items()):
         log_ahead_ms = ledger.dates.get(key, 0) - now_ms

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from keys.errors import FormatError, UsageError
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.authority.erasure_orders import KEYS_MIN, ErasureOrder, agencies_of, agreed, may_erase
 from ledger.entries.eraser import goes_with, is_erased, text_state, void_texts, words_on
 from ledger.entries.versions import versions
 from ledger.records.view import short_id
-from node.requests.views.key_lookup import meant, refusal
+from node.requests.views.key_lookup import best_matching_keys, key_name_error
 from node.requests.views.rows import author_row
 from protocol.body import parse_consultation
 from protocol.erasure import TEXTS, parse_erasure
@@ -104,7 +104,7 @@ def check_there(ledger: Ledger, entry: Entry) -> None:
     if state not in ("erased", "closed"):
         return
     short = short_id(ledger, entry.id)
-    hint = told("see who ordered that, and why: hamkor erased {id}", id=short)
+    hint = translatable("see who ordered that, and why: hamkor erased {id}", id=short)
     if state == "erased":
         raise UsageError("the text of {id} was erased", id=short, hint=hint)
     raise UsageError("the text of {id} is closed and is to be erased", id=short, hint=hint)
@@ -188,13 +188,13 @@ def _find_revoked_key(ledger: Ledger, name: str) -> PublicKey:
         by_digits = [PublicKey(key) for key, _ in view.scan("logs") if key.hex().startswith(name.lower())]
     standings = ledger.authority.standings.values()
     by_name = [standing for standing in standings if name.casefold() in standing.name.casefold()]
-    keys = list(dict.fromkeys([*by_digits, *sorted(meant(by_name, name))]))
+    keys = list(dict.fromkeys([*by_digits, *sorted(best_matching_keys(by_name, name))]))
     revoked = [key for key in keys if not ledger.authority.may_write(key)]
     if len(revoked) == 1:
         return revoked[0]
     if keys and not revoked:
         raise UsageError("{name} is not revoked; only a revoked key has void entries", name=repr(name))
-    raise refusal(name, several=bool(keys))
+    raise key_name_error(name, several=bool(keys))
 
 
 def _order_rows(ledger: Ledger, text: _TextState) -> list[ErasureOrderRow]:

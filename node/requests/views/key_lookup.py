@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from keys.errors import UsageError
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.authority.evaluate import Authority, Standing
 
 
@@ -31,16 +31,16 @@ def one_standing(authority: Authority, name: str, *, prefer_open: bool = False) 
     if not matches and person and agency in authority.agencies:  # "scc Aliyev", as after --to
         matches = [standing for standing in standings_named(authority, person) if standing.agency == agency]
         name = name.partition(" ")[2] if matches else name
-    best_keys = meant(matches, name)
+    best_keys = best_matching_keys(matches, name)
     best = [standing for standing in matches if standing.key in best_keys]
     if prefer_open:
         best = [standing for standing in best if standing.ended is None] or best
     if len(best) != 1:
-        raise refusal(name, several=bool(best))
+        raise key_name_error(name, several=bool(best))
     return best[0]
 
 
-def meant(people: Iterable[Standing], name: str) -> set[PublicKey]:
+def best_matching_keys(people: Iterable[Standing], name: str) -> set[PublicKey]:
     """Return the keys that start with these digits or whose owner has this name; all of `people` if none does.
 
     The whole name or a whole word must match: "Karimov" finds A. Karimov, but not Karimova or a unit of that name.
@@ -53,7 +53,7 @@ def meant(people: Iterable[Standing], name: str) -> set[PublicKey]:
     return by_name | by_digits or set(owners)
 
 
-def refusal(name: str, *, several: bool) -> UsageError:
+def key_name_error(name: str, *, several: bool) -> UsageError:
     """Return the error for a name that matches no key, or several."""
-    what = told("several keys") if several else told("no key")
+    what = translatable("several keys") if several else translatable("no key")
     return UsageError("{name} names {what}", name=repr(name), what=what, hint="give a key's first digits (hamkor who)")

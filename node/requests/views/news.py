@@ -10,8 +10,8 @@ from keys.moved import keep_moved_members
 from keys.signing import PublicKey
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
-from ledger.entries.lost_steps import lost_steps
-from ledger.records.field_values import message_of, names
+from ledger.entries.lost_steps import find_lost_steps
+from ledger.records.field_values import extract_message, names
 from ledger.records.handling import document_mark
 from ledger.records.view import plain, short_id, summary
 from ledger.search.index import Index
@@ -52,7 +52,7 @@ class News:
 
     def _lost_steps(self, start: int, caller: bytes | None) -> list[LostStepsRow]:
         """Return other agencies' records that were closed or erased after `start`, with the caller's steps on them."""
-        losses = lost_steps(self._ledger, PublicKey(caller), start + 1) if caller is not None else []
+        losses = find_lost_steps(self._ledger, PublicKey(caller), start + 1) if caller is not None else []
         return [
             {
                 "id": record.id.hex(),
@@ -147,7 +147,7 @@ class News:
             "mine": document.author == caller,
             "marked": document_mark(document),
             "summary": str(fields.get("headline") or fields.get("instruction") or summary(fields)),
-            "message": message_of(type_name, fields),
+            "message": extract_message(type_name, fields),
             "happened": plain(happened(fields)),
             "steps": steps,
             "import_file": plain(fields.get("import_file")),

@@ -129,7 +129,7 @@ def spaces_for(held: Catalogue, key: PublicKey, spaces: Iterable[bytes | None]) 
     return openable
 
 
-def handed_to(catalogue: Catalogue, key: PublicKey) -> set[EntryId]:
+def granted_entries(catalogue: Catalogue, key: PublicKey) -> set[EntryId]:
     """Return the entries that a key may be able to open through a grant."""
     grants = [grant for record_grants in catalogue.grants.values() for grant in record_grants]
     spaces = spaces_for(catalogue, key, {grant.space for grant in grants}) if grants else ()

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from ledger.authority.evaluate import Authority, Standing
-    from ledger.entries.clock_check import Doubt
+    from ledger.entries.clock_check import ClockWarning
     from ledger.entries.ledger import Ledger
     from ledger.records.document import Document, Operation
     from node.api.calls.members import KeyStanding
@@ -64,9 +64,9 @@ def history_rows(ledger: Ledger, creation: Operation, steps: Sequence[Operation]
 
 
 @overload
-def doubt_row(doubt: Doubt) -> ClockDoubt: ...
+def doubt_row(doubt: ClockWarning) -> ClockDoubt: ...
 @overload
 def doubt_row(doubt: None) -> None: ...
-def doubt_row(doubt: Doubt | None) -> ClockDoubt | None:
+def doubt_row(doubt: ClockWarning | None) -> ClockDoubt | None:
     """Return a reason to distrust a clock as it appears in answers."""
     return None if doubt is None else {"why": doubt.why, "known_ms": doubt.known_ms, "wrong": doubt.wrong}

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from node.api.calls.rows import SignedRow
     from node.api.calls.sealed import ActsAnswer, ActsRequest, SealedAnswer, SealedRequest
     from protocol.entry import Entry
-    from protocol.sealed_keys import Known
+    from protocol.sealed_keys import KnownPosition
 
 PAGE_MAX: Final = 1000  # rows in an answer
 _SCANNED_MAX: Final = 5000  # entries beyond the index that are scanned for one answer: 10 ms
@@ -84,7 +84,7 @@ def list_sealed(ledger: Ledger, search: Index, request: SealedRequest) -> Sealed
 def _build_page(ledger: Ledger, arrivals: Sequence[int], next_cursor: int | None) -> SealedAnswer:
     """Return the answer with the entries at these arrivals, or with as many of them as fit."""
     rows: list[list[Any]] = []
-    places: set[Known] = set()
+    places: set[KnownPosition] = set()
     size_bytes = 0
     arrived_entries = (
         arrived
@@ -104,7 +104,7 @@ def _build_page(ledger: Ledger, arrivals: Sequence[int], next_cursor: int | None
     return {"rows": rows, "cursor": next_cursor, "places": list(_headers_at(ledger, places))}
 
 
-def _headers_at(ledger: Ledger, places: set[Known]) -> Iterator[SignedRow]:
+def _headers_at(ledger: Ledger, places: set[KnownPosition]) -> Iterator[SignedRow]:
     """Yield the entries at these positions without their bodies, except for acts."""
     for log, seq in sorted(places):
         if seq < ledger.heads.get(log).size:

@@ -8,7 +8,7 @@ from time import sleep
 from typing import Final
 
 from keys.errors import HamkorError
-from keys.locked_memory import awake_or_not_s
+from keys.locked_memory import seconds_since_boot
 from node.api.calls.logs import ArrivalsRequest
 from node.api.request import follow
 from node.client import open_node
@@ -26,7 +26,7 @@ class ChangeFeed:
         self._workplace = workplace
         self._changed = asyncio.Event()
         self._listeners = 0
-        self._used_s = awake_or_not_s()
+        self._used_s = seconds_since_boot()
         self._closed = False
 
     def announce(self) -> None:
@@ -42,11 +42,11 @@ class ChangeFeed:
 
     def touch(self) -> None:
         """Restart the idle timer, because a window has just closed or is about to open."""
-        self._used_s = awake_or_not_s()
+        self._used_s = seconds_since_boot()
 
     def unused_s(self) -> float:
         """Return for how many seconds no window has been open."""
-        return 0.0 if self._listeners else awake_or_not_s() - self._used_s
+        return 0.0 if self._listeners else seconds_since_boot() - self._used_s
 
     async def stream(self) -> AsyncIterator[str]:
         """Yield the server-sent events for one browser: the current state, and the state after each change."""

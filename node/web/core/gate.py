@@ -27,7 +27,7 @@ from starlette.responses import HTMLResponse, PlainTextResponse, Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from keys.entropy import system_entropy
-from keys.locked_memory import awake_or_not_s
+from keys.locked_memory import seconds_since_boot
 from node.text.i18n import _
 
 LOOPBACK: Final = "127.0.0.1"
@@ -58,7 +58,7 @@ class PageGate:
 
     def issue_ticket(self) -> str:
         """Return an address that admits one browser, once, within TICKET_S."""
-        now_s, path = awake_or_not_s(), f"/open/{system_entropy(32).hex()}"
+        now_s, path = seconds_since_boot(), f"/open/{system_entropy(32).hex()}"
         self._tickets = {old: end_s for old, end_s in self._tickets.items() if end_s > now_s} | {path: now_s + TICKET_S}
         return f"http://{self._host}{path}"
 
@@ -80,7 +80,7 @@ class PageGate:
             return _refuse(421)
         if client is None or socket_owner(client, (LOOPBACK, self._port)) != os.getuid():
             return _refuse(403)
-        if awake_or_not_s() < self._tickets.pop(request.scope["path"], 0.0):
+        if seconds_since_boot() < self._tickets.pop(request.scope["path"], 0.0):
             return self._set_cookie()
         if headers.get("sec-fetch-site", "none") not in ("none", "same-origin"):
             return _refuse(403)

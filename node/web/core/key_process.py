@@ -17,7 +17,7 @@ from keys.keyfile import load_key_file
 from keys.locked_memory import close_to_others
 from keys.unlocked_key import REQUEST_BYTES_MAX, OpenedKey
 from node.system.subprocesses import python
-from node.text.i18n import language, spoken, use
+from node.text.i18n import language, translate, use
 
 _READY: Final = b"="
 _WAIT_S: Final = 120.0  # enough for the most expensive key derivation on a slow machine
@@ -49,7 +49,7 @@ def _serve(stream: socket.socket, path: Path) -> None:
     try:
         key, owner = load_key_file(path, stream.recv(REQUEST_BYTES_MAX).removeprefix(_READY))
     except HamkorError as error:
-        stream.send(spoken(error.told).encode())
+        stream.send(translate(error.told).encode())
         return
     description = {
         "public": key.public.hex(),

@@ -28,7 +28,7 @@ class FormLine:
         return bool(self.problem or self.asked)
 
 
-def read(session: Session, before: Answers, question: Question, text: str, chosen: str = "") -> FormLine:
+def parse_line(session: Session, before: Answers, question: Question, text: str, chosen: str = "") -> FormLine:
     """Parse a line. A text that is in `before` keeps the value that it has there.
 
     `chosen` holds the tokens of the buttons that were pressed under the line, separated by spaces.
@@ -60,11 +60,13 @@ def answers_from(before: Answers, lines: Mapping[str, Sequence[FormLine]]) -> An
     return answers
 
 
-def texts_of(session: Session, draft: Answers, question: Question) -> list[str]:
+def draft_texts(session: Session, draft: Answers, question: Question) -> list[str]:
     """Return a draft's lines for a question. One that would mean something else today, such as "now", is spelt out."""
     pairs = zip(draft.lines.get(question.name, ()), draft.values.get(question.name, ()), strict=False)
     texts = [
-        text if read(session, Answers(draft.type), question, text).parts == [(text, value)] else question.show(value)
+        text
+        if parse_line(session, Answers(draft.type), question, text).parts == [(text, value)]
+        else question.show(value)
         for text, value in pairs
     ]
     return [*texts, draft.typed] if draft.typed and question.name == draft.unfinished else texts

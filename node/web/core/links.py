@@ -98,7 +98,7 @@ class LinkGraph:
         for other, is_firm in firmness.items():
             self.ties[self._number(hit["id"]), self._number(other)] = is_firm
 
-    def tie_records(self) -> None:
+    def add_record_links(self) -> None:
         """Add the links that officers have made between the records in the graph."""
         for record, hit in self.records.items():
             for link in hit.get("links") or ():

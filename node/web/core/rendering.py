@@ -11,13 +11,13 @@ from markupsafe import Markup
 from node.app.core.interaction import notify
 from node.app.records.duplicates import seizure_text
 from node.app.records.history import history_sentences, missing_entry_sentences
-from node.app.teamwork.inbox import clock_of, lost_sentence, owed_sentence
+from node.app.teamwork.inbox import clock_of, describe_lost_steps, describe_owing_units
 from node.app.teamwork.operations import operation_text
 from node.reports.html import cleaned
 from node.system.clock import wall_ms
 from node.text.access import reader_lines
 from node.text.audience import TextAudience
-from node.text.changes import difference_lines, step_told, take_differences
+from node.text.changes import describe_handover_differences, describe_step, describe_take_differences
 from node.text.formatting import entry_note, moment, time_left, when, who_of
 from node.text.i18n import _, language
 from node.text.labels import (
@@ -31,7 +31,14 @@ from node.text.labels import (
     value_text,
 )
 from node.text.notices import Notice
-from node.text.record_state import clock_time, days_of, ground_text, is_alert_in_force, sender, state_sentences
+from node.text.record_state import (
+    clock_time,
+    event_and_writing_days,
+    ground_text,
+    is_alert_in_force,
+    sender_name,
+    state_sentences,
+)
 from node.text.summaries import detail_lines, printable_fields, row_marks, row_text
 from node.web.core.links import entities_of
 from protocol.schema import type_names
@@ -96,7 +103,7 @@ def _environment() -> Environment:
         clock_of,
         clock_time,
         code_label,
-        days_of,
+        event_and_writing_days,
         detail_lines,
         entry_note,
         entry_type_text,
@@ -108,9 +115,9 @@ def _environment() -> Environment:
         label,
         language,
         moment,
-        difference_lines,
+        describe_handover_differences,
         operation_text,
-        owed_sentence,
+        describe_owing_units,
         page_lines,
         printable_fields,
         question_title,
@@ -119,17 +126,17 @@ def _environment() -> Environment:
         row_marks,
         row_text,
         seizure_text,
-        sender,
+        sender_name,
         state_sentences,
-        step_told,
-        take_differences,
+        describe_step,
+        describe_take_differences,
         time_left,
         type_label,
         value_text,
         when,
         who_of,
         is_alert_in_force,
-        lost_sentence,
+        describe_lost_steps,
     )
     environment.globals.update(
         {function.__name__: function for function in functions},

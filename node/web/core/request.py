@@ -12,7 +12,7 @@ from starlette.requests import Request
 from starlette.responses import HTMLResponse, JSONResponse, PlainTextResponse, RedirectResponse, Response
 
 from keys.errors import HamkorError, UsageError
-from keys.locked_memory import awake_or_not_s
+from keys.locked_memory import seconds_since_boot
 from ledger.records.handling import strictest
 from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.masking import content_rows
@@ -24,9 +24,9 @@ from node.app.reading.reader import ReadingNode
 from node.app.reading.status import status_notice, trouble_notices
 from node.client import Node
 from node.client.delivery import unsent_notice
-from node.requests.status.facts import needs_somebody
+from node.requests.status.facts import requires_attention
 from node.text.coverage import coverage_warning
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from node.text.notices import notice_of
 from node.web.core.dialogue import Dialogue, UnansweredError
 from node.web.core.gate import framed
@@ -122,7 +122,7 @@ class PageCall:
     @cached_property
     def status(self) -> StatusAnswer:
         """The node's status. Screens share it until something arrives, and for a few seconds at most."""
-        moment, shift = (self._changes, awake_or_not_s() // STATUS_S), self.shift
+        moment, shift = (self._changes, seconds_since_boot() // STATUS_S), self.shift
         if shift.status is None or shift.status_moment != moment:
             with self.session.node() as node:
                 status = send(node, StatusRequest(with_sent=True))
@@ -159,7 +159,7 @@ class PageCall:
     def _node_state(self) -> list[tuple[str, bool]]:
         """Return the lines on the node's state for the foot of a screen, each with whether it is an alarm."""
         status = self.status
-        alarms = [notice.text for notice in trouble_notices(status)][:1] if needs_somebody(status) else []
+        alarms = [notice.text for notice in trouble_notices(status)][:1] if requires_attention(status) else []
         alarms += filter(None, [self.shift.unsent])
         return [(status_notice(status).text, not status["peers"]), *((line, True) for line in alarms)]
 
@@ -196,7 +196,7 @@ class PageCall:
         lines = self.dialogue.take_lines()
         if isinstance(error, UsageError):
             return self.problem(notice_of(error).text, 422, lines)
-        return self.problem(spoken(error.told), 503, lines)
+        return self.problem(translate(error.told), 503, lines)
 
     def not_found(self) -> Response:
         """Return the response for an address at which there is nothing."""
@@ -212,7 +212,7 @@ class PageCall:
         except (UnansweredError, NoPassphraseError, HamkorError) as stop:
             if not self.session.has_written:
                 return self._respond_to_stop(stop)
-            alarms.append((spoken(stop.told) if isinstance(stop, HamkorError) else str(stop), True))
+            alarms.append((translate(stop.told) if isinstance(stop, HamkorError) else str(stop), True))
         self.shift.status_moment = None
         self.shift.sent_forms.add(address(), self.field(":once"))
         lines = [*self.dialogue.take_lines(), *(notice.text for notice in written.notices if notice.text)]

@@ -17,8 +17,8 @@ from typing import Final, Generic, TypeVar
 from keys.entropy import system_entropy
 from keys.errors import KeyFileError
 from keys.keyfile import COSTS, KeyOwner, read_cost, read_owner
-from keys.locked_memory import awake_or_not_s
-from keys.unlocked_key import OpenedKey, opened
+from keys.locked_memory import seconds_since_boot
+from keys.unlocked_key import OpenedKey, find_unlocked_key
 from node.api.calls.hits import HitsAnswer
 from node.api.calls.status import StatusAnswer
 from node.app.core.key_files import no_key_error
@@ -61,7 +61,7 @@ class Shift:
     owner: KeyOwner
     private_key: OpenedKey | None = None  # None if the process of `hamkor unlock` holds the key
     shared: bool = False
-    ends_s: float = field(default_factory=lambda: awake_or_not_s() + SHIFT_S)  # of the private key
+    ends_s: float = field(default_factory=lambda: seconds_since_boot() + SHIFT_S)  # of the private key
     searches: Tokens[str] = field(default_factory=Tokens)
     charts: Tokens[list[Entity]] = field(default_factory=Tokens)  # the entities that were expanded in each chart
     uploads: dict[str, tuple[str, bytearray]] = field(default_factory=dict)  # token -> name and content
@@ -81,8 +81,8 @@ class Shift:
     def key(self) -> OpenedKey | None:
         """Return a handle on the officer's key, or None if the shift is over or `hamkor lock` has locked the key."""
         if self.private_key is not None:
-            return self.private_key if awake_or_not_s() < self.ends_s else None
-        unlocked = opened()
+            return self.private_key if seconds_since_boot() < self.ends_s else None
+        unlocked = find_unlocked_key()
         return unlocked if unlocked is not None and unlocked.public == self.owner.public else None
 
 

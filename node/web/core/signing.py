@@ -10,7 +10,7 @@ from keys.unlocked_key import OpenedKey
 from node.app.core.session import Session
 from node.client import Node
 from node.home import Home
-from node.text.i18n import spoken
+from node.text.i18n import translate
 from node.web.core.key_process import open_privately
 from node.web.core.shift import Shift, has_passphrase
 from protocol.entry import EntryId
@@ -48,7 +48,7 @@ class PageSession(Session):
         try:
             self._proven = self._proven or open_privately(path, self._passphrase or b"")
         except KeyFileError as error:
-            raise NoPassphraseError(spoken(error.told)) from None
+            raise NoPassphraseError(translate(error.told)) from None
         return self._proven, self._shift.owner
 
     def sign(

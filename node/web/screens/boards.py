@@ -22,8 +22,8 @@ from node.api.request import send
 from node.app.core.interaction import notify
 from node.app.reading.gaps import cut_sentence, unheard_notices, unread_notices
 from node.app.teamwork.exhibits import can_give, takeable_gives
-from node.app.teamwork.handover import shift_summary, standing_alerts
-from node.app.teamwork.operations import verdict_sentence
+from node.app.teamwork.handover import load_shift_summary, standing_alerts
+from node.app.teamwork.operations import describe_overlaps
 from node.app.teamwork.reviews import load_due_records
 from node.app.teamwork.steps import unauthorised_step_warnings
 from node.requests.handlers.waiting import holder, pending_gives, units_owing
@@ -50,7 +50,7 @@ def board(call: PageCall) -> Response:
         questions=_list_board(call, questions, open_questions),
         alerts=_list_board(call, alerts, [*filter(units_owing, alerts["rows"])]),
         operations=_list_board(call, operations, operations["rows"]),
-        verdict=verdict_sentence(call.session, operations),
+        verdict=describe_overlaps(call.session, operations),
         is_clear=operations["answer"] == "none",
         unauthorised_step_warnings=unauthorised_step_warnings,
     )
@@ -84,7 +84,7 @@ def handover(call: PageCall) -> Response:
     since = call.part("since") if call.part("since") in _SHIFTS else _SHIFTS[0]
     status = call.status
     with call.reading() as node:
-        summary = shift_summary(call.session, node, status, since)
+        summary = load_shift_summary(call.session, node, status, since)
         standing = standing_alerts(node, summary.unit)
     for notice in unheard_notices(status.get("not_heard") or ()):
         notify(notice)

@@ -8,7 +8,7 @@ from starlette.responses import Response
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
 from node.text.labels import type_label
-from node.text.record_state import days_of, state_word
+from node.text.record_state import event_and_writing_days, state_word
 from node.text.summaries import row_text
 from node.web.core.links import KINDS, POINTS_MAX, Entity, LinkGraph
 from node.web.core.request import PageCall
@@ -36,7 +36,7 @@ def chart(call: PageCall) -> Response:
         if graph.left_out:
             break
         complete.add(entity)
-    graph.tie_records()
+    graph.add_record_links()
     points = [
         _describe_entity(point, followed=point in complete)
         if isinstance(point, Entity)
@@ -61,7 +61,7 @@ def _describe_entity(entity: Entity, *, followed: bool) -> dict[str, object]:
 
 
 def _describe_record(hit: SearchMatch) -> dict[str, object]:
-    name, day, state = type_label(hit["type"]), days_of(hit)[0], state_word(hit)
+    name, day, state = type_label(hit["type"]), event_and_writing_days(hit)[0], state_word(hit)
     title = f"{state} {name} {day}: {row_text(hit)}".strip()
     return {
         "kind": "record",

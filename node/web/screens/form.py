@@ -8,26 +8,26 @@ from typing import Final
 from starlette.responses import JSONResponse, Response
 
 from keys.errors import UsageError
-from keys.translatable import Told
+from keys.translatable import TranslatableMessage
 from node.api.calls.members import UnitsRequest
 from node.api.request import send
-from node.app.core.input_errors import digits
+from node.app.core.input_errors import parse_id_prefix
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.results import WriteResult
-from node.app.forms.defaults import implied, menu
-from node.app.forms.questions import Answers, Question, questions_of, told
+from node.app.forms.defaults import answer_menu, implied_answers
+from node.app.forms.questions import Answers, Question, questions_of, summarize_answers
 from node.app.reading.prior_records import known_as
 from node.app.records.addressees import ADDRESSED
-from node.app.records.correct import correct_record, current_answers, differences
-from node.app.records.drafts import drafts_of, drop, keep
+from node.app.records.correct import changed_fields, correct_record, current_answers
+from node.app.records.drafts import drop, keep, list_drafts
 from node.app.records.write import target_of
 from node.app.submission.answers import add_implied_answers, describe_plate_words, move_plate_words
 from node.app.submission.readers import EVERY_AGENCY, must_choose_readers, reader_choices
 from node.app.submission.submit import submit_form
 from node.system.clock import wall_ms
-from node.text.formatting import short_ids
+from node.text.formatting import shorten_ids
 from node.text.i18n import _, noted
-from node.web.core.lines import FormLine, answers_from, read, texts_of
+from node.web.core.lines import FormLine, answers_from, draft_texts, parse_line
 from node.web.core.rendering import render
 from node.web.core.request import PageCall
 from node.web.screens.files import open_uploads
@@ -45,18 +45,17 @@ def new(call: PageCall) -> Response:
     """Show an empty form, or the draft that the address names."""
     type_name = call.part("type")
     questions = _list_questions(type_name)
-    drafts = {str(draft.began_ms): draft for draft in drafts_of(call.session, type_name)}
+    drafts = {str(draft.began_ms): draft for draft in list_drafts(call.session, type_name)}
     draft = drafts.pop(call.part("draft"), None)
     if draft is None:
-        began_ms = call.shift.last_draft_ms = max(
-            wall_ms(), call.shift.last_draft_ms + 1
-        )  # an exercise's clock may be stopped
+        # an exercise's clock may be stopped
+        began_ms = call.shift.last_draft_ms = max(wall_ms(), call.shift.last_draft_ms + 1)
         draft = Answers(type_name, began_ms=began_ms)
         texts = _default_texts(call, draft)
     else:
         command_line_texts = current_answers(type_name, draft.given, questions).lines  # on a command line
         texts = {
-            question.name: texts_of(call.session, draft, question) or command_line_texts[question.name]
+            question.name: draft_texts(call.session, draft, question) or command_line_texts[question.name]
             for question in questions
         }
     return _render_form(
@@ -64,12 +63,14 @@ def new(call: PageCall) -> Response:
         type_name,
         texts,
         draft=draft,
-        drafts=[(other.began_ms, told(other, questions) or other.typed) for other in drafts.values()],
+        drafts=[(other.began_ms, summarize_answers(other, questions) or other.typed) for other in drafts.values()],
         marks=resolve(type_schema(type_name)["properties"]["handling"])["properties"]["tlp"]["enum"],
         reader_choices=reader_choices(call.session) if must_choose_readers(Answers(type_name), None) else {},
         chosen_readers=EVERY_AGENCY if draft.is_for_everybody else "",
         menus={
-            question.name: menu(call.session, question, draft) for question in questions if question.name == "record"
+            question.name: answer_menu(call.session, question, draft)
+            for question in questions
+            if question.name == "record"
         },
     )
 
@@ -82,10 +83,10 @@ def read_line(call: PageCall) -> Response:
     )
     if question is None:
         return call.not_found()
-    line = read(call.session, Answers(type_name), question, call.field("text"), call.field("chosen"))
+    line = parse_line(call.session, Answers(type_name), question, call.field("text"), call.field("chosen"))
     if line.is_open and not call.field("finished"):
         return JSONResponse({"html": ""})
-    meanings = [short_ids(question.understood(value)) for _text, value in line.parts]
+    meanings = [shorten_ids(question.describe(value)) for _text, value in line.parts]
     prior_records = {text: known_as(call.session, question.about, text) for text in meanings if question.about}
     remarks = [remark for text, _value in line.parts if (remark := describe_plate_words(type_name, question, text))]
     html = render("reading", line=line, meaning="; ".join(meanings), known=prior_records)
@@ -130,9 +131,9 @@ def write(call: PageCall) -> Response:
     return _refuse_open_line(answers, lines) or call.run(sign, lambda: f"/r/{record}")
 
 
-def correction(call: PageCall) -> Response:
+def show_correction_form(call: PageCall) -> Response:
     """Show the form filled with a record's fields."""
-    id_ = digits(call.part("id"))
+    id_ = parse_id_prefix(call.part("id"))
     target = target_of(call.session, id_, content=bool(call.session.why))
     if target.marked and not call.session.why:
         return call.go(f"/r/{id_}")
@@ -157,11 +158,11 @@ def correct(call: PageCall) -> Response:
 
     def sign() -> WriteResult:
         move_plate_words(questions, after)
-        changed = differences(before.fields(questions), after.fields(questions))
+        changed = changed_fields(before.fields(questions), after.fields(questions))
         target = replace(target_of(call.session, original.record.hex()), live=original.live, values=original.values)
         return correct_record(call.session, target, changed)
 
-    return _refuse_open_line(after, lines) or call.run(sign, lambda: f"/r/{digits(call.part('id'))}")
+    return _refuse_open_line(after, lines) or call.run(sign, lambda: f"/r/{parse_id_prefix(call.part('id'))}")
 
 
 def _render_form(call: PageCall, type_name: str, texts: Mapping[str, Sequence[str]], **values: object) -> Response:
@@ -194,13 +195,15 @@ def _default_texts(call: PageCall, empty: Answers) -> dict[str, list[str]]:
         "rfi": {"urgency": "normal"},
         "alert": {"kind": "alert", "status": "exercise" if call.workplace.home.exercise else "actual"},
     }.get(empty.type, {})
-    return {name: [text] for name, text in (implied(call.session, empty) | defaults).items()}
+    return {name: [text] for name, text in (implied_answers(call.session, empty) | defaults).items()}
 
 
 def _parse_form(call: PageCall) -> tuple[Answers, _Lines]:
     """Parse the posted form of a new record. Fields of its draft that no question covers are kept."""
     type_name, began_ms = call.part("type"), call.number(":began")
-    other_fields = next((draft.given for draft in drafts_of(call.session, type_name) if draft.began_ms == began_ms), {})
+    other_fields = next(
+        (draft.given for draft in list_drafts(call.session, type_name) if draft.began_ms == began_ms), {}
+    )
     other_fields = current_answers(type_name, other_fields, _list_questions(type_name)).given
     draft_handling = other_fields.pop("handling", None)
     handling = {**(draft_handling if isinstance(draft_handling, dict) else {}), "tlp": call.field(":tlp")}
@@ -217,7 +220,7 @@ def _parse_lines(call: PageCall, before: Answers) -> _Lines:
     """Parse every input of the posted form, by question. A text that is in `before` keeps its value."""
     return {
         question.name: [
-            read(call.session, before, question, text, chosen)
+            parse_line(call.session, before, question, text, chosen)
             for text, chosen in zip_longest(call.fields(question.name), call.fields(f":{question.name}"), fillvalue="")
         ]
         for question in _list_questions(before.type)
@@ -236,7 +239,7 @@ def _require_readers(call: PageCall, answers: Answers) -> Readers:
     if call.field(":sealed") and not readers and answers.type in ADDRESSED:
         readers = [*map(str, answers.values.get("to", ()))]
     if call.field(":sealed") and not readers:
-        raise UsageError("{field}: this is needed", field=Told(noted("Only for")))
+        raise UsageError("{field}: this is needed", field=TranslatableMessage(noted("Only for")))
     return readers or None
 
 

@@ -8,11 +8,11 @@ from node.api.calls.records import ShowRequest
 from node.api.calls.seizures import StatsRequest
 from node.api.calls.teamwork import WaitingRequest
 from node.api.request import send
-from node.app.core.input_errors import digits
+from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import notify
 from node.app.reading.gaps import unread_notices
-from node.app.reading.local_cleanup import drop_leftovers
-from node.app.teamwork.inbox import gathered, mark_read, must_wait_for_node
+from node.app.reading.local_cleanup import forget_erased_locally
+from node.app.teamwork.inbox import load_inbox, mark_read, must_wait_for_node
 from node.app.teamwork.news import reader_list_notices
 from node.app.teamwork.waiting import load_duties, own_unit, receiver_names
 from node.web.core.request import PageCall
@@ -26,8 +26,8 @@ def now(call: PageCall) -> Response:
     """Show the Now screen."""
     session, status = call.session, call.status  # first, because a stopped node's store opens only once
     with call.reading() as node:
-        drop_leftovers(session, node)
-        inbox = gathered(session, node, status, limit=None if call.part("all") else _NEWS_ROWS_MAX)
+        forget_erased_locally(session, node)
+        inbox = load_inbox(session, node, status, limit=None if call.part("all") else _NEWS_ROWS_MAX)
         seized = figures(send(node, StatsRequest(words="since:24h", by="substance")), "substance")
         hits = hit_cards(call, node, inbox.now_ms)
         list_notices = reader_list_notices(session, node, status, inbox)
@@ -67,7 +67,7 @@ def mark_seen(call: PageCall) -> Response:
     """Mark the news as read, as far as the officer's screen showed it."""
     status = call.status
     with call.reading() as node:
-        inbox = gathered(call.session, node, status, limit=1)
+        inbox = load_inbox(call.session, node, status, limit=1)
         mark_hits_seen(call, node)
     mark_read(call.session, status, inbox, up_to=call.number("cursor"))
     return call.go("/")
@@ -75,5 +75,5 @@ def mark_seen(call: PageCall) -> Response:
 
 def mark_shown(call: PageCall) -> Response:
     """Report that an alert or a question is in a visible window. Asking the node to show it sends the read receipt."""
-    send(call.session, ShowRequest(prefix=digits(call.part("id"))))
+    send(call.session, ShowRequest(prefix=parse_id_prefix(call.part("id"))))
     return Response(status_code=204)

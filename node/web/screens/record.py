@@ -8,7 +8,7 @@ from node.api.calls.teamwork import ProgressRequest
 from node.api.request import as_value, send
 from node.api.signed_reading import check_purpose
 from node.app.records.duplicates import TwinCheck
-from node.app.records.history import BY_NODES, handover_warnings
+from node.app.records.history import AUTOMATIC_STEPS, handover_warnings
 from node.app.records.show import displayed_fields, load_entry
 from node.web.core.request import PageCall
 from node.web.screens.files import listed_files
@@ -37,7 +37,7 @@ def record(call: PageCall) -> Response:
         warnings=outcome.notices,
         fields=_order_fields(view),
         is_ours=is_ours,
-        history=[row for row in view["history"] if row["step"] not in BY_NODES],
+        history=[row for row in view["history"] if row["step"] not in AUTOMATIC_STEPS],
         handover_warnings=handover_warnings(view["steps"]),
         files=listed_files(call, view),
         steps=offered_steps(call, view),
@@ -67,4 +67,4 @@ def _find_twin(call: PageCall, view: ShowAnswer) -> object:
     if view["type"] != "seizure" or view["author"]["unit"] != owner.unit or view.get("sealed") or view["retracted"]:
         return None
     answered_links = [link for link in view["links"] if owner.agency in link["by"]]
-    return TwinCheck(call.session).twin_of({**view["fields"], "links": as_value(answered_links)})
+    return TwinCheck(call.session).find_twin({**view["fields"], "links": as_value(answered_links)})

@@ -7,11 +7,11 @@ from starlette.responses import Response
 
 from keys.errors import UsageError
 from node.api.calls.records import ShowAnswer
-from node.app.core.input_errors import digits
+from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
-from node.app.forms.questions import Question, grams_of, step_questions
+from node.app.forms.questions import Question, parse_grams, step_questions
 from node.app.records.erase import erase_texts
-from node.app.records.links import same
+from node.app.records.links import declare_same_seizure
 from node.app.records.proposals import accept, settle
 from node.app.records.steps import comment, retract
 from node.app.records.write import target_of, write_step
@@ -74,7 +74,7 @@ def offered_steps(call: PageCall, record: ShowAnswer) -> list[StepForm]:
 
 def take_step(call: PageCall) -> Response:
     """Sign a step, and return to the screen of its form."""
-    id_, action = digits(call.part("id")), _ACTIONS.get(call.part("step"), _write_other_step)
+    id_, action = parse_id_prefix(call.part("id")), _ACTIONS.get(call.part("step"), _write_other_step)
     return call.run(lambda: action(call, id_), lambda: call.back(f"/r/{id_}"))
 
 
@@ -120,14 +120,14 @@ def _give(call: PageCall, id_: str) -> WriteResult:
     receiver, seal_no, mass = (_require(call, name) for name in ("to", "seal_no", "net_mass_g"))
     exhibit = find_held_exhibit(call.session, id_)
     fields = stated_fields(reason=call.field("reason"))
-    return give_exhibit(call.session, exhibit, ExhibitCondition(seal_no, grams_of(mass)), to=receiver, fields=fields)
+    return give_exhibit(call.session, exhibit, ExhibitCondition(seal_no, parse_grams(mass)), to=receiver, fields=fields)
 
 
 def _take(call: PageCall, id_: str) -> WriteResult:
     seal_no, mass = _require(call, "seal_no"), _require(call, "net_mass_g")
     handover = begin_taking(call.session, id_)
     fields = stated_fields(remark=call.field("remark"))
-    return take_exhibit(call.session, handover, ExhibitCondition(seal_no, grams_of(mass)), fields)
+    return take_exhibit(call.session, handover, ExhibitCondition(seal_no, parse_grams(mass)), fields)
 
 
 def _settle(call: PageCall, id_: str) -> WriteResult:
@@ -153,7 +153,7 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "retract": lambda call, id_: retract(call.session, id_=id_, reason=[_require(call, "reason")], undo=False),
     "restore": lambda call, id_: retract(call.session, id_=id_, reason=[], undo=True),
     "accept": lambda call, id_: accept(call.session, id_=id_, decline="" if call.field("no") else None),
-    "same": lambda call, id_: same(
+    "same": lambda call, id_: declare_same_seizure(
         call.session, id_=id_, other=_require(call, "other"), remove=False, no=bool(call.field("no"))
     ),
     "tell": lambda call, id_: share_records(call.session, ids=[id_], to=[_require(call, "recipients")]),

@@ -9,7 +9,7 @@ from protocol.codec import encode, pack, unpack_row
 from protocol.entry import Entry, NetworkId
 from protocol.frame import Run, encode_frame
 from protocol.message import Fork, Frame
-from sim.vectors.audit.sealed_audit import sealed_audits
+from sim.vectors.audit.sealed_audit import make_sealed_audit_cases
 from sim.vectors.fixtures.proof_cast import ProofScript
 from sim.vectors.fixtures.vector_cast import NETWORK, T0, Case, filler
 
@@ -196,7 +196,7 @@ def _make_second_source_cases() -> Iterator[Case]:
     )
 
 
-def audits() -> tuple[str, list[Case], list[Case]]:
+def make_audit_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `audit.json` (SPEC.md 17)."""
     about = (
         "SPEC.md 3.5, 15.2, 17. Bundles of the network in charter.json: `root`, and the kinds of `faults` and `notes`."
@@ -210,6 +210,6 @@ def audits() -> tuple[str, list[Case], list[Case]]:
         _make_run_cases,
         _make_earlier_audit_cases,
         _make_second_source_cases,
-        sealed_audits,
+        make_sealed_audit_cases,
     )
     return about, [case for make_cases in groups for case in make_cases()], []

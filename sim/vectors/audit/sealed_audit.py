@@ -54,7 +54,7 @@ class _SealedScript(Script):
         return {"name": name, "hex": case["hex"], "root": case["root"], **key, **findings}
 
 
-def sealed_audits() -> Iterator[Case]:
+def make_sealed_audit_cases() -> Iterator[Case]:
     """Yield the cases of `audit.json` that have sealed entries."""
     script = _SealedScript()
     script.share_key()

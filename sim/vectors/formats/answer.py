@@ -31,7 +31,7 @@ def _make_case(name: str, heads: list[Head], request: Range, *answer: Range) -> 
     }
 
 
-def answers() -> tuple[str, list[Case], list[Case]]:
+def make_answer_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `answer.json` (SPEC.md 6.2).
 
     The first three cases are the example in that section.

@@ -11,7 +11,7 @@ from dataclasses import replace
 from hashlib import sha256
 from typing import Final
 
-from keys.sealing import agreed_secret, derived, private_of, public_of
+from keys.sealing import compute_shared_secret, derive_sealing_private, derive_x25519_public, derived
 from keys.signing import PublicKey
 from protocol.acts import Propose, Threshold, encode_act
 from protocol.body import encode_record, encode_step
@@ -21,7 +21,7 @@ from protocol.entry import Entry, EntryId
 from protocol.message import Ranges, encode_message
 from protocol.proof import BEGIN, encode_payload
 from protocol.reconcile import ANSWER, FINGERPRINT, LIST, Head, HeadIndex, Range, cut
-from protocol.stick_word import word_signature
+from protocol.stick_word import sign_word
 from sim.vectors.fixtures.ledger import Script, signer
 from sim.vectors.fixtures.proof_cast import PAGE, Town
 from sim.vectors.fixtures.story import admission
@@ -306,8 +306,8 @@ def _make_stick_case(name: str, part_bytes: int, exponent: int = 3, place: int =
     private = filler("ephemeral")
     key = filler("key of the file")
     reader = signer("N")
-    ephemeral = public_of(private)
-    secret = agreed_secret(private, public_of(private_of(reader))) or b""
+    ephemeral = derive_x25519_public(private)
+    secret = compute_shared_secret(private, derive_x25519_public(derive_sealing_private(reader))) or b""
     pad = derived(secret, b"hamkor/stick/box/1\x00" + NETWORK + ephemeral + reader.public, 48)
     box_content = bytes(15) + bytes([exponent]) + key
     box = bytes(plain_byte ^ pad_byte for plain_byte, pad_byte in zip(box_content, pad, strict=True))
@@ -321,7 +321,7 @@ def _make_words_case(name: str, size_bytes: int) -> Case:
     fields: dict[str, object] = {"node": signer("N").public, "serial": 0, "signed": 0, "time_ms": 0}
     fields |= dict.fromkeys(("bodies", "heads", "offers", "took", "wants", "zone"), b"")
     word = encode(fields | {"zone": bytes(size_bytes - 4 - 64 - len(encode(fields)) - 3)})
-    signed = word_signature(signer("N"), NETWORK, sha256(word).digest()) + word
+    signed = sign_word(signer("N"), NETWORK, sha256(word).digest()) + word
     content = _to_recipe(b"\x00" + len(signed).to_bytes(4, "big") + signed)
     return {"name": name, "is": "words", "content": content, "words_bytes": size_bytes}
 
@@ -336,7 +336,7 @@ def _make_stick_size_cases() -> Iterator[Case]:
         yield {"name": name, "is": "room", "room_bytes": free_mib * _MIB, "file_bytes": file_mib * _MIB}
 
 
-def bounds() -> tuple[str, list[Case], list[Case]]:
+def make_bound_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `bound.json`.
 
     See SPEC.md 4.4.4, 5.1, 6.2, 10.1, 12, 15.1, 16, 19.3, 21.

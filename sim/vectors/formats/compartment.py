@@ -5,9 +5,9 @@ from keys.sealing import (
     SealingPair,
     SealingPublic,
     Secret,
-    carry,
     derived,
     encrypt,
+    mask_secret,
     seal_secret,
     sealing_public,
 )
@@ -26,11 +26,11 @@ from protocol.compartment import (
 from protocol.entry import EntryId
 from protocol.grant import GRANT, Grant, encode_grant
 from protocol.sealed_body import COMMITMENT, Content, body_key, contents, context_of, padded_size, seal_content
-from protocol.sealed_keys import FORKED, Keys, Known, circle_pair, encode_keys, epoch_name, proof_of
+from protocol.sealed_keys import FORKED, Keys, KnownPosition, circle_pair, encode_keys, epoch_name, proof_of
 from protocol.team import encode_team, team
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.vector_cast import FIELDS, NETWORK, ROOTS, Case, bad, filler, plain
-from sim.vectors.formats.tell import ABOUT, tells, withdrawals
+from sim.vectors.formats.tell import ABOUT, make_tell_cases, make_withdrawal_cases
 
 MIA, SCC = ROOTS["mia"].public, ROOTS["scc"].public
 GIVER, READER = signer("officer one").public, signer("officer two")
@@ -39,7 +39,9 @@ OWNED = definition([Grantee(SCC)], owner=MIA, nonce=filler("nonce", 16))
 SPACE, CIRCLE = READERS.space(NETWORK), circle_space(NETWORK, MIA, "imt-4")
 OLD, EPOCH, PAIR = (Secret(filler(f"secret {name}")) for name in ("old", "new", "of a circle"))
 CONTEXT = context_of(NETWORK, GIVER, SPACE)
-KNOWN = tuple(sorted([Known(MIA, 7), Known(SCC, 300), Known(GIVER, 2), Known(GIVER, FORKED)]))
+KNOWN = tuple(
+    sorted([KnownPosition(MIA, 7), KnownPosition(SCC, 300), KnownPosition(GIVER, 2), KnownPosition(GIVER, FORKED)])
+)
 IDS = tuple(sorted(EntryId(filler(f"entry {number}")) for number in range(3)))
 
 
@@ -61,8 +63,8 @@ def compartments() -> tuple[str, list[Case], list[Case]]:
             *_make_sealed_cases(),
             *_make_list_cases(),
             *_make_grant_cases(),
-            *tells(),
-            *withdrawals(),
+            *make_tell_cases(),
+            *make_withdrawal_cases(),
         ],
         [
             *_make_refused_readers_cases(),
@@ -146,7 +148,7 @@ def _make_derivation_cases() -> list[Case]:
             "under": EPOCH.hex(),
             "giver": GIVER.hex(),
             "key": name.hex(),
-            "hex": carry(OLD, EPOCH, GIVER, name).hex(),
+            "hex": mask_secret(OLD, EPOCH, GIVER, name).hex(),
         },
     ]
 
@@ -178,7 +180,7 @@ def _make_keys_bodies() -> dict[str, Keys]:
             name,
             {READER.public: boxes[READER.public]},
             {SealingPublic(pair.public): boxes[pair.public]},
-            {older: carry(OLD, EPOCH, GIVER, older)},
+            {older: mask_secret(OLD, EPOCH, GIVER, older)},
             KNOWN,
             proof_of(EPOCH, GIVER),
         ),

@@ -6,14 +6,14 @@ from typing import Any, Final
 
 from nacl.bindings import crypto_core_ed25519_add, crypto_core_ed25519_from_uniform
 
-from keys.code_names import point_of
+from keys.code_names import hash_to_point
 from keys.sealing import Secret
 from protocol.codec import decode, encode
 from protocol.entry import EntryId
 from protocol.hit import KEEP, ONCE, SILENT, Inquirer, QuestionBody, Selector, TargetBody, encode_hit
 from protocol.limits import ASKED_MS, BODY_BYTES_MAX, KEPT_MS
 from protocol.question import DeskKey, proof_of_hit
-from sim.vectors.fixtures.desk_ledgers import ABOUT, desk_choices
+from sim.vectors.fixtures.desk_ledgers import ABOUT, make_desk_choice_cases
 from sim.vectors.fixtures.vector_cast import T0, Case, bad, filler
 
 _FIELD: Final = 2**255 - 19
@@ -26,7 +26,7 @@ _ID: Final = filler("a target")  # The tag of this id does not select the first 
 _CALLER: Final = ["Tosheva", "imt-4", "+998 90 123 45 67", "a stop", b"word"]
 
 
-def hits() -> tuple[str, list[Case], list[Case]]:
+def make_hit_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `hit.json` (SPEC.md 20)."""
     about = "SPEC.md 20. `is` says what a case shows. All bytes are hexadecimal; `hex` is the result or the body."
     valid = [
@@ -34,7 +34,7 @@ def hits() -> tuple[str, list[Case], list[Case]]:
         *_make_question_cases(),
         *_make_reply_cases(),
         *_make_valid_body_cases(),
-        *desk_choices(),
+        *make_desk_choice_cases(),
     ]
     return about + ABOUT, valid, [*_make_refused_body_cases()]
 
@@ -53,10 +53,10 @@ def _make_group_operation_cases() -> Iterator[Case]:
             "is": "code name",
             "secret": _ASKING.hex(),
             "form": form,
-            "point": point_of(form.encode()).hex(),
+            "point": hash_to_point(form.encode()).hex(),
             "hex": key.code_name(form).hex(),
         }
-    good = point_of(b"good")
+    good = hash_to_point(b"good")
     question = _make_question(_ASKING, TargetBody((_PLATE,), KEEP, "why"))
     for name, point in {
         "a point of the group": good,

@@ -9,12 +9,12 @@ from hashlib import sha256, shake_128
 from itertools import count
 from typing import Final
 
-from keys.sealing import agreed_secret, derived, encrypt, private_of, public_of
+from keys.sealing import compute_shared_secret, derive_sealing_private, derive_x25519_public, derived, encrypt
 from keys.signing import SigningKey
 from protocol.codec import encode
 from protocol.frame import Run, encode_frame
 from protocol.stick import StickWriter
-from protocol.stick_word import Word, encode_word, pack_heads, pack_spans, word_signature
+from protocol.stick_word import Word, encode_word, pack_heads, pack_spans, sign_word
 from sim.vectors.fixtures.vector_cast import NETWORK, NODE, OFFICER, T0, Case, filler, officer_log, seeded
 
 _OTHER: Final = seeded("node two")
@@ -33,7 +33,7 @@ _END: Final = bytes(4)
 _WORDS_BYTES: Final = 8 * 1024 * 1024
 
 
-def sticks() -> tuple[str, list[Case], list[Case]]:
+def make_stick_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `stick.json` (SPEC.md 21)."""
     about = (
         "SPEC.md 21. Files are opened with the key of `seed`; `parts` has kind and SHA-256 of each. `words` is the "
@@ -44,12 +44,12 @@ def sticks() -> tuple[str, list[Case], list[Case]]:
     return about, valid_files + valid_words, refused_files + refused_words
 
 
-def short_file(parts: Sequence[tuple[int, bytes]], reader: SigningKey) -> bytes:
+def make_unpadded_file(parts: Sequence[tuple[int, bytes]], reader: SigningKey) -> bytes:
     """Return a stick file of these (kind, content) parts for one reader, without padding."""
     return _seal_file(_encode_parts(parts) + _END, reader=reader)
 
 
-def word_part(word: Word, key: SigningKey) -> bytes:
+def make_word_part(word: Word, key: SigningKey) -> bytes:
     """Return the uncompressed content of a part that holds one word, signed by `key`."""
     return _pack_words(_sign_word(encode_word(word), key))
 
@@ -121,8 +121,8 @@ def _seal_file(
     puts a copy of it at that offset.
     """
     private, key = filler("ephemeral"), filler("key of the file")
-    ephemeral = public_of(private)
-    secret = agreed_secret(private, public_of(private_of(reader))) or b""
+    ephemeral = derive_x25519_public(private)
+    secret = compute_shared_secret(private, derive_x25519_public(derive_sealing_private(reader))) or b""
     pad = derived(secret, b"hamkor/stick/box/1\x00" + network + ephemeral + reader.public, 48)
     box_content = bytes(15) + bytes([exponent]) + key
     box = bytes(plain_byte ^ pad_byte for plain_byte, pad_byte in zip(box_content, pad, strict=True))
@@ -222,7 +222,7 @@ def _compress(plain: bytes, stated_bytes: int | None = None) -> bytes:
 
 def _sign_word(raw: bytes, key: SigningKey = _OTHER, network: bytes = NETWORK) -> bytes:
     """Return the encoded word `raw`, preceded by its signature."""
-    return word_signature(key, network, sha256(raw).digest()) + raw
+    return sign_word(key, network, sha256(raw).digest()) + raw
 
 
 def _pack_words(*words: bytes) -> bytes:

@@ -22,7 +22,7 @@ def _make_grant(author: str, to: str, continues: int | None = None, *, counts: b
     return {"by": author, "to": to, "continues": continues, "counts": counts}
 
 
-def tells() -> list[Case]:
+def make_tell_cases() -> list[Case]:
     """Return cases with several grants, and the audiences whose tells hold."""
     first_circle, second_circle = "scc/one", "scc/two"
     deserted: Case = {"people": {name: person for name, person in _PEOPLE.items() if name != "author"}}
@@ -86,7 +86,7 @@ def tells() -> list[Case]:
     ]
 
 
-def withdrawals() -> list[Case]:
+def make_withdrawal_cases() -> list[Case]:
     """Return cases with `retract` steps, and whether the record is withdrawn after them."""
     hide: Case = {"agency": "mia", "fields": {"hide": True}, "saw": [], "at_home": True, "counts": True}
     undo = hide | {"fields": {"undo": True}, "saw": [0]}

@@ -7,7 +7,7 @@ from protocol.spoken_words import to_words
 from protocol.text_form import to_text
 from protocol.visit import Answer, GuestQuestion, seal_answer, seal_question
 from sim.vectors.fixtures.vector_cast import CARDS, NETWORK, ROOTS, Case, bad, filler
-from sim.vectors.formats.visit import ABOUT, courses, foundings, wrong_answers
+from sim.vectors.formats.visit import ABOUT, make_course_cases, make_founding_cases, make_refused_answer_cases
 
 _MARK: Final = "CARD\n"
 
@@ -39,7 +39,7 @@ def visits() -> tuple[str, list[Case], list[Case]]:
             }
         )
     about = "SPEC.md 19.3. `is` pair: what a machine without a certificate asks, and is answered." + ABOUT
-    return about, [*valid, *courses(), *foundings()], [*wrong_answers()]
+    return about, [*valid, *make_course_cases(), *make_founding_cases()], [*make_refused_answer_cases()]
 
 
 def texts() -> tuple[str, list[Case], list[Case]]:

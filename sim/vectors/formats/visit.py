@@ -67,7 +67,7 @@ def _make_course_case(name: str, *steps: Case, brought: tuple[bytes, ...] = (), 
     }
 
 
-def courses() -> Iterator[Case]:
+def make_course_cases() -> Iterator[Case]:
     """Yield cases of a host that answers its guests."""
     waiting, place_taken, card = _make_answer("open"), _make_answer("taken", None, None), (b"card",)
     looks = _make_question("ali")
@@ -133,7 +133,7 @@ def courses() -> Iterator[Case]:
         yield {"name": f"a question of {size:,} bytes", "is": "wire", "sends": sends, "hears": hears}
 
 
-def foundings() -> Iterator[Case]:
+def make_founding_cases() -> Iterator[Case]:
     """Yield cases in which mia founds the network with ncdc and scc as its guests."""
     draft = SignedCharter(founded().charter, {})
     complete = encode_charter_file(founded())
@@ -161,7 +161,7 @@ def foundings() -> Iterator[Case]:
     yield {"name": "a founder who sees other words", **case, "steps": [*steps[:3], refusal]}
 
 
-def wrong_answers() -> Iterator[Case]:
+def make_refused_answer_cases() -> Iterator[Case]:
     """Yield cases of answers that a guest must refuse."""
     own_question, fields = _make_question("ali"), {"file": None, "node": None, "state": "open"}
     changes: dict[str, tuple[bytes, bytes, dict[str, object]]] = {

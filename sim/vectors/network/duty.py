@@ -21,7 +21,7 @@ _WHY: Final = "case 7"
 _INTERVAL_S: Final = 310  # A little longer than the checkpoint interval.
 
 
-class Office(Story, ProofScript):
+class OfficeStory(Story, ProofScript):
     """A story in which mia has the node N, the officer ali and an admin, and scc has the node B."""
 
     def __init__(self, network: str = "example", unit: str = "imt-4") -> None:
@@ -46,12 +46,12 @@ class Office(Story, ProofScript):
         """Remove the message at `index` from the bundle."""
         del self._runs[index]
 
-    def unknown_act(self, who: str = "admin") -> None:
+    def write_unknown_act(self, who: str = "admin") -> None:
         """Write an act that only a newer program would understand."""
         self.write(who, "act", encode({"act": "suspend"}))
 
 
-class _NodeDay(Office):
+class _NodeDay(OfficeStory):
     """A sequence of events at the node N, with the entries that N must write. Only those of `kinds` are checked."""
 
     def __init__(self, kinds: str, network: str = "example", unit: str = "imt-4") -> None:
@@ -220,7 +220,7 @@ def _make_alarm_cases() -> Iterator[Case]:
 def _make_unknown_act_cases() -> Iterator[Case]:
     """Yield cases about what a node still writes while the ledger has an act that it does not know."""
     day = _NodeDay("version address checkpoint alarm receipt consultation")
-    day.unknown_act()
+    day.write_unknown_act()
     alarm = day.attest_wrong_root()
     day.start_node(["version", "a 1", ["fleets"]], ["address", [_HERE]])
     alert = day.report("stop it", "RED", "alert", to=["imt-9", "imt-4"])
@@ -235,7 +235,7 @@ def _make_unknown_act_cases() -> Iterator[Case]:
     day = _start_attesting_node()
     day.records("ali", 1)
     day.add_step()
-    day.unknown_act()
+    day.write_unknown_act()
     day.add_step(wait_s=2 * _INTERVAL_S)
     yield day.to_case("an unknown act stops a checkpoint that was due before it came")
     day.revoke("mia", "admin", 0)
@@ -243,7 +243,7 @@ def _make_unknown_act_cases() -> Iterator[Case]:
     yield day.to_case("a checkpoint is written once the unknown act is void")
 
     day = _NodeDay("checkpoint")
-    day.unknown_act("ali")
+    day.write_unknown_act("ali")
     day.start_node(["checkpoint", 5])
     yield day.to_case("an officer's unknown act stops no checkpoint")
 
@@ -335,7 +335,7 @@ def _make_receipt_cases() -> Iterator[Case]:
     yield day.to_case("a marked alert is read when its content is shown, with a signature or without")
 
 
-def duties() -> tuple[str, list[Case], list[Case]]:
+def make_duty_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `duty.json` (SPEC.md 4.5, 4.6, 11.2, 12, 15)."""
     about = (
         "SPEC.md 4.5, 4.6, 11.2, 12, 15. The node N is in the network of charter.json, or of `charter`. A key's seed is"

@@ -210,7 +210,7 @@ def _make_interval_cases() -> Iterator[Case]:
         }
 
 
-def fleets() -> tuple[str, list[Case], list[Case]]:
+def make_fleet_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `fleet.json` (SPEC.md 6, 15, 18.3, 18.5)."""
     about = (
         "SPEC.md 6, 15, 18.3, 18.5. The node is N; the nodes A to G and officer x are as in link.json, so A alone has"

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.vector_cast import Case
-from sim.vectors.network.duty import Office
+from sim.vectors.network.duty import OfficeStory
 
 _PEER_ID_B = "12D3KooWCtV8AyjYvwsRx3Bj8HJQw6sHCrLv7a37WnBMCfyMUhNA"  # the peer id of the key B
 
@@ -34,7 +34,7 @@ def _make_peer_key_cases() -> Iterator[Case]:
         key = signer(peer).public.hex()
         return office.bundle(name) | {"is": "key", "key": key, "linked_at": linked_at, "links": links}
 
-    office = Office()
+    office = OfficeStory()
     yield case("a node of another agency is let in", "B", links=True)
     for who, peer in (("an officer", "ali"), ("an admin", "admin"), ("a root key", "scc"), ("a stranger", "C")):
         yield case(f"{who} is refused", peer, links=False)
@@ -90,7 +90,7 @@ def _make_second_connection_cases() -> Iterator[Case]:
         yield {"name": name, "is": "second", "smaller": smaller, "dialler": dialler, "state": state, "link": link}
 
 
-def handshakes() -> tuple[str, list[Case], list[Case]]:
+def make_handshake_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `handshake.json` (SPEC.md 4.2, 4.4.2, 6)."""
     about = (
         "SPEC.md 4.2, 4.4.2, 6. The node is N; its seed is SHA-256 of that letter. `is` address: the node `key` has"

@@ -10,7 +10,18 @@ from dataclasses import replace
 from protocol.entry import EntryId, NetworkId, open_row
 from protocol.frame import History
 from protocol.message import Ack, Digest, Fork, Have, Ids, NodeCall, Ping, Pong, Probe, Routes, Want
-from sim.vectors.fixtures.link_scene import ANY, Scene, bare, cast, digest, entry, head, hello, other, run
+from sim.vectors.fixtures.link_scene import (
+    ANY,
+    Scene,
+    digest,
+    entry,
+    head,
+    hello,
+    make_bare_run,
+    make_branch_run,
+    make_shared_fields,
+    run,
+)
 from sim.vectors.fixtures.vector_cast import NETWORK, T0, Case, filler
 
 _X, _Y = head("x", 1).key, head("y", 1).key
@@ -24,23 +35,27 @@ def _make_admission_cases() -> Iterator[Case]:
     offers = {
         "a run after a gap is set aside": (run("z", 6, 8), 5),
         "entries after a cutoff are set aside": (run("z", 3, 10), 8),
-        "a shortened run ends on a signature that holds": (other("z", 3, 7, 10, spoilt=True), 7),
-        "another entry at a held seq proves a fork": (other("z", 4, 4, 5), 4),
+        "a shortened run ends on a signature that holds": (make_branch_run("z", 3, 7, 10, spoilt=True), 7),
+        "another entry at a held seq proves a fork": (make_branch_run("z", 4, 4, 5), 4),
     }
     for name, (offered, counts) in offers.items():
         yield Scene(name).link("B").pushes("B", offered, 16).never("B", "bye").case(z=counts)
     scene = Scene("a run without standing is set aside, and the next is stored").link("B")
     yield scene.pushes("B", [run("u", 0, 1), run("x", 3, 4)], 16).never("B", "bye").case(u=0, x=4)
     scene = Scene("a bad last signature refuses the whole frame").link("B")
-    yield scene.pushes("B", [run("x", 3, 4), other("z", 3, 9, 10, spoilt=True)], 16).gets("B", "bye", 2).case(x=3, z=5)
+    yield (
+        scene.pushes("B", [run("x", 3, 4), make_branch_run("z", 3, 9, 10, spoilt=True)], 16)
+        .gets("B", "bye", 2)
+        .case(x=3, z=5)
+    )
     scene = Scene("a run that is dated before the held entry that it extends is refused").link("B")
-    yield scene.pushes("B", other("x", 3, 3, 4, at_ms=T0), 16).gets("B", "bye", 2).case(x=3)
+    yield scene.pushes("B", make_branch_run("x", 3, 3, 4, at_ms=T0), 16).gets("B", "bye", 2).case(x=3)
     scene = Scene("another entry proves a fork however it is dated").link("BC")
-    yield scene.pushes("B", other("x", 2, 2, 3, at_ms=T0)).gets("C", "fork").case(x=2)
+    yield scene.pushes("B", make_branch_run("x", 2, 2, 3, at_ms=T0)).gets("C", "fork").case(x=2)
     scene = Scene("a run whose prev differs is set aside, and a probe follows").link("B")
-    yield scene.pushes("B", other("x", 3, 1, 4)).gets("B", "probe").never("B", "bye fork").case(x=3)
+    yield scene.pushes("B", make_branch_run("x", 3, 1, 4)).gets("B", "probe").never("B", "bye fork").case(x=3)
     scene = Scene("a run that is sent does not end on a bad signature").link("B")
-    scene.pushes("B", other("x", 3, 3, 5, spoilt=True)).at(1).link("C").sends("C", Want(((_X, 0, 4),)))
+    scene.pushes("B", make_branch_run("x", 3, 3, 5, spoilt=True)).at(1).link("C").sends("C", Want(((_X, 0, 4),)))
     yield scene.gets("C", "frame").gets("C", "frame", count=0, says=[["x", 0, 4]]).case(x=5)
 
 
@@ -59,7 +74,7 @@ def _make_opening_cases() -> Iterator[Case]:
     scene = Scene("a second hello is taken like the first").link("B").at(1).sends("B", hello(filler("another digest")))
     yield scene.gets("B", "ranges").never("B", "bye").case()
     scene = Scene("a peer that differs is sent a digest about every 30 seconds").link("A", "ping", same=False)
-    yield scene.lives("A", 600).never("A", "digest", 22).gets("A", "digest", 600, (16, 26)).case()
+    yield scene.keep_alive("A", 600).never("A", "digest", 22).gets("A", "digest", 600, (16, 26)).case()
     scene = Scene("a peer that held the same is asked after 1 minute, then 2, 4 and up to 60").link("B")
     scene.never("B", "digest", 59).at(60).gets("B", "digest", 38).at(99).never("B", "digest", 80)
     yield scene.at(0).gets("B", "digest", 3700, 5).gets("B", "digest", 11_400, 8).case()
@@ -77,9 +92,9 @@ def _make_health_cases() -> Iterator[Case]:
     """Yield cases in which a node reports its health in hello."""
     scene = Scene("hello is sent again when the words of health change, on version 2").link("B").link("C", version=1)
     words = ["unwell-clock", "unwell-disk"]
-    scene.at(1).ails("clock", "disk").gets("B", "words", says=words).never("C", "hello")
-    scene.at(2).ails("clock", "disk").never("B", "hello", 0.9).link("D").gets("D", "words", says=words)
-    yield scene.at(3).ails().gets("B", "words", says=[]).case()
+    scene.at(1).set_unhealthy("clock", "disk").gets("B", "words", says=words).never("C", "hello")
+    scene.at(2).set_unhealthy("clock", "disk").never("B", "hello", 0.9).link("D").gets("D", "words", says=words)
+    yield scene.at(3).set_unhealthy().gets("B", "words", says=[]).case()
     scene = Scene("hello has the word crowded while the disk has no room").link("B")
     scene.at(1).has_room(room=False).pushes("B", run("x", 3, 4)).gets("B", "words", says=["crowded"])
     yield scene.at(2).has_room(room=True).gets("B", "words", says=[]).case()
@@ -122,23 +137,32 @@ def _make_ack_cases() -> Iterator[Case]:
     scene.sends("B", repeated_want, 600, 0.01).gets("B", "frame", 7, (495, 512)).at(7).never("B", "frame", 1.9)
     yield scene.at(9).sends("B", Ack(100)).gets("B", "frame").case()
     scene = Scene("a frame that is unacknowledged for 30 seconds is lost").link("B", "ping").writes(run("y", 0, 1))
-    scene.sends("B", repeated_want, 600, 0.01).lives("B", 40).at(7).never("B", "frame", 22.9)
+    scene.sends("B", repeated_want, 600, 0.01).keep_alive("B", 40).at(7).never("B", "frame", 22.9)
     yield scene.at(30).gets("B", "frame", 6).case()
 
 
 def _make_missing_body_cases() -> Iterator[Case]:
-    scene = Scene("a missing body is wanted from another peer first").link("BC").pushes("B", bare("x", 3))
+    scene = Scene("a missing body is wanted from another peer first").link("BC").pushes("B", make_bare_run("x", 3))
     scene.gets("C", "want", 5, says=[["x", 3, 4]]).never("B", "want", 5)
     yield scene.at(6).pushes("C", run("x", 3, 4)).never("BC", "want", 200).case(x=4)
-    scene = Scene("a missing body is wanted again after 1 minute, then 2 and 4").link("B").pushes("B", bare("x", 3))
+    scene = (
+        Scene("a missing body is wanted again after 1 minute, then 2 and 4")
+        .link("B")
+        .pushes("B", make_bare_run("x", 3))
+    )
     scene.never("B", "want", 59).at(60).gets("B", "want", 5).at(66).never("B", "want", 113).at(180).gets(
         "B", "want", 10
     )
     yield scene.at(191).never("B", "want", 228).at(420).gets("B", "want", 15).case()
-    scene = Scene("a late body goes to the peers that got the bare row").link("BC").pushes("B", bare("x", 3))
+    scene = Scene("a late body goes to the peers that got the bare row").link("BC").pushes("B", make_bare_run("x", 3))
     scene.at(2).sends("C", Want(((_X, 3, 4),))).at(3).pushes("B", run("x", 3, 4))
     yield scene.gets("C", "frame", 1, says=[["x", 3, 4]]).case()
-    scene = Scene("on version 1 a run ends before a bare row").link("B").link("C", version=1).pushes("B", bare("x", 3))
+    scene = (
+        Scene("on version 1 a run ends before a bare row")
+        .link("B")
+        .link("C", version=1)
+        .pushes("B", make_bare_run("x", 3))
+    )
     for peer, end in (("B", 4), ("C", 3)):
         scene.at(2).sends(peer, Want(((_X, 0, 4),))).gets(peer, "frame", says=[["x", 0, end]])
     yield scene.case()
@@ -149,9 +173,9 @@ def _make_fork_cases() -> Iterator[Case]:
     scene = Scene("another id at a held seq: probe, want, and the proof on every link").link("BC")
     scene.sends("B", Have((replace(head("x", 3), id=unknown_id),))).gets("B", "probe")
     scene.at(1).sends("B", Ids(_X, ((0, entry("x", 0).id), (1, unknown_id), (2, unknown_id))))
-    scene.gets("B", "want", says=[["x", 1, 129]]).at(2).pushes("B", other("x", 1, 1, 3)).gets("C", "fork")
+    scene.gets("B", "want", says=[["x", 1, 129]]).at(2).pushes("B", make_branch_run("x", 1, 1, 3)).gets("C", "fork")
     yield scene.at(4).link("D").sends("D", Have((head("x", 3),))).gets("D", "fork").case(x=1)
-    branch = other("x", 1, 1, 2)
+    branch = make_branch_run("x", 1, 1, 2)
     sides = sorted((entry("x", 1), open_row(branch.rows[0], branch.place)), key=lambda side: side.id)
     first, second = ((side.header, side.signature) for side in sides)
     scene = Scene("a proof that comes is stored, and sent on").link("BC").sends("B", Fork(first, second, (), ()))
@@ -170,7 +194,7 @@ def _make_fork_cases() -> Iterator[Case]:
 
 
 def _make_keepalive_cases() -> Iterator[Case]:
-    scene = Scene("an answer is due: ping after 10 seconds, the end after 30").link("B", "").lives("B", 20)
+    scene = Scene("an answer is due: ping after 10 seconds, the end after 30").link("B", "").keep_alive("B", 20)
     scene.at(22).writes(run("x", 3, 4)).never("B", "ping", 9.9).at(32).gets("B", "ping", 5)
     yield scene.at(0).never("B", "end", 51.9).at(52).gets("B", "end", 5).at(58).link("B").gets("B", "hello").case()
     for side, inbound, idle_s in (("dialled", False, 240), ("accepted", True, 300)):
@@ -180,7 +204,7 @@ def _make_keepalive_cases() -> Iterator[Case]:
     scene = Scene("parts of a message are a sign of life, and the last ack is repeated").link("B", "")
     scene.pushes("B", run("x", 3, 4)).at(3).trickles("B", 90).never("B", "end", 90)
     yield scene.at(20).gets("B", "ack", 30, (3, 7), says=1).case()
-    scene = Scene("a ping tells the clock within 10 seconds, and then every hour").link("B").lives("B", 3700)
+    scene = Scene("a ping tells the clock within 10 seconds, and then every hour").link("B").keep_alive("B", 3700)
     yield scene.gets("B", "ping", 10).at(11).never("B", "ping", 3500).at(3590).gets("B", "ping", 30).case()
     scene = Scene("a ping tells the clock every 5 minutes while answers are due").link("B", "")
     scene.sends("B", Want(((_X, 0, 1),)), 200, 2).at(11).never("B", "ping", 288)
@@ -252,8 +276,10 @@ def _make_budget_cases() -> Iterator[Case]:
         scene = Scene(f"budget: {name} that wait for the disk").link("B").stalls().pushes("B", frame, limit - 10)
         yield scene.never("B", "bye", 0.9).at(1).pushes("B", frame, 30).gets("B", "bye").case()
     scene = Scene("budget: runs of another branch, while the endorsed one is not held").link("B")
-    scene.pushes("B", other("z", 4, 4, 5)).at(1).pushes("B", other("z", 4, 4, 6), 16).never("B", "bye", 0.9)
-    yield scene.at(2).pushes("B", other("z", 4, 4, 6)).gets("B", "bye").case()
+    scene.pushes("B", make_branch_run("z", 4, 4, 5)).at(1).pushes("B", make_branch_run("z", 4, 4, 6), 16).never(
+        "B", "bye", 0.9
+    )
+    yield scene.at(2).pushes("B", make_branch_run("z", 4, 4, 6)).gets("B", "bye").case()
     scene = Scene("the first run beyond a cutoff is answered with a digest").link("B").pushes("B", run("z", 5, 10))
     yield scene.gets("B", "digest").at(1).pushes("B", run("z", 8, 9)).never("B", "digest").case()
 
@@ -320,7 +346,7 @@ def _make_route_cases() -> Iterator[Case]:
     yield scene.at(0).gets("C", "routes", 299, 4).at(300).gets("C", "routes", 15, says=[2, {"G": 6}]).case()
 
 
-def links() -> tuple[str, list[Case], list[Case]]:
+def make_link_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `link.json` (SPEC.md 5.2, 6, 18)."""
     about = (
         "SPEC.md 5.2, 6, 18. Node N holds the first case's bundle `hex`; its `keys` give the names. Its clock starts at"
@@ -354,4 +380,4 @@ def links() -> tuple[str, list[Case], list[Case]]:
         _make_health_cases,
     )
     first, *rest = (case for make_cases in groups for case in make_cases())
-    return about, [first | cast(), *rest], []
+    return about, [first | make_shared_fields(), *rest], []

@@ -13,13 +13,13 @@ from protocol.entry import EntryId
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.story import admission
 from sim.vectors.fixtures.vector_cast import T0, Case, filler
-from sim.vectors.network.duty import Office
+from sim.vectors.network.duty import OfficeStory
 
 _OLD, _NEW = "/dns4/old.example/tcp/4090", "/dns4/new.example/tcp/4090"
 _B: Final = signer("B").public.hex()
 
 
-class _VersionStory(Office):
+class _VersionStory(OfficeStory):
     """A story in which the node B publishes its version and address."""
 
     def publish(self, program: str, address: str = _OLD, space: bytes | None = None, **more: object) -> None:
@@ -110,26 +110,26 @@ def _make_head_cases() -> Iterator[Case]:
         ]
         return office.bundle(name) | {"is": "heads", "heads": sorted(heads, key=str)}
 
-    office = Office()
+    office = OfficeStory()
     office.records("ali", 3)
     office.records("B", 1)
     office.revoke("mia", "ali", 2)
     office.revoke("scc", "B", 0)
     yield announces("void entries are not announced, and a log of size 0 has no head", ali=2)
 
-    office = Office()
+    office = OfficeStory()
     office.records("ali", 1)
     office.fork("ali", 0)
     yield announces("a forked log has a head though nothing of it counts", "ali", ali=0)
 
-    office = Office()
+    office = OfficeStory()
     office.hire("admin", "vali", "officer", "mia")
     office.records("vali", 2)
     office.fork("vali", 1)
     office.revoke("mia", "admin", 0)
     yield announces("a key without standing has no head, though it is forked")
 
-    office = Office()
+    office = OfficeStory()
     office.records("ncdc", 2)
     office.pass_(office.rekey("ncdc", 1), "mia", "scc")
     office.propose("mia", admission("sss"))
@@ -143,7 +143,7 @@ def _make_finding_cases() -> Iterator[Case]:
     def finds(name: str, *findings: str) -> Case:
         return office.bundle(name) | {"is": "finding", "key": _B, "findings": sorted(findings)}
 
-    office = Office()
+    office = OfficeStory()
     office.attest("B")
     office.attest("N")
     yield finds("a true checkpoint agrees, and another checkpoint does not leave it behind", "agrees")
@@ -152,7 +152,7 @@ def _make_finding_cases() -> Iterator[Case]:
     office.attest("B", filler("a root"))
     yield finds("the last checkpoint differs", "differs")
 
-    office = Office()
+    office = OfficeStory()
     office.records("ali", 1)
     office.attest("B")
     office.withhold(-2)
@@ -161,7 +161,7 @@ def _make_finding_cases() -> Iterator[Case]:
     office.write("ali", "record", b"\x80")
     yield finds("another entry stands where the checkpoint has one", "parts")
 
-    office = Office()
+    office = OfficeStory()
     office.records("ali", 2)
     office.attest("B")
     office.revoke("mia", "ali", 1)
@@ -179,7 +179,7 @@ def _make_receipt_cases() -> Iterator[Case]:
         expected = {"entry": record.id.hex(), "receipt": checkpoint and checkpoint.hex()}
         return office.bundle(name) | {"is": "receipt", "key": _B, **expected}
 
-    office = Office()
+    office = OfficeStory()
     office.records("ali", 1)
     office.attest("B")
     [record] = office.records("ali", 1)
@@ -202,7 +202,7 @@ def _make_ref_cases() -> Iterator[Case]:
         expected = {"refs": sorted(map(bytes.hex, acts)), "count": len(acts) if count is None else count}
         return office.bundle(name) | {"is": "refs", "key": signer("vali").public.hex(), **expected}
 
-    office = Office()
+    office = OfficeStory()
     by_admin = office.hire("admin", "vali", "officer", "mia")
     of_mia, of_scc = (office.entries[who][-1][0].id for who in ("mia", "scc"))
     yield names("a writer names the newest act of each log", by_admin, of_mia, of_scc)
@@ -212,7 +212,7 @@ def _make_ref_cases() -> Iterator[Case]:
     office.records("vali", 1)
     yield names("an act that was named before those is named again", by_admin, of_mia, of_scc)
 
-    office = Office()
+    office = OfficeStory()
     by_admin = office.hire("admin", "vali", "officer", "mia")
     office.act("admin", Unit("imt-4", "Team", ()))
     yield names("a void act is not named", by_admin, office.revoke("mia", "admin", 1), of_scc)
@@ -231,7 +231,7 @@ def _make_body_cases() -> Iterator[Case]:
         expected = {"kind": kind, "clock_ms": clock_ms, "header_ms": header_ms, "names": sorted(names)}
         return office.bundle(name) | {"is": "body", "key": signer("ali").public.hex(), **expected}
 
-    office = Office()
+    office = OfficeStory()
     office.now_ms = T0 + 60_000
     office.records("ali", 1)
     yield writes("a record gets a salt", "record", T0 + 60_001, T0 + 60_001, "_salt")
@@ -246,7 +246,7 @@ def _make_vote_cases() -> Iterator[Case]:
         expected = {"act": encode_act(Propose(change)).hex(), "signs": may, "refs": sorted(map(bytes.hex, after))}
         return office.bundle(name) | {"is": "vote", **expected}
 
-    office = Office()
+    office = OfficeStory()
     yield votes("a writer proposes a new code and a new key", admission("sss"))
     yield votes("no key is proposed that has consented to another agency", admission("sss", "ali"), may=False)
     yield votes("nor as a new root key", Rekey("scc", signer("ali").public, 0, None), may=False)
@@ -258,7 +258,7 @@ def _make_vote_cases() -> Iterator[Case]:
     yield votes("a code that was used is not proposed", admission("ncdc", "ncdc anew"), removed, may=False)
 
 
-def outlooks() -> tuple[str, list[Case], list[Case]]:
+def make_outlook_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `outlook.json` (SPEC.md 4.3 to 4.6, 9, 15.2)."""
     about = (
         "SPEC.md 4.3 to 4.6, 9, 15.2. The node N holds the bundle; a key's seed is SHA-256 of its name; the network"

@@ -17,7 +17,7 @@ from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.proof_cast import ProofScript
 from sim.vectors.fixtures.story import Story
 from sim.vectors.fixtures.vector_cast import T0, Case, filler
-from sim.vectors.formats.stick import short_file, word_part
+from sim.vectors.formats.stick import make_unpadded_file, make_word_part
 
 _Part = tuple[int, bytes]
 _HOUR_MS = 3_600_000
@@ -89,7 +89,7 @@ class _StopStory(Story, ProofScript):
             {signer(who).public: (size, last_id[:PRINT_BYTES]) for who, (size, last_id) in holding.items()}
         )
         word = replace(Word(signer(node).public, time_ms, time_ms, signed, heads), **more)
-        return PartKind.WORDS, word_part(word, signer(node))
+        return PartKind.WORDS, make_word_part(word, signer(node))
 
     def attach(self, content: bytes, who: str = "ali") -> None:
         """Let `who` attach a file of one chunk to ali's first record."""
@@ -148,7 +148,7 @@ def _expect_own_word(serial: int = _NOW_MS, signed: int = 0, bodies: Iterable[ob
 
 
 def _make_stick_file(*parts: _Part, reader: str = "here") -> bytes:
-    return short_file(parts, signer(reader))
+    return make_unpadded_file(parts, signer(reader))
 
 
 def _make_missing_entry_cases() -> Iterator[Case]:
@@ -384,7 +384,7 @@ def _make_full_stick_cases() -> Iterator[Case]:
     yield case | _describe_stored_files(b"a face") | {"room_bytes": _SMALL_BYTES}
 
 
-def stops() -> tuple[str, list[Case], list[Case]]:
+def make_stop_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `stop.json` (SPEC.md 21.3)."""
     about = (
         "SPEC.md 21.3. The node of `seed`, in the network of charter.json, holds the bundle `hex`, has heard no word,"

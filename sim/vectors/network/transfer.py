@@ -227,7 +227,7 @@ def _make_offer_cases() -> Iterator[Case]:
         )
 
 
-def transfers() -> tuple[str, list[Case], list[Case]]:
+def make_transfer_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `transfer.json` (SPEC.md 9.4, 13.7, 18.2)."""
     about = (
         "SPEC.md 9.4, 13.7, 18.2. A node and one peer; messages are encoded. `is` serve: the node `holds` these chunks,"

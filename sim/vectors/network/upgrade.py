@@ -10,10 +10,10 @@ from protocol.checkpoint import Attested, draft
 from protocol.merkle import tree_root
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.vector_cast import Case, filler
-from sim.vectors.network.duty import Office
+from sim.vectors.network.duty import OfficeStory
 
 
-class _RestartStory(Office):
+class _RestartStory(OfficeStory):
     """A story in which N is started several times. ali has written three records."""
 
     def __init__(self) -> None:
@@ -68,13 +68,13 @@ def _make_blame_cases() -> Iterator[Case]:
     story.attest_up_to(3)
     story.start_node("revoke", counts=3, upgrade=True)
     story.start_node(counts=1, blames=True)
-    story.unknown_act()
+    story.write_unknown_act()
     story.attest_up_to(3)
     story.start_node(counts=1, upgrade=True)
     yield story.to_case("a peer that counts otherwise is blamed only while no act is unknown")
 
     story = _RestartStory()
-    story.unknown_act()
+    story.write_unknown_act()
     story.attest("B", filler("a root"))
     story.start_node(counts=3, upgrade=True)
     story.revoke("mia", "admin", 0)
@@ -82,13 +82,13 @@ def _make_blame_cases() -> Iterator[Case]:
     yield story.to_case("a peer whose checkpoint differs is blamed once the unknown act is void")
 
     story = _RestartStory()
-    story.unknown_act("ali")
+    story.write_unknown_act("ali")
     story.attest("B", filler("a root"))
     story.start_node(counts=4, blames=True)
     yield story.to_case("an officer's unknown act shields no peer")
 
 
-def upgrades() -> tuple[str, list[Case], list[Case]]:
+def make_upgrade_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `upgrade.json` (SPEC.md 4.6)."""
     about = (
         "SPEC.md 4.6. The node N is in the network of charter.json; a key's seed is SHA-256 of its name. In each of"

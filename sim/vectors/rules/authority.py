@@ -294,7 +294,7 @@ def _make_unit_cases() -> Iterator[Case]:
     yield case | {"speaks": [["mia", "imt-4", ["ncdc", "scc"]]]}
 
 
-def all_ledgers() -> tuple[str, list[Case], list[Case]]:
+def make_ledger_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `ledger.json` (SPEC.md 4.4)."""
     about, cases, _ = ledgers_and_councils()
     about += (

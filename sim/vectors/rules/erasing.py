@@ -170,7 +170,7 @@ def _make_notification_cases() -> Iterator[Case]:
     yield office.to_case("their writers are told when it is erased", office.record, *steps) | expected("erased")
 
 
-def erasings() -> tuple[str, list[Case], list[Case]]:
+def make_erasing_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `erasing.json` (SPEC.md 14.3)."""
     about = (
         "SPEC.md 14.3. A node of the network in charter.json has the `chunks` of attached files; its `key` has this"

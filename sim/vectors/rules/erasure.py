@@ -185,7 +185,7 @@ def _make_scope_cases() -> Iterator[Case]:
     yield office.to_case("a keys entry cannot be erased")
 
 
-def erasures() -> tuple[str, list[Case], list[Case]]:
+def make_erasure_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `erasure.json` (SPEC.md 14)."""
     about = (
         "SPEC.md 14. Bundles of the network in charter.json, with all bodies. `closed` and `erased`: the ids of the"

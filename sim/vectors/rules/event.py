@@ -101,7 +101,7 @@ def _make_counting_agency_cases() -> Iterator[Case]:
     yield story.to_case("a record that names no counting agency counts for its originator", [high])
 
 
-def events() -> tuple[str, list[Case], list[Case]]:
+def make_event_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `event.json` (SPEC.md 10.2)."""
     about = (
         "SPEC.md 10.2. Bundles of the network in charter.json. `counted`: the seizures that count, ascending;"

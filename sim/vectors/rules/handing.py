@@ -7,12 +7,12 @@ from collections.abc import Iterator, Sequence
 from hashlib import sha256
 from typing import NamedTuple
 
-from keys.sealing import SealingPublic, Secret, carry, seal_secret, sealing_public
+from keys.sealing import SealingPublic, Secret, mask_secret, seal_secret, sealing_public
 from protocol.compartment import Grantee, Space, circle_space, definition, encode_readers
 from protocol.entry import EntryId
 from protocol.grant import Grant, encode_grant
 from protocol.sealed_body import contents, context_of, seal_content
-from protocol.sealed_keys import Keys, Known, circle_pair, encode_keys, epoch_name, proof_of
+from protocol.sealed_keys import Keys, KnownPosition, circle_pair, encode_keys, epoch_name, proof_of
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.story import Story
 from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, Case, filler
@@ -65,7 +65,7 @@ class _TeamStory(Story):
         key: _Key,
         to: str,
         *,
-        made: tuple[Known, ...] | None = None,
+        made: tuple[KnownPosition, ...] | None = None,
         carries: Sequence[_Key] = (),
         wrong: str = "",
     ) -> None:
@@ -82,7 +82,7 @@ class _TeamStory(Story):
             key.name,
             {reader: _seal_box(boxed_secret, who, sealing_public(reader)) for reader in people},
             {reader: _seal_box(boxed_secret, who, reader) for reader in circles},
-            {older.name: carry(older.secret, key.secret, author, older.name) for older in carries},
+            {older.name: mask_secret(older.secret, key.secret, author, older.name) for older in carries},
             made,
             proof_of(wrong_secret if wrong == "proof" else key.secret, author),
         )
@@ -153,7 +153,7 @@ def _make_writer_cases() -> Iterator[Case]:
     team = _TeamStory().make_key("dilya", _SMALLER_KEY, "dilya").make_key("ali", _GREATER_KEY)
     yield team.to_case("a good key that does not open is not chosen", "bek", _GREATER_KEY)
     team = _TeamStory().make_key("ali", _GREATER_KEY)
-    team.share_key("bek", _SMALLER_KEY, "circle dilya", made=(Known(signer("mia").public, 99),))
+    team.share_key("bek", _SMALLER_KEY, "circle dilya", made=(KnownPosition(signer("mia").public, 99),))
     yield team.use_key("bek", _SMALLER_KEY).to_case(
         "a key whose maker names an unknown place is not carried", "ali", _GREATER_KEY
     )
@@ -191,7 +191,7 @@ def _make_helping_node_cases() -> Iterator[Case]:
     yield team.to_case("no node hands on a key that is not in use", "post", _SMALLER_KEY, "dilya")
 
 
-def handings() -> tuple[str, list[Case], list[Case]]:
+def make_handing_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `handing.json` (SPEC.md 13.5)."""
     about = (
         "SPEC.md 13.5. Bundles of the network in charter.json, each with one compartment. The `author`, whose key has"

@@ -8,7 +8,7 @@ from hashlib import sha256
 
 from protocol.compartment import Definition, definition
 from protocol.entry import EntryId
-from protocol.hit import ONCE, AskedAs, HeardBody, Selector, TargetBody, encode_hit
+from protocol.hit import ONCE, HeardBody, Selector, TargetBody, TargetQuestion, encode_hit
 from sim.vectors.fixtures.desk_ledgers import desk_ledgers
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.sealed_story import AWAY, BOTH, HOME, SCC_HQ, SealedStory, circle_key
@@ -228,14 +228,14 @@ def _make_erasure_cases() -> Iterator[Case]:
     bodies = [encode_hit(TargetBody(selectors, ONCE, "", "", record_id)) for record_id in (record, other)]
     target, other_target = (story.seal("ali", HOME, "target", body) for body in bodies)
     questions = [story.seal("post", HOME, "question", bytes([number])) for number in range(3)]
-    heard_body = HeardBody((AskedAs(target, questions[0]), AskedAs(other_target, questions[1])))
+    heard_body = HeardBody((TargetQuestion(target, questions[0]), TargetQuestion(other_target, questions[1])))
     story.seal("post", HOME, "heard", encode_hit(heard_body))
-    story.seal("ali", HOME, "heard", encode_hit(HeardBody((AskedAs(target, questions[2]),))))
+    story.seal("ali", HOME, "heard", encode_hit(HeardBody((TargetQuestion(target, questions[2]),))))
     names = _to_sorted_hex(record, *own_steps, target, questions[0])
     yield story.at("and its targets, with the questions that a node's `heard` gives", "ali") | case | {"names": names}
 
 
-def openings() -> tuple[str, list[Case], list[Case]]:
+def make_opened_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `opened.json` (SPEC.md 13.7, 13.8, 13.10, 14.2, 20)."""
     about = (
         "SPEC.md 13.7, 13.8, 13.10, 14.2, 20. The holder of `key`, which has this `seed`, has the bundle `hex` of the"

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from keys.sealing import BOX_BYTES, SealingPublic
 from protocol.compartment import Addition, Grantee, Removal, circle_space, definition, encode_readers
 from protocol.entry import EntryId
-from protocol.sealed_keys import EPOCH_BYTES, FORKED, Keys, Known, encode_keys
+from protocol.sealed_keys import EPOCH_BYTES, FORKED, Keys, KnownPosition, encode_keys
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.story import Story, admission
 from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, Case, filler
@@ -50,15 +50,15 @@ class _CompartmentStory(Story):
         """Let `who` remove a reader, and return the entry's id."""
         return self.write(who, "readers", encode_readers(Removal(self.space, (reader,))), refs).id
 
-    def last_place(self, who: str) -> Known:
+    def last_place(self, who: str) -> KnownPosition:
         """Return the place of the last entry in the log of `who`."""
-        return Known(signer(who).public, len(self.entries[who]) - 1)
+        return KnownPosition(signer(who).public, len(self.entries[who]) - 1)
 
     def make_key(
         self,
         who: str,
         to: str,
-        *known_places: Known,
+        *known_places: KnownPosition,
         circles: Sequence[bytes] = (),
         carries: Sequence[bytes] = (),
         circle: Grantee | None = None,
@@ -201,7 +201,7 @@ def _make_key_cases() -> Iterator[Case]:
 def _make_place_cases() -> Iterator[Case]:
     """Yield cases about whether the places that a key's maker names are known to the node."""
     compartment = _CompartmentStory()
-    key = compartment.make_key("ali", _TEAM, Known(signer("chief").public, 2), Known(_MIA.agency, 3))
+    key = compartment.make_key("ali", _TEAM, KnownPosition(signer("chief").public, 2), KnownPosition(_MIA.agency, 3))
     compartment.hire("chief", "gone", "officer", "mia", unit="imt-4")
     compartment.revoke("chief", "gone", 0)
     yield compartment.to_case("a maker names a place that has not arrived", _TEAM)
@@ -211,7 +211,7 @@ def _make_place_cases() -> Iterator[Case]:
         "bek",
         _TEAM,
         compartment.last_place("chief"),
-        Known(signer("ali").public, 0),
+        KnownPosition(signer("ali").public, 0),
         compartment.last_place("mia"),
         compartment.last_place("scc"),
     )
@@ -219,7 +219,9 @@ def _make_place_cases() -> Iterator[Case]:
 
     compartment = _CompartmentStory()
     compartment.revoke("mia", "mia-hq", 0)
-    key = compartment.make_key("ali", _TEAM, Known(signer("mia-hq").public, 9), Known(signer("nobody").public, 0))
+    key = compartment.make_key(
+        "ali", _TEAM, KnownPosition(signer("mia-hq").public, 9), KnownPosition(signer("nobody").public, 0)
+    )
     yield compartment.to_case("a place at which no entry would count is known", _TEAM, key)
 
 
@@ -255,7 +257,7 @@ def _make_departure_cases() -> Iterator[Case]:
         compartment.revoke(who, "bek", 0)
     compartment.make_key("dilya", _NO_BEK, compartment.last_place(smaller))
     yield compartment.to_case("equal revocations: that of the smaller key is not the place", _NO_BEK)
-    key = compartment.make_key("ali", _NO_BEK, Known(signer(greater).public, 0))
+    key = compartment.make_key("ali", _NO_BEK, KnownPosition(signer(greater).public, 0))
     yield compartment.to_case("equal revocations: the first of the greater key is the place", _NO_BEK, key)
     compartment.revoke("mia", "bek", 0)
     yield compartment.to_case(
@@ -276,7 +278,7 @@ def _make_departure_cases() -> Iterator[Case]:
 
     compartment = _CompartmentStory()
     compartment.records("bek", 1)
-    forked = Known(signer("bek").public, FORKED)
+    forked = KnownPosition(signer("bek").public, FORKED)
     compartment.make_key("post", _NO_BEK, forked)
     key = compartment.make_key("ali", _NO_BEK, forked, compartment.last_place("mia"))
     other = compartment.make_key("dilya", _NO_BEK, compartment.last_place("mia"))
@@ -285,7 +287,7 @@ def _make_departure_cases() -> Iterator[Case]:
     yield compartment.to_case("a reader's log is forked: the fork and the certificate", _NO_BEK, key)
 
 
-def readerships() -> tuple[str, list[Case], list[Case]]:
+def make_readers_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `readers.json` (SPEC.md 13.1, 13.2, 13.5)."""
     about = (
         "SPEC.md 13.1, 13.2, 13.5, 13.9. Bundles of the network in charter.json. `people`: the keys that read"

@@ -116,7 +116,7 @@ def _make_opening_cases() -> Iterator[Case]:
     )
 
 
-def units() -> tuple[str, list[Case], list[Case]]:
+def make_unit_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `unit.json` (SPEC.md 13.6)."""
     about = (
         "SPEC.md 13.6. Bundles of the network in charter.json. `readers`: [first root key, unit] of each reader that"

@@ -111,7 +111,10 @@ def _make_body_time_cases() -> Iterator[Case]:
         story = _WorkflowStory().at(1)
         request = story.ask(urgency="urgent")
         story.at(5).write(
-            story.hired(_OFFICER), "step", with_time(encode_step(request, "ack", {}), hour(body_hours)), [request]
+            story.ensure_certified(_OFFICER),
+            "step",
+            with_time(encode_step(request, "ack", {}), hour(body_hours)),
+            [request],
         )
         yield story.request_case(name, request, ("acknowledged", started, started + 8))
 
@@ -245,7 +248,7 @@ def _make_handling_mark_cases() -> Iterator[Case]:
     yield story.bundle("marked by any value of a conflict") | {"marked": {plain.hex(): True, twin.hex(): True}}
 
 
-def workflows() -> tuple[str, list[Case], list[Case]]:
+def make_workflow_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `workflow.json` (SPEC.md 9.3, 10.3, 11.1, 11.2, 12)."""
     about = (
         "SPEC.md 9.3, 10.3, 11.1, 11.2, 12. Bundles of the network in charter.json. Each case has one of these maps by"

@@ -13,10 +13,10 @@ from ledger.audit import audit_storage
 from ledger.audit.finding import Report
 from ledger.audit.state import Options
 from ledger.compartments.people import people
-from ledger.hits.clerk import Clerk
-from ledger.hits.desks import desk_at
+from ledger.hits.clerk import DeskWorker
+from ledger.hits.desks import build_desk
 from ledger.hits.forms import read_selector
-from ledger.hits.papers import Circles, Paper, Papers
+from ledger.hits.papers import Circles, HitMessage, HitMessages
 from node.app.reading.store import write_bundle
 from node.cli import main
 from protocol.acts import Certify
@@ -34,7 +34,7 @@ from protocol.hit import (
     QuestionBody,
     TargetBody,
     encode_hit,
-    kind_of,
+    hit_kind_of,
 )
 from protocol.sealed_body import contents
 from sim.machines.founding import found
@@ -49,7 +49,7 @@ class Case(World):
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        self.papers: list[Paper] = []
+        self.papers: list[HitMessage] = []
         self.twists: dict[str, Twist] = {}
         for code in CODES:
             for name, rank, unit in (("node", "node", "desk"), ("duty", "officer", "desk"), ("a", "officer", "a")):
@@ -57,16 +57,16 @@ class Case(World):
                 self.act(self.key(code), act)
             self.write(self.key(code), [("desk", encode_desk(DeskBody(f"{code}-desk", "102")), ())])
         who = people(self.ledger.authority, self.ledger.acts)
-        desks = {code: desk_at(who, code, DeskBody(f"{code}-desk", "102")) for code in CODES}
-        self.clerks = {code: Clerk(Papers(code, desks, who)) for code in CODES}
+        desks = {code: build_desk(who, code, DeskBody(f"{code}-desk", "102")) for code in CODES}
+        self.clerks = {code: DeskWorker(HitMessages(code, desks, who)) for code in CODES}
         self.kept = self.ask("scc", KEEP, "a case", "01A777BC")
 
     def put(self, code: str, name: str, readers: Circles, body: HitBody) -> EntryId:
         signer, raw = self.key(code, name), encode_hit(body)
-        [known] = self.seal(signer, definition(readers), contents(kind_of(body), (), raw))
+        [known] = self.seal(signer, definition(readers), contents(hit_kind_of(body), (), raw))
         entry = self.ledger.entry(known)
         assert entry is not None
-        self.papers.append(Paper(known, signer.public, entry.time_ms, readers, kind_of(body), raw))
+        self.papers.append(HitMessage(known, signer.public, entry.time_ms, readers, hit_kind_of(body), raw))
         return known
 
     def units(self, code: str, *names: str) -> Circles:
@@ -173,7 +173,7 @@ def test_a_question_without_a_target_or_its_second_person_is_noted() -> None:
     case = Case()
     made_up = TargetBody((read_selector("01A555BC"),), ONCE, "nobody asked")
     officer, readers = case.key("mia", "a").public, case.units("mia", "a", "desk")
-    case.papers.append(Paper(EntryId(bytes(32)), officer, case.now_ms, readers, "target", encode_hit(made_up)))
+    case.papers.append(HitMessage(EntryId(bytes(32)), officer, case.now_ms, readers, "target", encode_hit(made_up)))
     case.clerks["mia"].papers.agreed[case.ask("mia", SILENT, "a friend", "01A111BC")].add("nobody")
     case.settle()
     first, second = said(case.audit("mia", "duty").notes)

@@ -7,8 +7,8 @@ import pytest
 
 from keys.signing import SigningKey
 from ledger.search.sqlite.projection import Projection
-from node.cli.commands.trust.who import became
-from node.requests.handlers.router import Desk
+from node.cli.commands.trust.who import key_warning_lines
+from node.requests.handlers.router import RequestRouter
 from protocol.acts import Certify, Unit
 from protocol.body import encode_record
 from protocol.entry import EntryId
@@ -25,7 +25,7 @@ class Office:
         self.scc = self.person("scc", "scc-hq")
         self.hq = self.person("scc", "", name="scc-hq", rank="node")
         self.index = Projection(folder / "search.db")
-        self.desk = Desk(self.world.ledger, self.index, self.hq.public, clock=lambda: self.world.now_ms)
+        self.desk = RequestRouter(self.world.ledger, self.index, self.hq.public, clock=lambda: self.world.now_ms)
 
     def person(self, agency: str, unit: str, name: str = "", rank: str = "officer") -> SigningKey:
         key = self.world.key(rank, agency, unit, name)
@@ -69,7 +69,7 @@ def test_an_outsider_answers_nothing_in_a_units_name(office: Office) -> None:
     assert office.rows("alerts")[0]["units"][0]["acknowledged_ms"] is None
     assert (office.found("status:unanswered"), office.found("unit:scc-hq")) == (1, 0)
     [[item, _]] = office.desk.answer({"op": "who", "name": "Z. Tosheva"})  # type: ignore[misc]
-    assert ["certified for scc-hq" in line for line in became(item)] == [True]
+    assert ["certified for scc-hq" in line for line in key_warning_lines(item)] == [True]
 
     office.world.step(office.scc, request, "reply", answer="Karimov")
     assert office.states() == ["replied"]

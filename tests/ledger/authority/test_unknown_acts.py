@@ -9,16 +9,15 @@ from keys.errors import AdmissionError
 from keys.signing import SigningKey
 from ledger.audit import audit_storage
 from ledger.entries.ledger import load
-from ledger.entries.recount import measure_anew
+from ledger.entries.recount import remeasure_logs
 from ledger.search.sqlite.projection import Projection
 from ledger.storage.layout import MEASURED
 from node.app.reading.status import troubles
-from node.cli.commands.admin.status import needs_somebody
-from node.requests.handlers.router import Desk
-from node.requests.status.facts import always_fails
+from node.requests.handlers.router import RequestRouter
+from node.requests.status.facts import always_fails, requires_attention
 from node.requests.views.checkpoint_writer import is_due
 from node.text.i18n import use
-from protocol.acts import is_unknown, word_for
+from protocol.acts import is_unknown_act, required_capability
 from protocol.codec import encode
 from protocol.entry import EntryId
 from protocol.version import THIS, Version, encode_version
@@ -71,9 +70,9 @@ def test_act_that_is_not_known_is_told_only_of_who_may_write_acts(world: World) 
     ],
 )
 def test_what_a_newer_program_may_write_is_told_from_what_none_writes(value: object, unknown: bool, word: Any) -> None:
-    assert is_unknown(encode(value)) is unknown
+    assert is_unknown_act(encode(value)) is unknown
     if word is not ...:
-        assert word_for(encode(value)) == word
+        assert required_capability(encode(value)) == word
 
 
 def test_node_that_is_behind_asks_for_an_upgrade_and_attests_nothing(world: World, tmp_path: Path) -> None:
@@ -86,10 +85,10 @@ def test_node_that_is_behind_asks_for_an_upgrade_and_attests_nothing(world: Worl
     projection = Projection(tmp_path / "search.db")
     while projection.catch_up(world.ledger):
         continue
-    answer = Desk(world.ledger, projection, node.public).ledger_status()
+    answer = RequestRouter(world.ledger, projection, node.public).ledger_status()
     alarm = {"key": "", "name": "n", "since_ms": 1, "logs": [], "differing": 0, "released": False}
     answer |= {"running": True, "peers": 0, "disagreements": [alarm]}
-    assert needs_somebody(answer)
+    assert requires_attention(answer)
     assert always_fails(answer | {"disagreements": []})
     assert [label for label, _ in troubles(answer)] == ["UPGRADE"]
     assert known.hex()[:12] in dict(troubles(answer))["UPGRADE"]
@@ -100,7 +99,7 @@ def test_nobody_signs_an_act_that_some_node_does_not_know(world: World, tmp_path
     newer, older = world.certify(scc, "node", "scc", "newer"), world.certify(scc, "node", "scc", "older")
     later = Version("hamkor 9", tuple(sorted((*THIS.can, "retire"))))
     world.write(newer, [("version", encode_version(later), ()), ("address", encode({"addresses": []}), ())])
-    desk = Desk(world.ledger, Projection(tmp_path / "search.db"))
+    desk = RequestRouter(world.ledger, Projection(tmp_path / "search.db"))
     asked: dict[str, Any] = {"key": scc.public, "kind": "act", "can": ["retire"]}
     with pytest.raises(AdmissionError, match="node scc older"):
         desk.prepare(asked)
@@ -117,11 +116,11 @@ def test_upgraded_program_measures_anew_what_another_one_left(world: World) -> N
     with storage.read() as view:
         whole = view.get("logs", officer.public) or b""
     world.revoke(scc, officer.public, first)
-    assert measure_anew(storage) == 0
+    assert remeasure_logs(storage) == 0
     with storage.write() as txn:  # as a program leaves it that does not know the act
         txn.put("logs", officer.public, whole)
         txn.put("meta", MEASURED, encode_version(Version("hamkor 0.0")) + (txn.get("meta", b"arrival") or b""))
     assert load(storage).root() != world.ledger.root()
-    assert measure_anew(storage) == 1
+    assert remeasure_logs(storage) == 1
     assert load(storage).root() == world.ledger.root()
-    assert measure_anew(storage) == 0
+    assert remeasure_logs(storage) == 0

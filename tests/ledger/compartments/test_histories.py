@@ -4,9 +4,9 @@ import pytest
 
 from keys.signing import PublicKey
 from ledger.authority.evaluate import Standing
-from ledger.compartments.catalogue import hold
+from ledger.compartments.catalogue import empty_catalogue
 from ledger.compartments.scope import compartment, readers_of
-from ledger.compartments.usable_keys import good
+from ledger.compartments.usable_keys import find_good_keys
 from protocol.compartment import Addition, Definition, Grantee, Removal, definition, parse_readers
 from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
 from tests.support.compartment_world import World, counts, person
@@ -163,11 +163,11 @@ def test_same_entries_in_any_order_give_the_same_readers_and_keys(seed: int) -> 
     whole, rows = world.view(None), list(world.rows(None))
     for _ in range(3):
         world.random.shuffle(rows)
-        held = hold(NETWORK, whole.people)
+        held = empty_catalogue(NETWORK, whole.people)
         for row in [*rows, *rows[:5]]:  # some come twice
             held = held.with_rows([row._replace(disputed=not counts(whole.people.authority, row))])
         for definition_ in SPACES:
             assert readers_of(held, definition_) == readers_of(whole, definition_)
             scope = compartment(held, definition_)
             assert scope == compartment(whole, definition_)
-            assert good(held, scope) == good(whole, scope)
+            assert find_good_keys(held, scope) == find_good_keys(whole, scope)

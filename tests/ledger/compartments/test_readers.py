@@ -13,7 +13,7 @@ from keys.signing import PublicKey
 from ledger.authority.council import ActEntry
 from ledger.authority.evaluate import Standing, evaluate
 from ledger.compartments import key_repair, people, ring, scope
-from ledger.compartments.catalogue import Catalogue, hold
+from ledger.compartments.catalogue import Catalogue, empty_catalogue
 from ledger.compartments.encryption import NoWriterError, Unread, prepare, read_sealed
 from ledger.compartments.key_graph import layers, reach
 from ledger.compartments.ring import Ring, seal_to
@@ -25,7 +25,7 @@ from protocol.compartment import Definition, Grantee, Removal, definition, encod
 from protocol.entry import EntryId, open_row, sign_row
 from protocol.frame import Run
 from protocol.sealed_body import contents, epoch_of
-from protocol.sealed_keys import Keys, Known, circle_pair, encode_keys, parse_keys, proof_of
+from protocol.sealed_keys import Keys, KnownPosition, circle_pair, encode_keys, parse_keys, proof_of
 from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
 from tests.support.compartment_world import CHARTER, Note, World, person
 from tests.support.ledgers import World as Ledgers
@@ -196,7 +196,9 @@ def who_has_left_cannot_keep_old_keys_from_newcomers() -> None:
     secret = story.rings[story["Umarov"]].secrets(held, TEAM.space(NETWORK))[epoch]
     story.certify("mia", story["Umarov"], "officer", "Umarov", "imt-5")
     box = seal_to(secret, story["Umarov"], story["Saidova"]) or b""
-    claim = Keys(epoch, {story["Saidova"]: box}, made=(Known(MIA, 999),))  # "made by me, who knew what nobody knows"
+    claim = Keys(
+        epoch, {story["Saidova"]: box}, made=(KnownPosition(MIA, 999),)
+    )  # "made by me, who knew what nobody knows"
     claim = replace(claim, proof=proof_of(secret, story["Umarov"]))
     story.write(story["Umarov"], "keys", encode_keys(claim), TEAM.space(NETWORK))
     story.come("scc", "officer", "Aliyev", "")
@@ -426,7 +428,9 @@ def test_record_is_sealed_signed_admitted_and_read() -> None:
     ledger = world.ledger
 
     def held() -> Catalogue:
-        return hold(ledger.network_id, people.people(ledger.authority, ledger.acts)).with_rows(ledger.kept(0, 1000)[0])
+        return empty_catalogue(ledger.network_id, people.people(ledger.authority, ledger.acts)).with_rows(
+            ledger.kept(0, 1000)[0]
+        )
 
     who = held().people
     mia, scc = who.member("mia"), who.member("scc")
@@ -537,7 +541,7 @@ def test_strangers_removals_are_read_once(monkeypatch: pytest.MonkeyPatch) -> No
     for _ in range(50):
         story.write(stranger, "readers", encode_readers(Removal(OWNED.space(NETWORK), (Grantee(SCC),))))
     looked = []
-    monkeypatch.setattr(scope, "may_leave", lambda *given: looked.append(given))
+    monkeypatch.setattr(scope, "may_remove_reader", lambda *given: looked.append(given))
     assert story["Saidova"] in compartment(story.view(None), OWNED).people
     assert len(looked) == 50
 

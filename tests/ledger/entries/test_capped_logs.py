@@ -11,9 +11,8 @@ from keys.errors import AdmissionError
 from keys.signing import SigningKey
 from ledger.entries.what_if import why_not_root
 from ledger.search.sqlite.projection import Projection
-from node.cli.commands.admin.status import needs_somebody
-from node.requests.handlers.router import Desk
-from node.requests.status.facts import lines
+from node.requests.handlers.router import RequestRouter
+from node.requests.status.facts import lines, requires_attention
 from node.text.i18n import use
 from protocol.acts import Admit, Certify, Propose, Rekey
 from protocol.card import consent_bytes
@@ -24,12 +23,12 @@ from tests.support.ledgers import World
 LIMIT = 6
 
 
-def desk_of(world: World, folder: Path, node: SigningKey) -> Desk:
+def desk_of(world: World, folder: Path, node: SigningKey) -> RequestRouter:
     use("en")
     projection = Projection(folder / "search.db")
     while projection.catch_up(world.ledger):
         continue
-    return Desk(world.ledger, projection, node.public)
+    return RequestRouter(world.ledger, projection, node.public)
 
 
 @pytest.fixture
@@ -55,13 +54,13 @@ def test_limited_key_is_an_alarm_at_its_agency_until_it_is_revoked(office: Offic
     proposal = propose_as_root(office, office.officer)
     for node in (office.node, theirs):
         answer = desk_of(office, tmp_path, node).ledger_status()
-        assert needs_somebody(answer) == (node is office.node)
+        assert requires_attention(answer) == (node is office.node)
         [(_, text)] = lines(answer, "trouble", "capped_logs")
         assert text.startswith(f"scc proposed the key of officer mia (mia) as a root key (act {proposal[:12]})")
         assert "Room left: 3." in text
     office.revoke(office.key("mia"), office.officer.public, office.place(office.officer.public).prev)
     answer = desk_of(office, tmp_path, office.node).ledger_status()
-    assert not needs_somebody(answer)
+    assert not requires_attention(answer)
     assert [*lines(answer, "trouble", "capped_logs"), *lines(answer, "detail", "capped_logs")] == []
 
 

@@ -18,7 +18,7 @@ from ledger.storage.layout import FORMAT, FORMAT_ERASED
 from node.files.store import FileStore
 from node.home import Home
 from node.home.scrub import drop_sealed_files, scrub
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from node.requests.views.erasures import erasure_view
 from protocol.acts import Certify
 from protocol.body import encode_address
@@ -180,7 +180,7 @@ def test_that_an_erased_text_stood_there_can_be_proved_while_two_of_the_words_co
 
 def test_a_record_shows_that_a_step_on_it_was_erased(office: Office, tmp_path: Path) -> None:
     index = Projection(tmp_path / "search.db")
-    desk = Desk(office.ledger, index)
+    desk = RequestRouter(office.ledger, index)
 
     def shown(op: str, name: str) -> list[object]:
         while index.catch_up(office.ledger):

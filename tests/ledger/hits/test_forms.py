@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from keys.errors import UsageError
-from ledger.hits.forms import named_in, read_selector
-from node.cli.commands.hits.selector_file import selectors_in
+from ledger.hits.forms import extract_selectors, read_selector
+from node.cli.commands.hits.selector_file import read_selector_file
 from tests.support.paths import ROOT
 
 
@@ -45,9 +45,15 @@ def test_what_cannot_be_compared_is_refused(text: str) -> None:
 def test_a_record_names_what_its_fields_say_and_no_source_or_witness() -> None:
     person = {"names": [{"name": "Karimov Olim"}, {"name": "Каримов Олим"}], "date_of_birth": "1985-03-02"}
     person |= {"phones": ["+998901234567"], "narrative": "source: +998 93 765 43 21"}
-    assert [one.text for one in named_in("person", person)] == ["+998901234567", "Karimov Olim 1985"]
-    assert named_in("person", person | {"role": "witness"}) == named_in("case", {"number": "AA1234567"}) == []
-    assert [one.text for one in named_in("intel", {"persons": ["Aliyev", "Aliyev Bek 1990"]})] == ["Aliyev Bek 1990"]
+    assert [one.text for one in extract_selectors("person", person)] == ["+998901234567", "Karimov Olim 1985"]
+    assert (
+        extract_selectors("person", person | {"role": "witness"})
+        == extract_selectors("case", {"number": "AA1234567"})
+        == []
+    )
+    assert [one.text for one in extract_selectors("intel", {"persons": ["Aliyev", "Aliyev Bek 1990"]})] == [
+        "Aliyev Bek 1990"
+    ]
 
 
 def test_the_forms_of_version_1_never_change() -> None:
@@ -68,7 +74,7 @@ def test_the_forms_of_version_1_never_change() -> None:
 )
 def test_a_list_is_read_however_it_was_saved(raw: bytes, column: str | None, tmp_path: Path) -> None:
     (tmp_path / "list").write_bytes(raw)
-    found = selectors_in(tmp_path / "list", column)
+    found = read_selector_file(tmp_path / "list", column)
     assert [one.forms for one in found] == [("1 number 01A777BC",), ("1 phone +998901234567",)]
 
 
@@ -81,4 +87,4 @@ def test_a_list_is_read_however_it_was_saved(raw: bytes, column: str | None, tmp
 def test_a_list_that_cannot_be_read_is_refused_with_its_cause(raw: bytes, cause: str, tmp_path: Path) -> None:
     (tmp_path / "list").write_bytes(raw)
     with pytest.raises(UsageError, match=cause):
-        selectors_in(tmp_path / "list", None)
+        read_selector_file(tmp_path / "list", None)

@@ -6,9 +6,9 @@ from random import Random
 import pytest
 from nacl.bindings import crypto_core_ed25519_add
 
-from keys.code_names import blind, code_name, evaluate, scalar, unblind
+from keys.code_names import blind, code_name, derive_scalar, evaluate, unblind
 from keys.errors import FormatError
-from ledger.hits.clerk import KEY_MS
+from ledger.hits.clerk import KEY_LIFETIME_MS
 from ledger.hits.turns import TURN_MS, DeskTurn
 from protocol.codec import decode, encode
 from protocol.hit import (
@@ -44,7 +44,7 @@ def askers(desks: Desks, officer: str, target: bytes) -> list[str]:
 
 
 def test_a_blinded_form_gives_the_same_code_name_and_bad_points_give_none() -> None:
-    secret, factor = scalar(b"k", b"a"), scalar(b"r", b"a")
+    secret, factor = derive_scalar(b"k", b"a"), derive_scalar(b"r", b"a")
     point = evaluate(secret, blind(b"x", factor))
     assert unblind(b"x", factor, point) == code_name(secret, b"x") != code_name(factor, b"x")
     order_two = bytes.fromhex("ec" + "ff" * 30 + "7f")
@@ -272,7 +272,7 @@ def test_a_desk_that_is_set_up_later_is_asked_about_what_is_kept() -> None:
 def test_a_new_key_loses_no_hit_and_asks_nothing_anew(cause: str) -> None:
     desks = Desks(agencies=["mia", "scc"])
     desks.settle()
-    desks.now_ms += KEY_MS - DAY_MS
+    desks.now_ms += KEY_LIFETIME_MS - DAY_MS
     desks.ask("scc-a", TRUCK, mode=KEEP)
     desks.ask("mia-a", OTHER, mode=KEEP)
     desks.settle()

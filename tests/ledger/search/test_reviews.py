@@ -9,7 +9,7 @@ import pytest
 from keys.signing import SigningKey
 from ledger.search.reviews import DAY_MS, MONTH_MS, day_of
 from ledger.search.sqlite.projection import Projection
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -29,7 +29,7 @@ class Office(World):
         self.other = self.certify(self.key("scc"), "officer", "scc")
         self.time_ms = self.now_ms
         self.index = Projection(path / "search.db")
-        self.desk = Desk(self.ledger, self.index, self.officer.public, clock=lambda: self.time_ms)
+        self.desk = RequestRouter(self.ledger, self.index, self.officer.public, clock=lambda: self.time_ms)
 
     def ask(self, op: str, **fields: Value) -> Any:
         while self.index.catch_up(self.ledger):

@@ -20,7 +20,7 @@ import ledger.storage.tiers as tiers
 from keys.errors import HomeError, StorageError
 from ledger.storage.lmdb_store import LmdbStorage, open_lmdb
 from node.home.restart import mark_unreadable
-from node.home.store_repair import mend
+from node.home.store_repair import repair_store
 from tests.storage_suite import StorageMachine, StorageSuite, enter, fill, keys
 from tests.support.paths import ROOT
 
@@ -513,7 +513,7 @@ def test_what_root_does_to_a_store_leaves_it_to_whose_folder_it_is_in(tmp_path: 
         with storage.read() as view:
             storage.copy_to(tmp_path / "copy" / "store", view)
     mark_unreadable(tmp_path / "home" / "store")
-    assert mend(tmp_path / "home" / "store") == "lost"
+    assert repair_store(tmp_path / "home" / "store") == "lost"
     open_lmdb(tmp_path / "home" / "store").close()
     left = {path.name for path in tmp_path.rglob("*") if path.stat().st_uid != 1234}
     assert not left

@@ -12,7 +12,7 @@ from ledger.entries.ledger import create
 from ledger.search.sqlite.projection import Projection
 from node.api.signed_reading import check_purpose, check_read, sign_reading
 from node.requests.audit_log.journal import ReadingJournal
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_consultation, encode_record, encode_search
 from protocol.codec import Value
@@ -41,7 +41,7 @@ class Office:
         self.ids = self.write(OFFICER, [("record", body) for body in bodies])
         self.index = Projection(folder / "search.db")
         self.journal = ReadingJournal(folder / "journal", self.ledger, NODE.public)
-        self.desk = Desk(self.ledger, self.index, NODE.public, journal=self.journal)
+        self.desk = RequestRouter(self.ledger, self.index, NODE.public, journal=self.journal)
         self.catch_up()
 
     def write(self, signer: SigningKey, drafts: list[tuple[str, bytes]], time_ms: int = 10**12) -> list[EntryId]:

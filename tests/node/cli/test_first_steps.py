@@ -12,8 +12,8 @@ from node.cli.commands.enrol.setup import _ask_agency
 from node.cli.terminal.prompter import TerminalPrompter
 from node.text.i18n import LANGUAGES
 from sim.exercise.command import case_of, tell_scores
-from sim.exercise.debrief import Debrief, FactSpread, Knew
-from sim.exercise.score import Came
+from sim.exercise.debrief import Debrief, FactSpread, TeamKnowledge
+from sim.exercise.score import ExpectationResult
 from tests.support.sealed_town import Town, town
 
 __all__ = ["town"]
@@ -147,7 +147,7 @@ def test_the_debrief_blames_nobody_for_what_was_never_sent(
     told_ms: int | None, is_blamed: bool, capsys: pytest.CaptureFixture[str]
 ) -> None:
     case = case_of("joint-seizure")[0]
-    came = tuple(Came(one, told_ms, None) for one in case.expected)
-    words = (FactSpread(case.facts[0], None, (Knew("oct", None, None, None),)),)
+    came = tuple(ExpectationResult(one, told_ms, None) for one in case.expected)
+    words = (FactSpread(case.facts[0], None, (TeamKnowledge("oct", None, None, None),)),)
     tell_scores(Debrief(case, "net", 1, (), came, words, {"verdict": "sound"}), "en")
     assert ("nobody wrote it down" in capsys.readouterr().out) == is_blamed

@@ -46,8 +46,8 @@ class Desk:
         for module in (questions, asking, prompter):
             monkeypatch.setattr(module, "line", self.line)
         monkeypatch.setattr(TerminalPrompter, "is_present", lambda _self: True)
-        monkeypatch.setattr(questions, "known", lambda *_: "")
-        monkeypatch.setattr(questions, "offered", lambda *_: {})
+        monkeypatch.setattr(questions, "describe_prior_records", lambda *_: "")
+        monkeypatch.setattr(questions, "suggested_answers", lambda *_: {})
         monkeypatch.setattr("node.app.submission.submit._overlap_notices", lambda *_: [])
         monkeypatch.setattr("node.app.records.write.write_records", self.write)
 

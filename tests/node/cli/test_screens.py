@@ -10,7 +10,7 @@ from keys.keyfile import KeyOwner, create_key_file
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.app.core.session import Session
-from node.app.reading.prior_records import known
+from node.app.reading.prior_records import describe_prior_records
 from node.cli import main
 from node.text.i18n import LANGUAGES, _, use
 from protocol.body import encode_record, encode_step
@@ -144,7 +144,7 @@ def test_plate_is_known_in_one_command_and_never_cut(look):
 
 
 def test_who_writes_hears_what_is_known_and_to_whom(desk):
-    told = known(Session(home_option=desk.home.path), "plate", PLATE)
+    told = describe_prior_records(Session(home_option=desk.home.path), "plate", PLATE)
     assert re.fullmatch(rf"{PLATE}: KNOWN: 1 alert .*\(unit-[01], unit-[01]\)", told), told
 
 

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from keys.unlocked_key import SOCKET, opened, own_folder
+from keys.unlocked_key import SOCKET, find_unlocked_key, own_folder
 from node.api.framing import framed
 from tests.support.cluster import until
 from tests.support.erasures import certify_chiefs
@@ -45,7 +45,7 @@ def unlocked(office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
         monkeypatch.setattr(f"{module}.close_to_others", lambda: "")  # it would hold for all other tests
     office.ok(1, "unlock", by=2)
     yield
-    if (key := opened()) is not None:
+    if (key := find_unlocked_key()) is not None:
         key.forget()
 
 
@@ -155,7 +155,7 @@ def test_erasure_ends_it_though_nobody_asks_and_the_key_stays(office: Office) ->
 
 def test_killed_reader_and_garbage_cost_no_answer(office: Office) -> None:
     os.kill(reading(office), signal.SIGKILL)
-    key = opened()
+    key = find_unlocked_key()
     assert key is not None
     for garbage in (b"\0\0", b"\0\0\0\1\xc1", framed({"home": 1})):
         with suppress(OSError), key.reader() as stream:

@@ -8,7 +8,7 @@ import pytest
 import trio
 
 from keys.errors import AdmissionError, BusyError, FormatError, HamkorError, MarkError
-from node.api.errors import raised
+from node.api.errors import error_from_value
 from node.api.framing import message
 from node.client.connection import request as ask_node
 from node.daemon.control.server import Request, SendItems, error_value, serve_control
@@ -22,7 +22,7 @@ from protocol.codec import Value, decode, encode
 def test_an_error_reaches_the_client_with_its_class_its_words_and_its_reason(error: HamkorError) -> None:
     value = decode(encode(error_value(error)), size_max=1000)
     assert isinstance(value, dict)
-    again = raised(value)
+    again = error_from_value(value)
     assert type(again) is type(error)
     assert str(again) == str(error)
     assert getattr(again, "reason", None) == getattr(error, "reason", None)

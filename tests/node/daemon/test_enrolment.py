@@ -9,7 +9,7 @@ import pytest
 from keys.errors import BusyError, FormatError, LocalError, UsageError
 from keys.signing import PublicKey
 from node.client.enrolment import OPENING, hosting, split_address, visit
-from node.daemon.links.enrolment import Visitors
+from node.daemon.links.enrolment import EnrolmentService
 from node.daemon.links.enrolment_host import Meeting
 from protocol.visit import (
     GUEST_BYTES,
@@ -119,7 +119,7 @@ def test_secret_is_too_long_to_be_tried_out() -> None:
 
 async def test_a_running_node_expects_guests_only_while_a_code_is_good() -> None:
     offline = False
-    visitors = Visitors(PublicKey(bytes(32)), lambda: offline)
+    visitors = EnrolmentService(PublicKey(bytes(32)), lambda: offline)
     assert not visitors.expects()
     view: Any = visitors.control({"state": "open", "file": b"invitation"})
     assert visitors.expects()

@@ -18,9 +18,9 @@ from keys.signing import PublicKey
 from node.daemon.files.chunk_server import ChunkServer
 from node.daemon.files.replication import FileCopies
 from node.daemon.files.transfer import FileTraffic
-from node.daemon.support.signal import Bell
+from node.daemon.support.signal import RepeatingEvent
 from node.engine.events import ChunkAsked, ChunkBrought
-from node.engine.flow import Room
+from node.engine.flow import SendAllowance
 from node.files.store import UNDER_WAY_MAX, FileStore
 from protocol.limits import CHUNK_BYTES_MAX
 from protocol.message import Chunk, Get, Piece, decode_message, read_message
@@ -118,8 +118,8 @@ async def test_a_chunk_goes_on_where_a_cut_came(tmp_path: Path) -> None:
     source, target, mail = FileStore(tmp_path / "source"), FileStore(tmp_path / "target"), Mail()
     listed, known = small_file(source, 1, 9 * KIB)
     target.save(source.read(listed) or b"")
-    serving = ChunkServer(source, mail, lambda _: Room(2 * KIB))
-    traffic = FileTraffic(target, mail, Random(16), lambda _: Room(2 * KIB))
+    serving = ChunkServer(source, mail, lambda _: SendAllowance(2 * KIB))
+    traffic = FileTraffic(target, mail, Random(16), lambda _: SendAllowance(2 * KIB))
     pieces: list[Piece] = []
     async with trio.open_nursery() as nursery:
         nursery.start_soon(serving.run)
@@ -239,7 +239,7 @@ async def test_a_file_is_only_here_until_a_peer_has_all_of_it(tmp_path: Path, mo
     ours, theirs = FileStore(tmp_path / "a/files"), FileStore(tmp_path / "b/files")
     (file, chunks), _ = small_file(ours, 3), small_file(theirs, 3)
     theirs.path(chunks[2]).write_bytes(b"damaged")
-    misses, nodes, indexed = [], set(PEERS), Bell()
+    misses, nodes, indexed = [], set(PEERS), RepeatingEvent()
 
     def answer(peer: PublicKey, raw: bytes) -> bool:
         asked = read_message(raw)[0]
@@ -305,7 +305,7 @@ async def test_many_requests_are_answered_in_order_and_as_the_link_takes_them(tm
     store, mail = FileStore(tmp_path), Mail()
     _, known = small_file(store, 11, 3 * KIB)
     store.path(known[2]).unlink()
-    serving, got = ChunkServer(store, mail, lambda _: Room(room_bytes)), dict[bytes, bytes]()
+    serving, got = ChunkServer(store, mail, lambda _: SendAllowance(room_bytes)), dict[bytes, bytes]()
     for one in known:
         serving.asked(ChunkAsked(PEERS[0], one))
     async with trio.open_nursery() as nursery:

@@ -190,7 +190,7 @@ def test_the_greater_key_dials_when_the_smaller_has_not() -> None:
 
 async def test_a_node_that_does_not_answer_keeps_no_other_waiting(autojump_clock: MockClock) -> None:
     from node.daemon.links.dialer import Dialler
-    from node.daemon.support.signal import Bell
+    from node.daemon.support.signal import RepeatingEvent
 
     dialled: list[tuple[str, float]] = []
 
@@ -200,7 +200,7 @@ async def test_a_node_that_does_not_answer_keeps_no_other_waiting(autojump_clock
             await trio.sleep(15.0)
 
     dialler = object.__new__(Dialler)
-    dialler.online, dialler._is_offline, dialler._rng = Bell(), lambda: False, random.Random(1)
+    dialler.online, dialler._is_offline, dialler._rng = RepeatingEvent(), lambda: False, random.Random(1)
     addresses = {"silent": 0.0}
     dialler._addresses_to_dial = lambda _: addresses  # type: ignore[method-assign]
     start = trio.current_time()

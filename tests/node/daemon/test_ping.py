@@ -35,5 +35,5 @@ def test_dead_link_is_asked_once_and_waited_for_once(monkeypatch):
     monkeypatch.setattr(roll_call, "mono_ns", now_ns)
     peers = {key: Peer(key, inbound=False, heard_ns=0, since_ms=0) for key in (LIVE, DEAD, PAID)}
     asked: list[PublicKey] = []
-    calls = roll_call.RollCall(peers, feed)
+    calls = roll_call.LivenessCheck(peers, feed)
     trio.run(shift, clock=MockClock(autojump_threshold=0))

@@ -9,8 +9,8 @@ import pytest
 import trio
 
 from keys.signing import PublicKey
-from node.daemon.files.sealed_replication import SealedCopies
-from node.engine.events import KeepAsked
+from node.daemon.files.sealed_replication import SealedReplicator
+from node.engine.events import KeepRequested
 from node.files.store import FileStore
 from node.home import Home
 from node.home.scrub import drop_sealed_files, erased_files
@@ -31,9 +31,9 @@ async def test_offer_is_taken_only_for_a_sealed_entry_here_and_for_anothers_file
     store, own, theirs = FileStore(tmp_path / "files"), b"o" * 32, b"t" * 32
     store.pin(own)
     store.has_room = lambda: True  # type: ignore[method-assign]
-    copies = SealedCopies(store, ledger, list, lambda *_: True, lambda _: None, lambda _: None, Random(1))
+    copies = SealedReplicator(store, ledger, list, lambda *_: True, lambda _: None, lambda _: None, Random(1))
     for file, step in ((own, SEALED), (theirs, PLAIN), (theirs, ERASED), (theirs, UNKNOWN), (theirs, SEALED)):
-        copies.offered(KeepAsked(PEER, file, step))
+        copies.offered(KeepRequested(PEER, file, step))
     taken = copies.changed.next
     async with trio.open_nursery() as nursery:
         nursery.start_soon(copies.take_offers)

@@ -6,7 +6,7 @@ import pytest
 
 from keys.signing import PublicKey
 from node.daemon.links.traffic_stats import LinkUsage
-from node.text.transfers import coming_text, file_times
+from node.text.transfers import describe_download, describe_file_times
 from node.transport.libp2p_patches import FlowMeter
 from protocol.message import Chunk, Digest, Frame, Ping, encode_message
 
@@ -66,10 +66,10 @@ def test_a_damaged_file_counts_as_empty_and_a_missing_folder_stops_nothing(tmp_p
 
 def test_the_rest_and_a_file_are_told_in_minutes() -> None:
     coming = {"here": 63, "entries": 1497, "seconds": 530, "linked": True}
-    assert coming_text(coming) == "63 of 1560 entries are here; the rest takes about 9 min"
-    assert coming_text(coming | {"seconds": None, "linked": False}).endswith("the rest waits for a link")
+    assert describe_download(coming) == "63 of 1560 entries are here; the rest takes about 9 min"
+    assert describe_download(coming | {"seconds": None, "linked": False}).endswith("the rest waits for a link")
     peers = [
         {"name": "hq", "up": True, "rate": 9_000_000}, {"name": "imt-4", "up": True, "rate": 7300},
         {"name": "imt-5", "up": False, "rate": 300}, {"name": "older", "up": True},
     ]  # fmt: skip
-    assert list(file_times(3_000_000, peers)) == ["3.0 MB: about 7 min to imt-4, when it fetches the file"]
+    assert list(describe_file_times(3_000_000, peers)) == ["3.0 MB: about 7 min to imt-4, when it fetches the file"]

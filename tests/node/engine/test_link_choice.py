@@ -7,7 +7,7 @@ import pytest
 
 from keys.errors import StorageError
 from node.daemon.links.fleet_size import checkpoint_interval_s, checkpoint_wait_s, stated_interval_s, take_census
-from node.engine.link_choice import LINKS, Census, LinkChoice
+from node.engine.link_choice import LINKS, FleetSummary, LinkChoice
 from protocol.body import encode_address
 from protocol.entry import Place
 from protocol.version import Version, encode_version, own_version
@@ -66,8 +66,8 @@ def test_a_metered_node_ends_a_link_that_it_can_spare_and_one_for_a_file_once_th
     fleet = Fleet(4, {0: 1})
     fleet.run(10)
     extra, for_file = sorted(others(fleet, 0) - fleet.peers(0))
-    assert fleet.choices[0].wish(fleet.keys[for_file], fleet.now)
-    assert not fleet.choices[0].wish(fleet.keys[extra], fleet.now), "one file at a time"
+    assert fleet.choices[0].request_link(fleet.keys[for_file], fleet.now)
+    assert not fleet.choices[0].request_link(fleet.keys[extra], fleet.now), "one file at a time"
     fleet.link(extra, 0)
     for _ in range(3):
         fleet.run(100, 5)
@@ -164,12 +164,12 @@ def test_at_the_last_limit_the_oldest_link_gives_way() -> None:
 def test_the_larger_the_fleet_the_rarer_the_checkpoints(
     setting_s: int, nodes: int, has_older: bool, interval_s: int, stated_s: int
 ) -> None:
-    census = Census(running=nodes, has_older=has_older)
+    census = FleetSummary(running=nodes, has_older=has_older)
     assert (checkpoint_interval_s(setting_s, census), stated_interval_s(setting_s, census)) == (interval_s, stated_s)
 
 
 def test_nodes_that_attested_together_spread_over_the_interval_and_then_keep_it() -> None:
-    census, began_ms, moments = Census(running=64), 1_700_000_000_000, []
+    census, began_ms, moments = FleetSummary(running=64), 1_700_000_000_000, []
     for number in range(64):
         key = key_of("fleet", "node", number).public
         wait_s = checkpoint_wait_s(300, census, key, began_ms)
@@ -192,14 +192,14 @@ def test_a_damaged_store_does_not_stop_the_count(monkeypatch: pytest.MonkeyPatch
 def test_only_a_node_that_has_written_can_be_an_older_one() -> None:
     ledger, me = new_ledger(), NODES[0].public
 
-    def states(number: int, version: Version) -> Census:
+    def states(number: int, version: Version) -> FleetSummary:
         head, drafts = ledger.heads.get(NODES[number].public), [("version", encode_version(version))]
         drafts.append(("address", encode_address(())))
         run = sign_run(ledger.charter, NODES[number], Place(head.key, head.size, head.id), drafts, 1)
         ledger.apply(ledger.commit([(run,)]))
         return take_census(ledger, me, 0)
 
-    assert take_census(ledger, me, 0) == Census(frozenset(node.public for node in NODES), 1)
+    assert take_census(ledger, me, 0) == FleetSummary(frozenset(node.public for node in NODES), 1)
     assert take_census(ledger, me, 1).metered == {me}
     assert states(1, Version("hamkor 0.2.0", ("sealed",))).has_older
     upgraded = states(1, own_version(300, metered=True))

@@ -72,7 +72,7 @@ async def test_a_move_is_published_and_a_pulled_cable_is_not(
 
     monkeypatch.setattr(roaming, "machine_hosts", hosts.copy)
     transport = SimpleNamespace(addresses=(), bound=(EVERY_4,), public=KEY.public, drop_links_at=dropped.extend)
-    follower = roaming.Roaming(Home(tmp_path), transport, lambda: redials.append(hosts[0]))
+    follower = roaming.AddressWatcher(Home(tmp_path), transport, lambda: redials.append(hosts[0]))
     async with trio.open_nursery() as nursery:
         nursery.start_soon(follower.watch)
         nursery.start_soon(follower.publish, SimpleNamespace(publish_addresses=publish))

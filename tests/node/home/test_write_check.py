@@ -23,7 +23,7 @@ from node.home import Home
 from node.home.layout import write_settings
 from node.home.lost_store import renew
 from node.home.restart import mark_unreadable
-from node.home.store_repair import mend
+from node.home.store_repair import repair_store
 from tests.support.cluster import Cluster, Node, seizure, until
 from tests.support.small_disk import small  # noqa: F401
 
@@ -275,7 +275,7 @@ def test_what_stood_in_a_bad_sector_is_lost_and_nothing_else(
             return sum(1 for _ in Undamaged(view).scan("rows")), sum(1 for _ in view.scan("ids"))
 
     before, _ = rows()
-    assert mend(store) == ""
+    assert repair_store(store) == ""
     mark_unreadable(store)
 
     def failing(file: int, size: int, at: int) -> bytes:
@@ -284,7 +284,7 @@ def test_what_stood_in_a_bad_sector_is_lost_and_nothing_else(
         return read(file, size, at)
 
     monkeypatch.setattr(os, "pread", failing)
-    assert mend(store) == "mended"
+    assert repair_store(store) == "mended"
     monkeypatch.undo()
     after, ids = rows()
     assert before - 200 < after <= before

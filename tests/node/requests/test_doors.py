@@ -14,10 +14,10 @@ import pytest
 
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.api.table import BESIDE, REQUESTS
+from node.api.table import DIRECT_STORE_READERS, REQUESTS
 from node.cli.toplevel.parser import build_parser
 from node.client import open_node
-from node.text.formatting import short_ids
+from node.text.formatting import shorten_ids
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value
 from protocol.entry import Place
@@ -267,13 +267,13 @@ def test_no_command_tells_what_marked_records_say(
     known = dict(commands(build_parser()))
     typed = ways(marked, tmp_path)
     assert typed.keys() | MAKING | AT_A_RUNNING_NODE == known.keys(), "a command that is not tried here"
-    assert known.keys() >= {place.partition(":")[2].replace("_", "-") for place in BESIDE}
+    assert known.keys() >= {place.partition(":")[2].replace("_", "-") for place in DIRECT_STORE_READERS}
     marked.office.write(0, "add", "case", "title=x", "--to=officer 0", "--yes", by=1)  # only their key opens it
     for command, each in typed.items():
         for words in each:
             signs = "--clock-is-right" in known[command].format_usage()
             by = 0 if signs and "erase" not in command and command != "stolen" else None
-            _, out, err = marked.office.run(0, *command.split(" "), *(short_ids(str(word)) for word in words), by=by)
+            _, out, err = marked.office.run(0, *command.split(" "), *(shorten_ids(str(word)) for word in words), by=by)
             assert "should not happen" not in err, (command, words)
             told = (
                 out + err + "".join(path.read_text(errors="replace") for path in tmp_path.iterdir() if path.is_file())

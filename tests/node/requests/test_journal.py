@@ -12,7 +12,7 @@ from ledger.entries.ledger import Ledger, create
 from ledger.records.handling import handling_level
 from node.api.masking import content_rows, hide, record_id_of
 from node.requests.audit_log import journal as consulted
-from node.requests.audit_log.journal import Noted, ReadingJournal
+from node.requests.audit_log.journal import JournalLine, ReadingJournal
 from node.requests.audit_log.journal_copy import copied
 from protocol.acts import Certify, encode_act
 from protocol.body import Consultation, encode_consultation, parse_consultation
@@ -37,8 +37,8 @@ def a_ledger() -> Ledger:
     return ledger
 
 
-def noted(number: int) -> Noted:
-    return Noted(number, Consultation((EntryId(bytes([number]) * 32),), "show", None, "account", f"why {number}"))
+def noted(number: int) -> JournalLine:
+    return JournalLine(number, Consultation((EntryId(bytes([number]) * 32),), "show", None, "account", f"why {number}"))
 
 
 class Node:
@@ -260,7 +260,9 @@ def test_what_waits_of_a_sealed_record_tells_nothing_without_the_key(tmp_path: P
     assert log is not None
     run, (known,) = sign_run(officer, ledger.network_id, log.next, [("sealed", bytes(300), ())], 2, [bytes(32)])
     ledger.apply(ledger.commit([(run,)]))
-    reads = [Noted(at, Consultation((known,), "show", None, "malika", f"Zarafshon ishi {at}", None)) for at in range(2)]
+    reads = [
+        JournalLine(at, Consultation((known,), "show", None, "malika", f"Zarafshon ishi {at}", None)) for at in range(2)
+    ]
 
     journal = ReadingJournal(path, ledger, NODE.public, unseal=NODE.unseal)
     journal.add(reads)

@@ -8,7 +8,7 @@ import pytest
 from keys.errors import UsageError
 from keys.signing import PublicKey
 from ledger.authority.evaluate import Standing
-from node.requests.views.key_lookup import meant, one_standing
+from node.requests.views.key_lookup import best_matching_keys, one_standing
 
 NAMES = ("imt-1", "imt-10", "A. Karimov", "B. Karimova", "Ada", "Karimov")
 PEOPLE = [
@@ -37,4 +37,4 @@ def test_a_whole_name_is_more_than_a_part_of_another(said: str, names: list[str]
 
 def test_a_name_that_is_also_the_beginning_of_anothers_key_is_both() -> None:
     other = Standing(PublicKey(b"\xad\xa0" + bytes(30)), "officer", "Bek", "scc", "", ())
-    assert len(meant([*PEOPLE, other], "ada")) == 2
+    assert len(best_matching_keys([*PEOPLE, other], "ada")) == 2

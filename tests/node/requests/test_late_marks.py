@@ -7,7 +7,7 @@ import pytest
 from ledger.entries.ledger import Ledger, create
 from ledger.search import marked_records
 from ledger.search.sqlite.projection import Projection
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.entry import EntryId, Place
@@ -31,7 +31,7 @@ class Office:
         )
         self.index = Projection(folder / "search.db")
         self.catch_up()
-        self.desk = Desk(self.ledger, self.index)
+        self.desk = RequestRouter(self.ledger, self.index)
 
     def write(self, signer: object, kind: str, body: bytes, refs: tuple[EntryId, ...] = ()) -> EntryId:
         head = self.ledger.heads.get(signer.public)  # type: ignore[attr-defined]

@@ -12,7 +12,7 @@ from ledger.search.language.folding import fold
 from ledger.search.query import NAMES, Query, parse_query
 from ledger.search.sqlite.projection import Projection
 from node.api.table import REQUESTS
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from protocol.acts import Certify, Unit, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value, encode
@@ -28,7 +28,7 @@ NODE = key_of(NAME, "node")
 
 
 @pytest.fixture(scope="module")
-def desk(tmp_path_factory: pytest.TempPathFactory) -> Desk:
+def desk(tmp_path_factory: pytest.TempPathFactory) -> RequestRouter:
     """A desk over certificates, records, a step, and entries that cannot be read."""
     ledger = create(MemoryStorage(), found(NAME))
     acts = [
@@ -52,7 +52,7 @@ def desk(tmp_path_factory: pytest.TempPathFactory) -> Desk:
     projection = Projection(tmp_path_factory.mktemp("desk") / "search.db")
     while projection.catch_up(ledger, 3):
         continue
-    made = Desk(ledger, projection, NODE.public)
+    made = RequestRouter(ledger, projection, NODE.public)
     made.ids = ids  # type: ignore[attr-defined]
     made.book = ledger  # type: ignore[attr-defined]
     return made
@@ -67,7 +67,7 @@ def write(ledger: Ledger, signer: object, drafts: list[tuple[str, bytes]]) -> li
     return ids_of(run)
 
 
-def found_types(desk: Desk, words: str) -> list[str]:
+def found_types(desk: RequestRouter, words: str) -> list[str]:
     answer = desk.answer({"op": "find", "words": words})
     assert isinstance(answer, dict)
     hits = answer["hits"]
@@ -96,13 +96,13 @@ def found_types(desk: Desk, words: str) -> list[str]:
         ("nothing", []),
     ],
 )
-def test_find(desk: Desk, words: str, types: list[str]) -> None:
+def test_find(desk: RequestRouter, words: str, types: list[str]) -> None:
     assert found_types(desk, words) == types
 
 
 @given(st.text(max_size=60))
 @example("TYPE:")
-def test_nothing_that_is_typed_breaks_the_search(desk: Desk, words: str) -> None:
+def test_nothing_that_is_typed_breaks_the_search(desk: RequestRouter, words: str) -> None:
     try:
         answer = desk.answer({"op": "find", "words": words})
     except UsageError:  # nothing, or a filter that is wrong
@@ -135,7 +135,7 @@ def test_query_is_always_quoted() -> None:
     assert parse_query("   ", 0) == Query()
 
 
-def test_show_gives_the_record_its_steps_and_its_author(desk: Desk) -> None:
+def test_show_gives_the_record_its_steps_and_its_author(desk: RequestRouter) -> None:
     ids = desk.ids  # type: ignore[attr-defined]
     shown = desk.answer({"op": "show", "prefix": ids[0].hex()[:9]})
     assert isinstance(shown, dict)
@@ -149,7 +149,7 @@ def test_show_gives_the_record_its_steps_and_its_author(desk: Desk) -> None:
     assert desk.answer({"op": "show", "prefix": "0" * 64}) is None
 
 
-def test_what_cannot_be_read_is_shown_as_such(desk: Desk) -> None:
+def test_what_cannot_be_read_is_shown_as_such(desk: RequestRouter) -> None:
     ids = desk.ids  # type: ignore[attr-defined]
 
     def status(number: int) -> tuple[Value, Value]:
@@ -165,13 +165,13 @@ def test_what_cannot_be_read_is_shown_as_such(desk: Desk) -> None:
     assert (counts["records"], counts["malformed"], counts["entries"]) == (3, 1, book.entries)
 
 
-def test_desk_answers_what_the_table_lists(desk: Desk) -> None:
+def test_desk_answers_what_the_table_lists(desk: RequestRouter) -> None:
     for op in REQUESTS:
         with suppress(UsageError, FormatError):  # it lacks its arguments
             desk.answer({"op": op})
 
 
-def test_log_pages_through_everything_once(desk: Desk) -> None:
+def test_log_pages_through_everything_once(desk: RequestRouter) -> None:
     seen, cursor = [], 0
     while True:
         page = desk.answer({"op": "log", "cursor": cursor, "limit": 2})
@@ -190,13 +190,13 @@ def test_log_pages_through_everything_once(desk: Desk) -> None:
     assert len(one["entries"]) == 6  # type: ignore[arg-type]
 
 
-def test_who_shows_the_chain_to_the_charter(desk: Desk) -> None:
+def test_who_shows_the_chain_to_the_charter(desk: RequestRouter) -> None:
     chains = desk.answer({"op": "who", "name": "tosheva"})
     assert isinstance(chains, list)
     assert [[step["rank"] for step in chain] for chain in chains] == [["officer", "agency"]]  # type: ignore[index, union-attr, call-overload]
 
 
-def test_prepare_tells_where_to_write_and_who_may(desk: Desk) -> None:
+def test_prepare_tells_where_to_write_and_who_may(desk: RequestRouter) -> None:
     prepared = desk.answer({"op": "prepare", "key": OFFICER.public})
     assert isinstance(prepared, dict)
     assert (prepared["seq"], prepared["name"]) == (6, "Zulfiya Tosheva")
@@ -214,12 +214,12 @@ def test_prepare_tells_where_to_write_and_who_may(desk: Desk) -> None:
     "request_", [{"op": "nosuch"}, {"op": "show"}, {"op": "find", "words": ""}, {"op": "log", "limit": 10**9},
                  {"op": "log", "cursor": -1}, {"op": "log", "key": "nobody at all"}],
 )  # fmt: skip
-def test_wrong_requests_say_what_is_wrong(desk: Desk, request_: dict[str, Value]) -> None:
+def test_wrong_requests_say_what_is_wrong(desk: RequestRouter, request_: dict[str, Value]) -> None:
     with pytest.raises(UsageError):
         desk.answer(request_)
 
 
-def test_ambiguous_prefix_lists_the_candidates(desk: Desk) -> None:
+def test_ambiguous_prefix_lists_the_candidates(desk: RequestRouter) -> None:
     book: Ledger = desk.book  # type: ignore[attr-defined]
     entries = book.arrived(0)[0]
     first = sorted(item.entry.id.hex()[0] for item in entries)

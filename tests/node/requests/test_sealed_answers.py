@@ -14,7 +14,7 @@ import trio
 
 from keys.errors import BusyError, StorageError, UsageError
 from keys.signing import SigningKey
-from ledger.compartments.catalogue import hold
+from ledger.compartments.catalogue import empty_catalogue
 from ledger.compartments.encryption import prepare
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring
@@ -24,11 +24,11 @@ from ledger.storage.layout import PLACE
 from node.api.incomplete import Coverage
 from node.app.core.session import SessionMemory
 from node.app.records.stats import double_count_notices
-from node.app.teamwork.inbox import gathered, mark_read
-from node.daemon.indexer.channel import Asking
-from node.daemon.indexer.sealed_handler import Answering
-from node.requests.handlers.router import Desk
-from node.requests.sealed.merge import joined, joined_status, question
+from node.app.teamwork.inbox import load_inbox, mark_read
+from node.daemon.indexer.channel import IndexerChannel
+from node.daemon.indexer.sealed_handler import SealedQuestionHandler
+from node.requests.handlers.router import RequestRouter
+from node.requests.sealed.merge import joined_status, merge_answer, question
 from node.requests.sealed.reader import SealedReader
 from node.text.double_counting import uncounted_notes
 from protocol.acts import Certify, Revoke
@@ -73,7 +73,7 @@ class Office(World):
         """Something sealed for agencies."""
         ledger = self.ledger
         who = people(ledger.authority, ledger.acts)
-        held = hold(ledger.network_id, who).with_rows(ledger.kept(0, 10_000)[0])
+        held = empty_catalogue(ledger.network_id, who).with_rows(ledger.kept(0, 10_000)[0])
         where = definition([Grantee(self.key(name).public) for name in to])
         pen = prepare(held, Ring(signer), where, self.entropy)
         drafts = [*pen.drafts, pen.seal(contents(kind, refs, body))]
@@ -101,14 +101,14 @@ class Asked:
     def __init__(self, office: Office, key: SigningKey) -> None:
         self.office = office
         self.reader = SealedReader(key, office.projection)
-        self.desk = Desk(office.ledger, office.projection, key.public)
+        self.desk = RequestRouter(office.ledger, office.projection, key.public)
 
     def __call__(self, op: str, **fields: object) -> dict:
         self.office.follow(self.reader)
         request = {"op": op, **fields}
         plain = self.desk.look_up(request)
         asked = question(request, plain)
-        return plain if asked is None else joined(request, plain, self.reader.answer(asked))
+        return plain if asked is None else merge_answer(request, plain, self.reader.answer(asked))
 
     def found(self, words: str) -> list[str]:
         return [hit["id"] for hit in self("find", words=words)["hits"]]
@@ -377,7 +377,7 @@ def test_who_stops_waiting_for_an_answer_spoils_no_other(office: Office) -> None
     may_answer = Event()
 
     def answer() -> None:
-        answering = Answering(theirs.detach(), office.projection, Follower(office.ledger.storage))
+        answering = SealedQuestionHandler(theirs.detach(), office.projection, Follower(office.ledger.storage))
         may_answer.wait()
         with suppress(EOFError):
             while True:
@@ -386,7 +386,7 @@ def test_who_stops_waiting_for_an_answer_spoils_no_other(office: Office) -> None
         answering._stream.close()
 
     async def ask() -> None:
-        asking = Asking(ours, office.key("node", "mia"))
+        asking = IndexerChannel(ours, office.key("node", "mia"))
         await asking.start()
         with trio.move_on_after(0.01) as given_up:
             await asking.ask({"op": "read", "question": {"op": "find", "words": "boshqa"}})
@@ -519,7 +519,7 @@ def test_record_is_news_once_when_its_key_comes_after_the_last_look(
 
     def look() -> list[str]:
         office.follow(new.reader)
-        inbox = gathered(session, node, status)
+        inbox = load_inbox(session, node, status)
         mark_read(session, status, inbox)
         return [row["id"] for row in inbox.others]
 

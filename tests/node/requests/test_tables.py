@@ -4,7 +4,7 @@ import subprocess
 import sys
 
 from node.api.table import REQUESTS, TABLE
-from node.client.offline import Direct, _load_actions
+from node.client.offline import StoppedNode, _load_actions
 from node.daemon.control.handlers import ACTIONS, STREAMS, LiveRequests
 from node.requests.handlers.table import _TABLES, _load_subject, find_handler
 from node.requests.sealed.merge import JOINED
@@ -29,7 +29,7 @@ def test_every_action_and_stream_of_a_node_is_in_the_table() -> None:
     assert ACTIONS.keys() == {op for op, row in TABLE.items() if row.action}
     assert STREAMS.keys() == {op for op, row in TABLE.items() if row.stream}
     assert _load_actions().keys() <= ACTIONS.keys()
-    for node_class, actions in ((LiveRequests, ACTIONS), (Direct, _load_actions())):
+    for node_class, actions in ((LiveRequests, ACTIONS), (StoppedNode, _load_actions())):
         assert {name.removeprefix("on_") for name in vars(node_class) if name.startswith("on_")} == actions.keys()
 
 

@@ -5,7 +5,7 @@ import pytest
 from node.requests.handlers import waiting
 from node.requests.views import boards as workflows
 from node.requests.views import news
-from node.text.record_state import days_of, message, state_sentences, state_word
+from node.text.record_state import event_and_writing_days, message_text, state_sentences, state_word
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_step
 from sim.machines.founding import key_of
@@ -55,7 +55,7 @@ def test_cancelled_alert_says_so_in_every_answer_and_to_who_watches_its_plate(wo
     for rows in lists:
         (row,) = (row for row in rows if row["id"] == first.hex())
         assert state_sentences(row, HOUR) == [f"CANCELLED 06:00, hq ({cancel.hex()[:7]}): Child found"]
-    assert message(shown(world, cancel)) == f"CANCELLATION ({first.hex()[:7]}): Child found"
+    assert message_text(shown(world, cancel)) == f"CANCELLATION ({first.hex()[:7]}): Child found"
     assert waits(world) == [cancel]
     world.write(OTHER, step(cancel, "retract", reason="wrong child"))
     assert (state_word(shown(world, first)), state_word(shown(world, cancel))) == ("", "RETRACTED")
@@ -151,7 +151,7 @@ def test_answer_is_not_lost_behind_an_import(world, monkeypatch):
 def test_rows_have_the_day_when_it_happened(world):
     world.write(OTHER, record("seizure", seized_at="2025-01-11T20:00:00Z"), record("case", title="x"))
     for rows in (world.news()["rows"], ask(world, "find", words="unit:hq")["hits"]):
-        assert [days_of(row) for row in rows] == [("1970-01-01", ""), ("2025-01-12", "1970-01-01")]
+        assert [event_and_writing_days(row) for row in rows] == [("1970-01-01", ""), ("2025-01-12", "1970-01-01")]
 
 
 def test_exhibit_waits_for_whom_it_was_given_until_it_is_taken(world):

@@ -19,7 +19,7 @@ from node.cli import main
 from node.client.connection import request
 from node.daemon.indexer.process import Indexing
 from node.daemon.main import _open_store
-from node.daemon.support.signal import Bell
+from node.daemon.support.signal import RepeatingEvent
 from node.home import open_home
 from protocol.codec import Value
 from tests.support.cluster import HANGS_S, Cluster, charter_file
@@ -50,8 +50,8 @@ def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     home = tmp_path / "var"
     home.mkdir()
     home.chmod(0o710)
-    for name, path in (("machine.HOME", home), ("service.UNIT", tmp_path), ("service.BOOTED", tmp_path)):
-        monkeypatch.setattr(f"node.{name}", path)
+    for name, path in (("accounts.HOME", home), ("systemd.UNIT", tmp_path), ("systemd.BOOTED", tmp_path)):
+        monkeypatch.setattr(f"node.system.{name}", path)
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.setenv("SUDO_USER", "admin")
     monkeypatch.delenv("HAMKOR_HOME", raising=False)
@@ -153,7 +153,7 @@ async def test_stop_signal_that_meets_an_indexer_still_starting_is_no_failure(
     starting = ["sh", "-c", f"echo >>{tmp_path}/starts; kill -{int(signal.SIGTERM)} $$"]
     monkeypatch.setattr("node.daemon.indexer.process.python", lambda *_: (starting, os.environ))
     monkeypatch.setattr("node.daemon.indexer.process._GAP_S", 0.01)
-    indexing = Indexing(tmp_path, None, None, Bell())
+    indexing = Indexing(tmp_path, None, None, RepeatingEvent())
     (tmp_path / "starts").touch()
     async with trio.open_nursery() as nursery:
         nursery.start_soon(indexing.run)

@@ -7,14 +7,14 @@ import pytest
 
 from keys.errors import ClockError, FormatError
 from keys.signing import SigningKey
-from ledger.entries.clock_check import Doubt, doubt
+from ledger.entries.clock_check import ClockWarning, find_clock_problem
 from ledger.entries.ledger import Ledger, create, load
 from ledger.records.workflow import HOUR_MS
 from ledger.search.sqlite.projection import Projection
 from ledger.storage.lmdb_store import open_lmdb
-from node.requests.handlers.router import Desk
+from node.requests.handlers.router import RequestRouter
 from node.requests.views.clocks import clock_view
-from node.text.clock_warnings import clock_rows, hold, hold_founding
+from node.text.clock_warnings import check_clock, check_founding_date, clock_rows
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step, parse_record, parse_step, time_of, with_time, written_ms
 from protocol.codec import decode, encode
@@ -73,18 +73,18 @@ def ledger() -> Ledger:
 def test_right_clock_is_not_doubted(ledger: Ledger) -> None:
     for agency in PEOPLE:
         write(ledger, officer(agency), record(), T - DAY)
-    assert doubt(ledger, officer("scc").public, T) is None
+    assert find_clock_problem(ledger, officer("scc").public, T) is None
 
 
 def test_who_writes_first_has_only_the_charter_to_go_by() -> None:
     empty = create(MemoryStorage(), found(NAME))
-    assert doubt(empty, key_of(NAME, "scc").public, START_WALL_MS) is None
-    assert doubt(empty, key_of(NAME, "scc").public, T) == Doubt("quiet", START_WALL_MS, wrong=False)
+    assert find_clock_problem(empty, key_of(NAME, "scc").public, START_WALL_MS) is None
+    assert find_clock_problem(empty, key_of(NAME, "scc").public, T) == ClockWarning("quiet", START_WALL_MS, wrong=False)
 
 
 def test_clock_from_before_the_founding_is_wrong_for_everybody(ledger: Ledger) -> None:
-    found_ = doubt(ledger, officer("scc").public, 100_000_000)
-    assert found_ == Doubt("charter", START_WALL_MS, wrong=True)
+    found_ = find_clock_problem(ledger, officer("scc").public, 100_000_000)
+    assert found_ == ClockWarning("charter", START_WALL_MS, wrong=True)
     assert found_.sure
 
 
@@ -92,9 +92,9 @@ def test_clock_behind_what_several_agencies_wrote_is_wrong(ledger: Ledger) -> No
     for agency in PEOPLE:
         write(ledger, officer(agency), record(), T)
     me = officer("scc", 1).public
-    assert doubt(ledger, me, T - 20 * DAY) == Doubt("others", T, wrong=True)
-    assert doubt(ledger, me, T - 3 * HOUR_MS) == Doubt("others", T, wrong=False)
-    assert doubt(ledger, me, T - HOUR_MS // 2) is None
+    assert find_clock_problem(ledger, me, T - 20 * DAY) == ClockWarning("others", T, wrong=True)
+    assert find_clock_problem(ledger, me, T - 3 * HOUR_MS) == ClockWarning("others", T, wrong=False)
+    assert find_clock_problem(ledger, me, T - HOUR_MS // 2) is None
 
 
 def test_one_agency_that_dates_ahead_moves_nobodys_clock(ledger: Ledger) -> None:
@@ -105,9 +105,9 @@ def test_one_agency_that_dates_ahead_moves_nobodys_clock(ledger: Ledger) -> None
         act = Certify(liar.public, "officer", f"liar {number}", "mia", "mia", ())
         write(ledger, key_of(NAME, "mia"), [("act", encode_act(act), ())], AHEAD)
         write(ledger, liar, record(), AHEAD)
-    assert doubt(ledger, officer("scc", 1).public, T + HOUR_MS) is None
-    assert doubt(ledger, node("sss").public, T + HOUR_MS) is None
-    ahead = doubt(ledger, officer("scc", 1).public, AHEAD)  # nor does it make a wrong one look right
+    assert find_clock_problem(ledger, officer("scc", 1).public, T + HOUR_MS) is None
+    assert find_clock_problem(ledger, node("sss").public, T + HOUR_MS) is None
+    ahead = find_clock_problem(ledger, officer("scc", 1).public, AHEAD)  # nor does it make a wrong one look right
     assert ahead is not None
     assert ahead.wrong
 
@@ -116,26 +116,28 @@ def test_ledger_that_was_silent_for_months_is_still_written(ledger: Ledger) -> N
     for agency in PEOPLE:
         write(ledger, officer(agency), record(), T)
     for months in (2, 6, 11):
-        assert doubt(ledger, node("scc").public, T + 30 * months * DAY + DAY) == Doubt("quiet", T, wrong=False)
-    year_later = doubt(ledger, node("scc").public, T + 400 * DAY)
-    assert year_later == Doubt("quiet", T, wrong=True)
+        assert find_clock_problem(ledger, node("scc").public, T + 30 * months * DAY + DAY) == ClockWarning(
+            "quiet", T, wrong=False
+        )
+    year_later = find_clock_problem(ledger, node("scc").public, T + 400 * DAY)
+    assert year_later == ClockWarning("quiet", T, wrong=True)
     for agency in ("mia", "sss"):  # what others write shows that the time has passed
         write(ledger, officer(agency), record(), T + 400 * DAY)
-    assert doubt(ledger, node("scc").public, T + 400 * DAY) is None
+    assert find_clock_problem(ledger, node("scc").public, T + 400 * DAY) is None
 
 
 def test_own_log_that_ran_ahead_is_no_reason_where_others_wrote_lately(ledger: Ledger) -> None:
     write(ledger, officer("scc"), record(), T + 40 * DAY)
-    alone = doubt(ledger, officer("scc").public, T)
-    assert alone == Doubt("own", T + 40 * DAY, wrong=True)
+    alone = find_clock_problem(ledger, officer("scc").public, T)
+    assert alone == ClockWarning("own", T + 40 * DAY, wrong=True)
     assert not alone.sure  # a node, which can ask nobody, goes on
     write(ledger, officer("mia"), record(), T)
-    assert doubt(ledger, officer("scc").public, T) is None
+    assert find_clock_problem(ledger, officer("scc").public, T) is None
 
 
 def test_date_a_year_after_all_others_is_the_wrong_one_itself(ledger: Ledger) -> None:
     write(ledger, officer("scc"), record(), AHEAD)
-    assert doubt(ledger, officer("scc").public, T) == Doubt("own", AHEAD, wrong=False)
+    assert find_clock_problem(ledger, officer("scc").public, T) == ClockWarning("own", AHEAD, wrong=False)
 
 
 def test_ledger_founded_by_a_clock_without_a_date_is_written_as_ever(tmp_path: Path) -> None:
@@ -143,14 +145,14 @@ def test_ledger_founded_by_a_clock_without_a_date_is_written_as_ever(tmp_path: P
     with closing(open_lmdb(cluster.nodes[0].home.store_path)) as storage:
         old = load(storage)
         assert old.charter.founded_ms == 1
-        assert doubt(old, cluster.officers[0].public, T) is None
+        assert find_clock_problem(old, cluster.officers[0].public, T) is None
 
 
 def test_who_insisted_once_need_not_again(ledger: Ledger) -> None:
     write(ledger, officer("scc"), record(), T + 40 * DAY)
-    assert doubt(ledger, officer("scc").public, T) is not None
+    assert find_clock_problem(ledger, officer("scc").public, T) is not None
     write(ledger, officer("scc"), record(), T)
-    later = doubt(ledger, officer("scc").public, T + HOUR_MS)
+    later = find_clock_problem(ledger, officer("scc").public, T + HOUR_MS)
     assert later is None or not later.wrong
 
 
@@ -158,28 +160,28 @@ def test_certificate_that_is_later_than_the_clock(ledger: Ledger) -> None:
     new = key_of(NAME, "new")
     act = Certify(new.public, "officer", "new", "scc", "scc", ())
     write(ledger, key_of(NAME, "scc"), [("act", encode_act(act), ())], T)
-    found_ = doubt(ledger, new.public, START_WALL_MS + 40 * DAY)
-    assert found_ == Doubt("certificate", T, wrong=True)
+    found_ = find_clock_problem(ledger, new.public, START_WALL_MS + 40 * DAY)
+    assert found_ == ClockWarning("certificate", T, wrong=True)
 
 
 def test_person_is_told_both_times_and_may_insist(capsys: pytest.CaptureFixture[str]) -> None:
     wrong = {"why": "charter", "known_ms": START_WALL_MS, "wrong": True}
     with pytest.raises(ClockError, match=r"1970-01-0.*2026-01-01.*--clock-is-right"):
-        hold(wrong, 100_000_000, insisted=False)
-    hold(wrong, 100_000_000, insisted=True)
-    hold(None, 100_000_000, insisted=False)
+        check_clock(wrong, 100_000_000, insisted=False)
+    check_clock(wrong, 100_000_000, insisted=True)
+    check_clock(None, 100_000_000, insisted=False)
     assert capsys.readouterr().err == ""
-    hold(wrong | {"why": "quiet", "wrong": False}, T, insisted=False)
+    check_clock(wrong | {"why": "quiet", "wrong": False}, T, insisted=False)
     assert "2026-04-11" in capsys.readouterr().err
 
 
 def test_charter_is_held_to_the_clock_of_each_who_signs_it() -> None:
-    hold_founding(T, T + 90 * DAY, insisted=False)
+    check_founding_date(T, T + 90 * DAY, insisted=False)
     with pytest.raises(ClockError, match="this charter is dated"):
-        hold_founding(T + 2 * DAY, T, insisted=False)
+        check_founding_date(T + 2 * DAY, T, insisted=False)
     with pytest.raises(ClockError, match="no network is as old"):
-        hold_founding(CLOCK_FIRST_MS - 1, T, insisted=False)
-    hold_founding(T + 2 * DAY, T, insisted=True)
+        check_founding_date(CLOCK_FIRST_MS - 1, T, insisted=False)
+    check_founding_date(T + 2 * DAY, T, insisted=True)
 
 
 # -- what the bodies say --------------------------------------------------------------------------
@@ -218,7 +220,7 @@ def test_body_that_is_full_keeps_its_logs_date() -> None:
 
 
 @pytest.fixture
-def desk(ledger: Ledger, tmp_path: Path) -> Desk:
+def desk(ledger: Ledger, tmp_path: Path) -> RequestRouter:
     """The node of scc and an officer of mia signed by a clock that was 400 days ahead; then it was set."""
     write(ledger, officer("mia"), record(title="wrong"), AHEAD)
     write(ledger, node("scc"), [("address", encode({"addresses": []}), ())], AHEAD)
@@ -229,7 +231,7 @@ def desk(ledger: Ledger, tmp_path: Path) -> Desk:
     projection = Projection(tmp_path / "search.db")
     while projection.catch_up(ledger, 3):
         continue
-    made = Desk(ledger, projection, node("scc").public, clock=lambda: T + 3 * HOUR_MS)
+    made = RequestRouter(ledger, projection, node("scc").public, clock=lambda: T + 3 * HOUR_MS)
     made.asked = asked  # type: ignore[attr-defined]
     return made
 
@@ -239,7 +241,7 @@ def rows(answer: object, name: str) -> list[dict[str, object]]:
     return answer[name]
 
 
-def test_find_goes_by_when_it_was_written(desk: Desk) -> None:
+def test_find_goes_by_when_it_was_written(desk: RequestRouter) -> None:
     def types(words: str) -> list[object]:
         return [hit["type"] for hit in rows(desk.answer({"op": "find", "words": words}), "hits")]
 
@@ -249,14 +251,14 @@ def test_find_goes_by_when_it_was_written(desk: Desk) -> None:
     assert types("status:overdue") == []
 
 
-def test_request_is_timed_by_when_it_was_received(desk: Desk) -> None:
+def test_request_is_timed_by_when_it_was_received(desk: RequestRouter) -> None:
     [row] = rows(desk.answer({"op": "requests"}), "rows")
     assert row["time_ms"] == T
     [unit] = row["units"]  # type: ignore[misc]
     assert (unit["received_ms"], unit["due_ms"]) == (T + HOUR_MS, T + 9 * HOUR_MS)  # type: ignore[index]
 
 
-def test_history_log_and_show_name_both_times(desk: Desk) -> None:
+def test_history_log_and_show_name_both_times(desk: RequestRouter) -> None:
     asked = desk.asked.hex()  # type: ignore[attr-defined]
     history = rows(desk.answer({"op": "history", "prefix": asked}), "history")
     assert [(row["step"], row["time_ms"]) for row in history] == [
@@ -270,7 +272,7 @@ def test_history_log_and_show_name_both_times(desk: Desk) -> None:
     assert all(entry["header_ms"] == AHEAD for entry in entries)
 
 
-def test_time_of_an_entry_is_that_of_its_body(desk: Desk) -> None:
+def test_time_of_an_entry_is_that_of_its_body(desk: RequestRouter) -> None:
     entry = desk.ledger.entry(desk.asked)  # type: ignore[attr-defined]
     assert entry is not None
     assert (time_of(entry), entry.time_ms) == (T, AHEAD)

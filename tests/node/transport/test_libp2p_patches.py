@@ -30,12 +30,12 @@ from keys.signing import PublicKey
 from node.transport.host import Got, Transport, Up, open_transport
 from node.transport.libp2p_patches import (
     BoundedYamux,
+    FastLock,
     Identity,
     LostError,
     NotAllowedError,
     RawStream,
     Stream,
-    Turn,
     check_version,
     forward_logs,
     key_of,
@@ -326,7 +326,7 @@ async def test_a_write_waits_for_the_window_however_long() -> None:
 
 
 async def test_a_turn_is_taken_by_one_at_a_time() -> None:
-    turn, inside = Turn(), [0, 0]  # now, and at most
+    turn, inside = FastLock(), [0, 0]  # now, and at most
 
     async def take() -> None:
         for _ in range(20):

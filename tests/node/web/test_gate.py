@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from keys import keyfile
-from keys.unlocked_key import opened
+from keys.unlocked_key import find_unlocked_key
 from node.cli import main
 from node.web import server, window
 from node.web.app import ADDRESSES
@@ -79,8 +79,8 @@ def test_address_alone_opens_nothing(page: Served, monkeypatch: pytest.MonkeyPat
         assert page.window.request("GET", "/", Cookie=cookie).status == 401
     used, late = (urlsplit(page.server.gate.issue_ticket()).path for _ in range(2))
     assert [page.window.request("GET", used, Cookie=None).status for _ in range(2)] == [200, 401]
-    later_s = gate.awake_or_not_s() + 61
-    monkeypatch.setattr(gate, "awake_or_not_s", lambda: later_s)
+    later_s = gate.seconds_since_boot() + 61
+    monkeypatch.setattr(gate, "seconds_since_boot", lambda: later_s)
     assert page.window.request("GET", late, Cookie=None).status == 401
 
 
@@ -159,7 +159,7 @@ def test_next_person_finds_nothing(units: Units, entered: Served) -> None:
         )
         assert reply.headers["cache-control"] == "no-store"
     client.send("/lock")
-    assert opened() is None
+    assert find_unlocked_key() is None
     assert client.enter("wrong").status == 401
     for method, path in map(str.split, ADDRESSES):
         reply = client.request(method, re.sub("{.*?}", record, path))
@@ -176,7 +176,7 @@ def test_on_a_shared_account_every_signature_asks(units: Units, page: Served, mo
     monkeypatch.setattr(keyfile, "SigningKey", None)  # so this process cannot open a key file
     client.enter()
     other.unlink()
-    assert opened() is None
+    assert find_unlocked_key() is None
     assert client.send("/new/case", fields | {":passphrase": PASSPHRASE}).startswith("/r/")
     for wrong in ({}, {":passphrase": "wrong"}):
         assert 'type="password"' in client.post("/new/case", fields | wrong).json["dialog"]

@@ -328,7 +328,7 @@ def test_links_join_spellings_and_stop_when_full() -> None:
     graph = LinkGraph(start)
     graph.add(start, {"id": "a", "fields": {"suspects": ["Рустам Саидов"], "narrative": "tel. 90 123-45-67"}})
     graph.add(start, {"id": "b", "fields": {"phones": ["+998901234567"], "region": "UZ-SU"}, "links": [{"to": "a"}]})
-    graph.tie_records()
+    graph.add_record_links()
     assert graph.ties == {(1, 0): True, (1, 2): False, (3, 0): False, (3, 2): True, (3, 1): True}
     for number in range(POINTS_MAX):
         graph.add(start, {"id": str(number), "fields": {}})

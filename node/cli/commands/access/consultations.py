@@ -8,7 +8,7 @@ from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.cli.parsing.arguments import Parser, add_own_key, runs
 from node.cli.terminal.output import note, print_json, red, say
-from node.cli.views.gaps import tell_cut
+from node.cli.views.gaps import print_truncation_notice
 from node.text.formatting import when
 from node.text.i18n import _
 
@@ -43,7 +43,7 @@ def consultations(session: Session, *, about: str | None, since: str | None, unt
     for row in answer["rows"]:
         state = "" if row["status"] == "ok" else red(f"  [{_(row['status'])}]")
         _print_reading(row, _("through {node}").format(node=f"{row['node']['agency']}/{row['node']['name']}"), state)
-    tell_cut(len(answer["rows"]), answer.get("total"))
+    print_truncation_notice(len(answer["rows"]), answer.get("total"))
     if status:
         note(_("no consultation is known here"))
     return status

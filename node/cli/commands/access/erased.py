@@ -11,8 +11,8 @@ from node.cli.terminal.output import print_json, say, say_row
 from node.cli.terminal.prompter import print_notices
 from node.cli.views.entry_page import entry_head
 from node.text.formatting import when, who_of
-from node.text.i18n import _, spoken
-from protocol.sentences import GROUNDS_TOLD
+from node.text.i18n import _, translate
+from protocol.sentences import GROUND_DESCRIPTIONS
 
 
 def declare(parser: Parser) -> None:
@@ -53,7 +53,7 @@ def gone_page(found: ShowAnswer) -> None:
 def _print_orders(orders: Iterable[ErasureOrderRow]) -> None:
     """Print the time, signer, ground and reason of each order to erase."""
     for order in orders:
-        ground = spoken(GROUNDS_TOLD[order["ground"]]) if order["ground"] else _("taken back")
+        ground = translate(GROUND_DESCRIPTIONS[order["ground"]]) if order["ground"] else _("taken back")
         say_row(f"  {when(order['time_ms'])}  {who_of(order)}  {ground}: {order['reason']}")
 
 

@@ -62,7 +62,7 @@ def exposed_records(session: Session, keys: Set[PublicKey]) -> list[ExposedRecor
     ]
 
 
-def say_exposed(rows: Sequence[ExposedRecord]) -> None:
+def print_exposed_records(rows: Sequence[ExposedRecord]) -> None:
     """Print how many records are exposed, and list the first of them."""
     if not rows:
         say(_("Nothing that is sealed here opens with it."))

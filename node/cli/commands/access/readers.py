@@ -15,8 +15,8 @@ from node.cli.parsing.arguments import Parser, add_key, runs
 from node.cli.terminal.output import alarm, bold, note, print_json, say, say_row
 from node.cli.terminal.prompter import print_notices
 from node.cli.views.written import print_delivery
-from node.text.access import crossing_text, reader_lines
-from node.text.i18n import _, spoken
+from node.text.access import describe_crossed_change, reader_lines
+from node.text.i18n import _, translate
 
 
 def declare(parser: Parser) -> None:
@@ -49,7 +49,7 @@ def readers(
     lists = find_reader_lists(session, name)
     _print_lists(session, lists)
     if not lists:
-        note(spoken(NO_SUCH_LIST))
+        note(translate(NO_SUCH_LIST))
     return 0 if lists else 1
 
 
@@ -77,4 +77,4 @@ def _print_lists(session: Session, lists: Sequence[ReaderListRow]) -> None:
             text = _("wait for its keys, which the next reader's program gives them: {names}")
             say("  " + text.format(names=", ".join(row["waiting"])))
         for crossing in row["crossed"]:
-            alarm(crossing_text(crossing))
+            alarm(describe_crossed_change(crossing))

@@ -11,7 +11,7 @@ from node.api.calls.operating import PeerRow, PeersAnswer, PeersRequest
 from node.api.request import send
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
-from node.cli.terminal.output import hanging, print_json, say, say_lines, table
+from node.cli.terminal.output import hanging_lines, print_json, say, say_lines, table
 from node.cli.views.bundles import counts_text
 from node.system.clock import wall_ms
 from node.text.formatting import moment
@@ -49,7 +49,7 @@ def peers(session: Session, *, verbose: bool = False) -> int:
             _print_traffic(by_name)
         if verbose or answer.get("metered") or any(map(_is_slow, peer_rows)):
             _print_month_usage(by_name)
-        say_lines([line for text in _remarks(by_name, answer) for line in hanging("", text, 2)])
+        say_lines([line for text in _remarks(by_name, answer) for line in hanging_lines("", text, 2)])
     return 0 if any(peer["up"] for peer in peer_rows) else 1
 
 

@@ -16,7 +16,7 @@ from node.cli.terminal.progress import ProgressBar
 from node.client import open_node
 from node.home import Home
 from node.home.layout import is_alive
-from node.home.write_check import why_closed
+from node.home.write_check import why_unwritable
 from node.text.i18n import _
 
 
@@ -27,7 +27,7 @@ def declare(parser: Parser) -> None:
 def reindex(session: Session) -> int:
     """Rebuild the search index. After an interruption, the next run resumes."""
     home = session.home
-    if why := why_closed(home.path):  # check this before the old index is deleted
+    if why := why_unwritable(home.path):  # check this before the old index is deleted
         raise LocalError(why)
     if is_alive(home):
         entries, counts = _reindex_running(home)

@@ -6,14 +6,14 @@ from functools import partial
 from keys.errors import HamkorError, LocalError, PassphraseError, UsageError
 from keys.keyfile import load_key_file
 from keys.signing import SigningKey
-from keys.translatable import told
+from keys.translatable import translatable
 from node.app.core.passphrase import read_passphrase
 from node.app.core.session import Session
 from node.cli.commands.enrol.new_node import NO_PASSPHRASE_COST
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import note
 from node.home import Home
-from node.home.write_check import is_read_only, why_closed
+from node.home.write_check import is_read_only, why_unwritable
 from node.system.systemd import (
     is_service_home,
     is_supervised,
@@ -22,7 +22,7 @@ from node.system.systemd import (
     systemctl_line,
     tell_systemd,
 )
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 
 
 def declare(parser: Parser) -> None:
@@ -35,7 +35,7 @@ def run(session: Session) -> int:
     try:
         return _run(session)
     except HamkorError as error:
-        tell_systemd(spoken(error.told))
+        tell_systemd(translate(error.told))
         raise
 
 
@@ -45,7 +45,7 @@ def _run(session: Session) -> int:
         raise UsageError("systemd runs this machine's node; start it with: {command}", command=systemctl_line("start"))
     home.charter()
     if is_read_only(home.path):
-        raise LocalError(why_closed(home.path))
+        raise LocalError(why_unwritable(home.path))
     signer, secret = _unlock_node(session, home)
     import trio
 
@@ -82,13 +82,13 @@ def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
                 command=" ".join(passphrase_lines()),
             ) from None
     else:
-        secret = session.passphrase(told("the node in {path}", path=home.path))
+        secret = session.passphrase(translatable("the node in {path}", path=home.path))
         signer, owner = load_key_file(home.key_path, secret)
     if owner.rank != "node":
         raise KeyFileError(
             "{key_path} holds the key of {rank} {name}, not of a node",
             key_path=home.key_path,
-            rank=told(owner.rank),
+            rank=translatable(owner.rank),
             name=owner.name,
         )
     return signer, secret

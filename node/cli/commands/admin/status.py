@@ -3,16 +3,16 @@
 from collections.abc import Iterator, Mapping
 from typing import Any, Final, cast
 
-from keys.unlocked_key import opened
+from keys.unlocked_key import find_unlocked_key
 from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.status import sentence, troubles
 from node.cli.commands.trust.unlock import opened_rows, opened_view
 from node.cli.parsing.arguments import Parser, runs
-from node.cli.terminal.output import print_json, room, say, wrapped
+from node.cli.terminal.output import print_json, say, terminal_width, wrapped
 from node.client import open_node
-from node.requests.status.facts import always_fails, lines, needs_somebody, passes_check
+from node.requests.status.facts import always_fails, lines, passes_check, requires_attention
 from node.system.systemd import start_command
 from node.text.i18n import _
 
@@ -34,19 +34,21 @@ def status(session: Session, *, verbose: bool, check: bool = False) -> int:
     with open_node(session.home, _ANSWER_S, coverage=session.coverage) as node:
         answer = send(node, StatusRequest(settle=True, brief=strict))
     fails = not passes_check(answer) if strict else always_fails(answer)
-    open_key = opened_view(opened())
+    open_key = opened_view(find_unlocked_key())
     if session.json:
         print_json({**answer, "unlocked": open_key or None, "well": passes_check(answer)})
         return int(fails)
     session.used_home = None  # a problem with the disk is reported below
-    needs_attention = needs_somebody(answer)
+    needs_attention = requires_attention(answer)
     rows = [*(troubles(answer) if needs_attention or verbose else lines(answer, "trouble"))]
     rows += [*opened_rows(open_key), *lines(answer, "note"), *(details(answer) if verbose else ())]
-    for line in wrapped(sentence(answer, start_command(session.home_path)) + (":" if needs_attention else ""), room()):
+    for line in wrapped(
+        sentence(answer, start_command(session.home_path)) + (":" if needs_attention else ""), terminal_width()
+    ):
         say(line)
     width = max((len(label) + 2 for label, _text in rows), default=0)
     for label, text in rows:
-        for number, line in enumerate(wrapped(text, room() - width - 2)):
+        for number, line in enumerate(wrapped(text, terminal_width() - width - 2)):
             say("  " + ("" if number else label).ljust(width) + line)
     return int(fails)
 
@@ -62,12 +64,12 @@ def details(answer: StatusAnswer) -> Iterator[tuple[str, str]]:
     return lines(answer, "detail")
 
 
-def is_unwell(answer: StatusAnswer) -> bool:
+def is_unhealthy(answer: StatusAnswer) -> bool:
     """Return whether a part of the node does not work."""
     return bool(answer.get("unwell") or answer.get("failure"))
 
 
-def unwell_rows(answer: StatusAnswer) -> list[tuple[str, str]]:
+def failure_rows(answer: StatusAnswer) -> list[tuple[str, str]]:
     """Return the label and text of the parts that do not work, and of what the node cannot search or read."""
     keys = ("arrived", "unwell", "sealed_unread", "swapped", "lacking_keys")
     return [line for key in keys for line in lines(answer, "trouble", key)]

@@ -8,12 +8,12 @@ from keys.errors import StorageError
 from node.app.core.session import Session
 from node.app.reading.store import damage_notices
 from node.app.stick.exchange import exchange_with_stick
-from node.app.stick.sync import StopReport
+from node.app.stick.sync import ExchangeReport
 from node.cli.parsing.arguments import Parser, add_passphrase, runs
-from node.cli.terminal.output import hanging, print_json, red, say_lines
+from node.cli.terminal.output import hanging_lines, print_json, red, say_lines
 from node.system.clock import wall_ms
 from node.text.formatting import moment
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 
 _NAMES_MAX: Final = 6
 _EXPORT_FOR_0_1: Final = "hamkor export FILE --released"
@@ -46,7 +46,7 @@ def stick(session: Session, *, folder: Path) -> int:
     return StorageError.exit_code if report.store_damage else int(bool(warnings))
 
 
-def _json_answer(report: StopReport, urgent_counts: Mapping[str, int]) -> dict[str, object]:
+def _json_answer(report: ExchangeReport, urgent_counts: Mapping[str, int]) -> dict[str, object]:
     load = report.load
     new_file = {
         "file": str(report.path),
@@ -79,13 +79,13 @@ def _print_rows(rows: Sequence[tuple[str, str]], warnings: Sequence[str]) -> Non
     """Print (label, text) rows in two columns. The warnings go before the last row, but never first."""
     label = _("warning")
     width = max(len(name) for name in (label, *(name for name, _text in rows))) + 3
-    lines = [hanging(name.ljust(width), text, width) for name, text in rows]
+    lines = [hanging_lines(name.ljust(width), text, width) for name, text in rows]
     position = max(1, len(lines) - 1)
-    lines[position:position] = [hanging(label.ljust(width), text, width, red) for text in warnings]
+    lines[position:position] = [hanging_lines(label.ljust(width), text, width, red) for text in warnings]
     say_lines(line for row in lines for line in row)
 
 
-def _imported_text(report: StopReport, urgent_counts: Mapping[str, int]) -> str:
+def _imported_text(report: ExchangeReport, urgent_counts: Mapping[str, int]) -> str:
     """Describe what was imported, from which nodes, and what in it is urgent."""
     text = _amount_text(report.entries, report.files) or _("nothing new")
     if report.heard_ms:
@@ -96,7 +96,7 @@ def _imported_text(report: StopReport, urgent_counts: Mapping[str, int]) -> str:
     return f"{text}. " + _("For you: {counts}. Read them: hamkor news").format(counts=counts) if counts else text
 
 
-def _written_text(report: StopReport) -> str:
+def _written_text(report: ExchangeReport) -> str:
     """Describe the new file: what it holds, for which nodes, and its size."""
     amount, size_kib = _amount_text(report.load.entries, report.load.files), report.size_bytes >> 10
     if amount:
@@ -113,7 +113,7 @@ def _next_step(path: Path, *, is_here: bool) -> str:
     return _("pull it out; whoever gets it types the same")
 
 
-def _notes(report: StopReport) -> Iterator[str]:
+def _notes(report: ExchangeReport) -> Iterator[str]:
     if report.load.files_elsewhere:
         text = _("attached files that others lack and this node has not: {count}")
         yield text.format(count=report.load.files_elsewhere)
@@ -125,7 +125,7 @@ def _notes(report: StopReport) -> Iterator[str]:
         yield text.format(nodes=_names_text(report.unheard), command=_EXPORT_FOR_0_1)
 
 
-def _warnings(report: StopReport) -> Iterator[str]:
+def _warnings(report: ExchangeReport) -> Iterator[str]:
     """Yield a sentence for each thing that went wrong at the stop."""
     for path in report.closed:
         yield _(
@@ -134,18 +134,18 @@ def _warnings(report: StopReport) -> Iterator[str]:
         ).format(file=path.name)
     for path, why in report.damaged.items():
         text = _("{file} is damaged: {why}. It stays; you may delete it. What is missing comes with the next stick")
-        yield text.format(file=path.name, why=spoken(why))
+        yield text.format(file=path.name, why=translate(why))
     for path, reasons in report.kept_for_others.items():
         if reasons == {"gap"}:
             text = _("{file} stays for others: this node lacks earlier entries. They come with the next stick")
         else:
             text = _("{file} stays for others: this node's disk is full or damaged. See: hamkor status")
         yield text.format(file=path.name)
-    yield from map(spoken, report.stuck.values())
+    yield from map(translate, report.stuck.values())
     if report.is_behind:
         yield _("this node has lost entries that it signed. It writes no receipts until a stick brings them back")
     if report.no_receipts:
-        yield _("no receipts go with this stick: {why}").format(why=spoken(report.no_receipts))
+        yield _("no receipts go with this stick: {why}").format(why=translate(report.no_receipts))
     if report.load.is_cut:
         text = _("no room for the rest ({amount}): it goes with a later stick, or a larger one")
         yield text.format(amount=_amount_text(report.load.entries_over, report.load.files_over))

@@ -12,7 +12,7 @@ from keys.errors import FormatError, HamkorError, KeyFileError, LocalError, Stor
 from keys.files import replace_file
 from keys.keyfile import load_key_file, read_owner
 from keys.signing import SigningKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.audit import audit_source
 from ledger.audit.compare import Compared, Comparison, compare
 from ledger.audit.earlier_audit import CheckpointName
@@ -38,7 +38,7 @@ from node.home.bundle_import import DAMAGED
 from node.home.layout import SETTINGS
 from node.reports.audit import audit_csv, audit_page
 from node.system.subprocesses import python
-from node.text.i18n import _, noted, spoken
+from node.text.i18n import _, noted, translate
 from protocol.bundle import is_bundle, is_damaged
 from protocol.charter import Charter, decode_charter_file, verify_charter
 from protocol.checkpoint import NOTE_BYTES_MAX, read_note
@@ -112,7 +112,7 @@ def audit(
 def _report_unreadable(session: Session, error: HamkorError) -> int:
     if session.json:
         print_json({"verdict": "unreadable", "why": str(error)})
-    note(f"hamkor: {_('unreadable: {why}').format(why=' '.join(spoken(error.told).split()))}")
+    note(f"hamkor: {_('unreadable: {why}').format(why=' '.join(translate(error.told).split()))}")
     return UNREADABLE
 
 
@@ -215,12 +215,12 @@ class _AuditRun:
         lost = self._journal.lost()
         if not lost:
             return ()
-        description = told(
+        description = translatable(
             "{lost} of the {count} stretches that were checked before are not here as they were",
             lost=lost,
             count=len(self._journal.known),
         )
-        meaning = told("the source has grown, or was changed since; what is here was checked anew")
+        meaning = translatable("the source has grown, or was changed since; what is here was checked anew")
         return (Finding("resumed", None, None, None, description, "", meaning),)
 
 

@@ -8,7 +8,7 @@ from ledger.entries.ledger import Ledger
 from ledger.records.view import entry_view, standing_view
 from ledger.search.marked_records import record_marks
 from node.api.masking import hide, record_id_of
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.app.reading.purpose import consult
 from node.app.reading.store import open_reader
@@ -35,7 +35,7 @@ def authority(session: Session, *, at: str | None) -> int:
         standing = ledger.authority
         answer: dict[str, Any] = {}
         if at:
-            with misuse():
+            with as_usage_error():
                 matching_ids = ledger.ids_with(at, 2)
             entry = ledger.entry(matching_ids[0]) if len(matching_ids) == 1 else None
             if entry is None:

@@ -14,7 +14,7 @@ from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file, verify_p
 from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
 from node.app.core.files import check_target
-from node.app.core.input_errors import digits
+from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.app.reading.purpose import consult
@@ -62,7 +62,7 @@ def prove(
         raise LocalError("{output} exists already; nothing was changed", output=output)
     check_target(output)
     with open_reader(home) as ledger:
-        record_id, is_sealed = _find_record(ledger, digits(id_))
+        record_id, is_sealed = _find_record(ledger, parse_id_prefix(id_))
         erased = _is_erased(ledger, record_id)
     # `shown_by_key` asks the node, which needs the store for itself where it is not running
     disclosure = shown_by_key(session, record_id) if is_sealed and not erased else Shown(record_id, {})
@@ -172,7 +172,7 @@ def _select_steps(option: str | None, steps: Collection[EntryId]) -> Collection[
         return steps if option is None else ()
     selected = []
     for word in option.split(","):
-        prefix = digits(word)
+        prefix = parse_id_prefix(word)
         matches = [step for step in steps if step.hex().startswith(prefix)]
         if len(matches) != 1:
             raise UsageError("{id} names no single step on this record; see: hamkor history", id=prefix)

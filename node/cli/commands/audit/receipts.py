@@ -2,7 +2,7 @@
 
 from node.api.calls.checkpoints import ReceiptsRequest, ReceiptsRow
 from node.api.request import send
-from node.app.core.input_errors import digits
+from node.app.core.input_errors import parse_id_prefix
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, say, table
@@ -19,7 +19,7 @@ def declare(parser: Parser) -> None:
 
 def receipts(session: Session, *, id_: str, all_: bool) -> int:
     """Run `hamkor receipts`, which lists the first checkpoint of each node to cover an entry. Return 1 if unknown."""
-    rows = send(session, ReceiptsRequest(prefix=digits(id_), all=all_))
+    rows = send(session, ReceiptsRequest(prefix=parse_id_prefix(id_), all=all_))
     if rows is None:
         note(_("nothing is known here of {id}").format(id=id_))
         return 1

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from keys.errors import FormatError, UsageError
 from ledger.compartments.proof_keys import seal_of
 from node.app.core.session import Session
-from node.app.reading.sealed import closed, open_mine
+from node.app.reading.sealed import cannot_decrypt_error, decrypt_with_own_key
 from node.client.sealed_access import fetch
 from protocol.body import parse_step
 from protocol.entry import Entry, EntryId
@@ -28,9 +28,9 @@ def shown_by_key(session: Session, known: EntryId) -> Shown:
     """
     with session.node() as node:
         sealed = fetch(session.home, node)
-    reader_view = open_mine(session, sealed, known)
+    reader_view = decrypt_with_own_key(session, sealed, known)
     if reader_view is None or reader_view.opened.ledger.entry(known) is None:
-        raise closed(known.hex())
+        raise cannot_decrypt_error(known.hex())
     about = {item.entry.id: _record_of(reader_view.opened.ledger.entry(item.entry.id)) for item in sealed.entries}
     record = about[known] or known
     if record in reader_view.opened.hidden:

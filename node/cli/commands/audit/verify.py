@@ -13,11 +13,11 @@ from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, red, say
 from node.reports.proof import attested_by, chain_lines, sealed_lines, shortfall, step_name, step_text, text_line, who
 from node.text.formatting import when
-from node.text.i18n import _, noted, spoken
+from node.text.i18n import _, noted, translate
 from node.text.labels import label, page_lines, type_label
 from protocol.charter import Charter, decode_charter_file, verify_charter
 from protocol.limits import PROOF_BYTES_MAX
-from protocol.sentences import GROUNDS_TOLD
+from protocol.sentences import GROUND_DESCRIPTIONS
 
 UNREADABLE: Final = 2
 _REFUSAL_REASONS: Final = {  # why a proof is refused
@@ -53,7 +53,7 @@ def verify(session: Session, *, file: Path, charter: Path) -> int:
     except HamkorError as error:
         if session.json:
             print_json({"verdict": REFUSED, "reason": "charter"})
-        note(f"hamkor: {charter}: {spoken(error.told)}")
+        note(f"hamkor: {charter}: {translate(error.told)}")
         return UNREADABLE
     verdict = verify_file(raw, trusted)
     if session.json:
@@ -70,7 +70,7 @@ def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
         say(f"{path}: " + red(_("REFUSED")))
         why = _REFUSAL_REASONS.get(str(verdict.reason), "")
         say(_(why))
-        say(f"({verdict.reason}: {spoken(verdict.detail)})")
+        say(f"({verdict.reason}: {translate(verdict.detail)})")
         return
     view: dict[str, Any] = proof_view(verdict, charter)
     proven = verdict.verdict == PROVEN
@@ -141,7 +141,7 @@ def _print_erased(view: Mapping[str, Any]) -> None:
     for step in view["steps"]:
         say(f"  {when(step['time_ms'])}  {who(step, _)}  {step_text(step, _)}")
     for item in view["erased"]:
-        ground = spoken(GROUNDS_TOLD[item["ground"]])
+        ground = translate(GROUND_DESCRIPTIONS[item["ground"]])
         say(
             "  "
             + _("erased on {time} by {who}, {ground}: {reason}").format(

@@ -7,10 +7,10 @@ from keys.entropy import system_entropy
 from keys.errors import KeyFileError
 from keys.keyfile import COSTS, MAGIC, load_key_file, read_owner
 from keys.signing import SEED_BYTES, SigningKey
-from keys.translatable import told
+from keys.translatable import translatable
 from node.app.core.file_input import begins
 from node.app.core.files import card_path, read_card, write_key, write_new
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Commands, add_passphrase, command
@@ -46,7 +46,7 @@ def make_key(
     """Create a key file and its card, print where the key is, and return the card."""
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     card = Card(rank, signer.public, name, agency, unit, roles)
-    with misuse():
+    with as_usage_error():
         encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
     for existing in (path, card_path(path)):
         if existing.exists():
@@ -110,7 +110,7 @@ def _recreate_card(session: Session, path: Path) -> None:
     """Recreate a card from the key file, which lacks only the requested roles and a node's addresses."""
     owner = read_owner(path)
     signer, _ = load_key_file(
-        path, session.passphrase(told("{name} ({path}), to make its card again", name=owner.name, path=path))
+        path, session.passphrase(translatable("{name} ({path}), to make its card again", name=owner.name, path=path))
     )
     card = Card(owner.rank, signer.public, owner.name, owner.agency, owner.unit, roles_of(owner.rank, ()))
     write_new(card_path(path), encode_card_file(card, signer))

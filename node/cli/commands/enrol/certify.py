@@ -8,7 +8,7 @@ from keys.errors import KeyFileError, UsageError
 from keys.keyfile import KeyOwner, read_owner
 from keys.signing import PublicKey, SigningKey
 from node.app.core.files import read_card, read_cards
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.cli.commands.enrol.cards import card_text, roles_of
@@ -69,7 +69,7 @@ def certify(
     with open_node(home) as node:
         people = fetch_people(home.charter(), node)
     acts = with_own_names(people, owner.public, acts, same_person=same_person)
-    with misuse():
+    with as_usage_error():
         drafts = [("act", encode_act(act), ()) for act in acts]
     with open_node(home) as node:
         ids = session.sign(node, signer, key, "act", drafts)
@@ -97,7 +97,7 @@ def certify(
 
 def certify_own_node(session: Session, home: Home, signer: SigningKey, owner: KeyOwner, key_path: Path) -> None:
     """Sign the certificate of a new home's node, and store it in that home."""
-    with misuse():
+    with as_usage_error():
         body = encode_act(certificate(read_card(home.card_path), owner))
     with open_node(home) as node:
         session.sign(node, signer, key_path, "act", [("act", body, ())])

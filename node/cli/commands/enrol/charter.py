@@ -6,14 +6,14 @@ from keys.entropy import system_entropy
 from keys.errors import AdmissionError
 from node.app.core.file_input import begins, handed
 from node.app.core.files import read_cards, rewrite, write_new
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_clock, add_signing, command, list_of, subcommands
 from node.cli.terminal.output import print_json, say, table
 from node.system.clock import wall_ms
-from node.text.clock_warnings import hold_founding
+from node.text.clock_warnings import check_founding_date
 from node.text.formatting import when
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from protocol.charter import (
     NONCE_BYTES,
     SignedCharter,
@@ -80,8 +80,8 @@ def draft(session: Session, *, cards: list[Path], network: str, threshold: int, 
     founders = read_cards(cards)
     nonce = system_entropy(NONCE_BYTES)
     now_ms = wall_ms()
-    hold_founding(now_ms, now_ms, insisted=session.clock_is_right)
-    with misuse():
+    check_founding_date(now_ms, now_ms, insisted=session.clock_is_right)
+    with as_usage_error():
         signed = draft_charter(founders, network=network, threshold=threshold, founded_ms=now_ms, nonce=nonce)
     write_new(output, encode_charter_file(signed))
     return _print_charter(session, signed)
@@ -90,7 +90,7 @@ def draft(session: Session, *, cards: list[Path], network: str, threshold: int, 
 def sign(session: Session, *, charter: Path, key: Path, output: Path | None) -> int:
     """Run `hamkor charter sign`, which adds a signature to the file or to a copy of it."""
     signed = _read_charter(charter)
-    hold_founding(signed.charter.founded_ms, wall_ms(), insisted=session.clock_is_right)
+    check_founding_date(signed.charter.founded_ms, wall_ms(), insisted=session.clock_is_right)
     signer, _ = session.unlock(key, "agency")
     signed = sign_charter(signed, signer)
     if output is None and not begins(charter, b"hamkor "):  # it came by mail, and goes back so
@@ -122,7 +122,7 @@ def verify(session: Session, *, charter: Path) -> int:
         if session.json:
             print_json({"valid": False, "why": str(error), "missing": list(signed.missing)})
         else:
-            say(spoken(error.told))
+            say(translate(error.told))
         return 1
     if session.json:
         print_json({"valid": True, "network_id": trusted.network_id.hex()})

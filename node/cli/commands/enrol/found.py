@@ -23,11 +23,11 @@ from keys.errors import FormatError, HamkorError, HomeError, LocalError, Network
 from keys.keyfile import COSTS, KeyOwner, read_owner
 from keys.mark import Mark, mark_path
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
-from keys.translatable import told
+from keys.translatable import translatable
 from node.api.submit import other_network_error, refuse_other_network
 from node.app.core.file_input import all_handed
 from node.app.core.files import card_path, write_key
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
 from node.cli.commands.enrol.certify import certify_own_node
@@ -48,15 +48,15 @@ from node.cli.commands.enrol.visit import Visit
 from node.cli.parsing.arguments import Parser, add_clock, list_of, runs
 from node.cli.terminal.output import note, print_json, say
 from node.client.enrolment import hosting
-from node.client.writing import alone_with
+from node.client.writing import lock_key_file
 from node.daemon.links.enrolment_host import Meeting
 from node.home import Home, open_home
 from node.home.addresses import address_of, as_typed, host_and_port, reachable_at
 from node.home.layout import whole_address
 from node.system.clock import wall_ms
 from node.system.interfaces import machine_hosts
-from node.text.clock_warnings import hold_founding
-from node.text.i18n import _, spoken
+from node.text.clock_warnings import check_founding_date
+from node.text.i18n import _, translate
 from protocol.card import Card, decode_card_file, encode_card_file
 from protocol.charter import (
     NONCE_BYTES,
@@ -184,8 +184,8 @@ class _Founder:
         plan, others = self._plan, self._plan.guests
         cards = [decode_card_file(raw) for raw in (card, *(guests.gather("card", others) if others else ()))]
         now_ms = wall_ms()
-        hold_founding(now_ms, now_ms, insisted=self._session.clock_is_right)
-        with misuse():
+        check_founding_date(now_ms, now_ms, insisted=self._session.clock_is_right)
+        with as_usage_error():
             signed = draft_charter(
                 cards,
                 network=plan.network or "",
@@ -214,7 +214,7 @@ class _Founder:
         signed = decode_charter_file(host.exchange(card, "charter"))
         if all(agency.key != self._signer.public for agency in signed.charter.agencies):
             raise LocalError("this charter does not include your agency: it is an old one, or of another network")
-        hold_founding(signed.charter.founded_ms, wall_ms(), insisted=self._session.clock_is_right)
+        check_founding_date(signed.charter.founded_ms, wall_ms(), insisted=self._session.clock_is_right)
         if not self._compare_words(signed):
             host.finish(_MISMATCH)
             return None
@@ -260,7 +260,7 @@ class _Founder:
 
     def _forget_certificate(self, home: Home) -> None:
         """Reset the key's mark. The certificate has reached only the home, which is about to be removed."""
-        with suppress(HamkorError), alone_with(self._key_path):  # the error that led here is the one to report
+        with suppress(HamkorError), lock_key_file(self._key_path):  # the error that led here is the one to report
             mark = Mark.open(mark_path(self._key_path), self._signer.public)
             if mark.seq == 0:
                 refuse_other_network(mark, home.charter().network_id)
@@ -444,7 +444,7 @@ def _read_pasted(kind: str) -> Sequence[bytes]:
         except (FormatError, LocalError) as error:
             if not can_ask():
                 raise
-            note(f"hamkor: {spoken(error.told)}")
+            note(f"hamkor: {translate(error.told)}")
 
 
 def _print_for_sending(file: bytes, instruction: str) -> None:
@@ -479,7 +479,7 @@ def _check_plan(session: Session, plan: FoundingPlan, *, hosts: bool) -> None:
     for address in (*listen_addresses(plan), *plan.announce):
         host_and_port(address)
     trial, agency = SigningKey.from_seed(bytes(SEED_BYTES)), plan.agency or ""
-    with misuse():
+    with as_usage_error():
         encode_card_file(Card("node", trial.public, plan.name or "", agency, plan.unit or ""), trial)
         if hosts:
             cards = [Card("agency", trial.public, agency, agency)]
@@ -501,7 +501,7 @@ def _check_root_key(path: Path, plan: FoundingPlan) -> None:
         raise LocalError("{path} is the key of {own}, not of {agency}", path=path, own=owner.agency, agency=plan.agency)
     mark = Mark.open(mark_path(path), owner.public)
     if mark.seq is not None:
-        why = told(
+        why = translatable(
             "{path} has signed in another network, and a key serves only one. Nothing was changed. To found a new "
             "network, name a file for a new root key: --key {new}",
             path=path,
@@ -519,7 +519,7 @@ def _open_or_create_root_key(session: Session, *, plan: FoundingPlan) -> tuple[S
         return *session.unlock(path, "agency"), path
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     card = Card("agency", signer.public, plan.title or "", plan.agency or "")
-    with misuse():
+    with as_usage_error():
         encode_card_file(card, signer)
     if not session.json:
         say(

@@ -17,7 +17,7 @@ from keys.signing import SigningKey
 from node.api.calls.members import VisitAnswer, VisitorFile, VisitRequest
 from node.api.request import send
 from node.app.core.files import read_card, rewrite, write_new
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
 from node.app.reading.store import open_reader, write_bundle
@@ -204,7 +204,7 @@ def _decide_on_guest(
     act = certificate(card, owner)
     if card.rank != "node":
         (act,) = with_own_names(fetch_people(home.charter(), node), owner.public, [act], same_person=False)
-    with misuse():
+    with as_usage_error():
         body = encode_act(act)
     ids = session.sign(node, signer, key, "act", [("act", body, ())])
     with suppress(HamkorError):  # the code may have expired meanwhile, but the certificate is valid

@@ -9,7 +9,7 @@ from ledger.compartments.people import People
 from node.app.core.interaction import agreed, can_ask
 from node.cli.terminal.output import note
 from node.cli.terminal.prompt import needed
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from protocol.acts import Certify, encode_act
 
 
@@ -45,7 +45,7 @@ def _resolve_name_clash(act: Certify, bearers: Sequence[Certify]) -> Certify:
         try:
             encode_act(renamed)
         except FormatError as error:
-            note(spoken(error.told))
+            note(translate(error.told))
         else:
             act = renamed
     return act

@@ -14,12 +14,12 @@ from keys.entropy import system_entropy
 from keys.errors import HomeError, LocalError, NetworkMismatchError, UsageError
 from keys.keyfile import COSTS, KdfCost, read_owner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.authority.evaluate import Authority
 from node.api.calls.imports import ImportAnswer, ImportRequest
 from node.api.request import send
 from node.app.core.files import write_key
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
 from node.cli.parsing.arguments import add_passphrase
@@ -142,12 +142,12 @@ def new_home(
     card = Card(
         "node", signer.public, plan.name or "", plan.agency, plan.unit or "", (), dialable(settings, signer.public)
     )
-    with misuse():
+    with as_usage_error():
         encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
     secret = (
         b""
         if plan.no_passphrase
-        else session.passphrase(told("node {name}", name=plan.name), new=True, is_optional=True)
+        else session.passphrase(translatable("node {name}", name=plan.name), new=True, is_optional=True)
     )
     cost = NO_PASSPHRASE_COST if plan.no_passphrase else COSTS[plan.kdf]
     refuse_home(session, plan=plan)  # another command may have made it while this one asked

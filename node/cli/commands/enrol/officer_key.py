@@ -19,7 +19,7 @@ from node.cli.terminal.output import alarm, note, say
 from node.cli.terminal.prompt import line
 from node.client.sealed_access import fetch_people
 from node.system.accounts import account_folder
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from protocol.charter import decode_charter_file, verify_charter
 from protocol.invitation import decode_invitation
 
@@ -110,7 +110,7 @@ def _send_card_by_code(session: Session, card_file: bytes) -> str:
             try:
                 return _deliver_card(session, Visit(typed.removeprefix("hamkor setup").split() or [typed]), card_file)
             except HamkorError as error:
-                alarm(spoken(error.told))
+                alarm(translate(error.told))
     return ""
 
 

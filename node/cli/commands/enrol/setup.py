@@ -33,11 +33,11 @@ from node.cli.commands.enrol.visit import Visit
 from node.cli.parsing.arguments import Parser, add_clock, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say
 from node.cli.terminal.prompt import line, needed
-from node.client.writing import alone_with
+from node.client.writing import lock_key_file
 from node.home import Home
 from node.home.addresses import address_of
 from node.system.systemd import is_service_home, passphrase_lines, systemctl_line
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from protocol.charter import Charter, decode_charter_file, verify_charter
 from protocol.invitation import Invitation, decode_invitation, encode_invitation
 from protocol.shape import code
@@ -120,7 +120,7 @@ def _offer_key(session: Session, plan: NodePlan) -> None:
     except (EOFError, KeyboardInterrupt):
         note("")
     except HamkorError as error:  # the node exists regardless
-        alarm(spoken(error.told))
+        alarm(translate(error.told))
     if not has_key:
         say(_("An officer's key, at any time: hamkor officer new"))
     say(_("Now run the node:"))
@@ -191,7 +191,7 @@ def _certify(session: Session, home: Home, key_path: Path, *, by_code: bool) -> 
     signer, owner = session.unlock(key_path, "agency", "admin")
     with open_reader(home) as ledger:
         head = ledger.heads.get(signer.public)
-    with alone_with(key_path):
+    with lock_key_file(key_path):
         mark = Mark.open(mark_path(key_path), signer.public)
         if mark.lost and by_code:  # the host has just sent all that it holds of this log, whereas a file may be old
             mark.adopt(head.size, head.id)

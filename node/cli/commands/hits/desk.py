@@ -10,16 +10,16 @@ from keys.keyfile import KeyOwner
 from keys.signing import PublicKey
 from ledger.authority.units import owner_of
 from ledger.compartments.people import People
-from ledger.hits.desks import DESK, AgencyDesk, desk_at
+from ledger.hits.desks import DESK, AgencyDesk, build_desk
 from node.api.calls.status import StatusRequest
 from node.api.request import send
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.hits.queries import desks_at
+from node.app.hits.queries import load_desks
 from node.cli.parsing.arguments import Parser, add_signing, runs
-from node.cli.terminal.output import hanging, note, print_json, say_lines
+from node.cli.terminal.output import hanging_lines, note, print_json, say_lines
 from node.cli.views.written import print_delivery
 from node.client import Node
 from node.client.sealed_access import fetch, fetch_people
@@ -53,7 +53,7 @@ def desk(session: Session, *, phone: str | None, unit: str | None, round_: int |
     """List the desks, or set up the agency's. Exits with 1 if no agency has a desk, or nothing was signed."""
     with session.node() as node:
         sealed = fetch(session.home, node, ())
-        people, desks = sealed.held.people, desks_at(node, sealed)
+        people, desks = sealed.held.people, load_desks(node, sealed)
         if (phone, unit, round_) == (None, None, None):
             _print_desks(session, people, desks)
             return 0 if desks else 1
@@ -66,18 +66,18 @@ def desk(session: Session, *, phone: str | None, unit: str | None, round_: int |
         body = replace(body, phone=" ".join((phone or body.phone).split()), round_ms=round_ms)
         if not any(map(str.isdigit, body.phone)):
             raise UsageError("--phone takes a telephone number, such as '+998 90 123 45 67'")
-        with misuse():
+        with as_usage_error():
             draft: Draft = (DESK, encode_desk(body), ())
-        if not _confirm_desk(session, people, desk_at(people, owner.agency, body), old_desk, certificate):
+        if not _confirm_desk(session, people, build_desk(people, owner.agency, body), old_desk, certificate):
             note(_("nothing was signed"))
             return 1
         if certificate is not None:
             session.sign(node, signer, key, "act", [("act", encode_act(certificate), ())])
             people = fetch_people(sealed.charter, node)
-            if certificate.subject not in desk_at(people, owner.agency, body).members:
+            if certificate.subject not in build_desk(people, owner.agency, body).members:
                 raise LocalError("another key's certificate for this node comes first; sign with that key")
         ids = session.sign(node, signer, key, DESK, [draft])
-    _print_desks(session, people, desks | {owner.agency: desk_at(people, owner.agency, body)})
+    _print_desks(session, people, desks | {owner.agency: build_desk(people, owner.agency, body)})
     print_delivery(session, WriteResult(tuple(ids)))
     return 0
 
@@ -116,7 +116,7 @@ def _plan_desk(
             agency=owner.agency,
         )
     body = replace(old_desk.said, unit=unit, number=old_desk.said.number + 1) if old_desk else DeskBody(unit, "")
-    new_desk = desk_at(people, owner.agency, body)
+    new_desk = build_desk(people, owner.agency, body)
     if new_desk.nodes & new_desk.members:
         return body, None
     if local_node is None or local_node.unit:
@@ -183,4 +183,4 @@ def _print_desks(session: Session, people: People, desks: Mapping[str, AgencyDes
                 officers=", ".join(_member_names(people, agency_desk, "officer")) or "–",
             )
         start = f"{code:<{max(map(len, codes))}}  "
-        say_lines(hanging(start, text, len(start)))
+        say_lines(hanging_lines(start, text, len(start)))

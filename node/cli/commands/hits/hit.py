@@ -76,9 +76,9 @@ def _read_selectors(options: HitOptions) -> list[Selector]:
     Words that are no selectors by themselves are read together as one, as in: Karimov Olim 1985.
     """
     if options.file is not None:
-        from node.cli.commands.hits.selector_file import selectors_in  # imported late: it loads the table readers
+        from node.cli.commands.hits.selector_file import read_selector_file  # imported late: it loads the table readers
 
-        selectors = [*map(read_selector, options.what), *selectors_in(options.file, options.column)]
+        selectors = [*map(read_selector, options.what), *read_selector_file(options.file, options.column)]
     else:
         words = options.what or [text_of([], _("Plate, phone, or name with the year of birth"))]
         try:

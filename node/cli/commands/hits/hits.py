@@ -9,7 +9,7 @@ from node.app.hits.summaries import approval_notice
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
 from node.cli.terminal.output import alarm, bold, note, print_json, say, say_lines
 from node.cli.terminal.prompter import print_notices
-from node.cli.views.gaps import tell_cut
+from node.cli.views.gaps import print_truncation_notice
 from node.cli.views.hit_lines import target_lines, waiting_lines
 from node.cli.views.written import print_delivery
 from node.client import Node
@@ -44,7 +44,7 @@ def hits(session: Session, *, words: list[str], agree: bool, drop: bool, limit: 
         print_json({"rows": [], "waiting": [], "total": 0, **answer})
         return 0 if rows else 1
     say_lines(line for row in rows for line in target_lines(row, answer["now_ms"]))
-    tell_cut(len(rows), answer.get("total"), counted=True)
+    print_truncation_notice(len(rows), answer.get("total"), counted=True)
     mark_seen(session, rows)
     if not rows:
         note(_("no target that you read fits these words") if words else _("no targets yet; to ask: hamkor hit PLATE"))

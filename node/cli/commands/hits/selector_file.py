@@ -21,7 +21,7 @@ _BYTES_MAX: Final = 4 * 1024 * 1024
 _ROWS_MAX: Final = 10_000
 
 
-def selectors_in(path: Path, column: str | None) -> list[Selector]:
+def read_selector_file(path: Path, column: str | None) -> list[Selector]:
     """Return one selector from each row below the headings. Raises UsageError naming the first row that has none."""
     with _copy_to_memory(path) as copy:
         if not is_workbook(copy) and encoding_of(iter([copy.read_bytes()])) is None:

@@ -6,17 +6,17 @@ from pathlib import Path
 
 from keys.errors import LocalError, UsageError
 from keys.files import written_file
-from ledger.search.language.periods import period
+from ledger.search.language.periods import parse_period
 from node.app.core.files import check_target, numbered_paths
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
-from node.app.reading.freshness import tell_freshness
+from node.app.reading.freshness import warn_if_stale
 from node.app.records.report import gather_report
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say
 from node.cli.terminal.prompt import line
-from node.cli.views.gaps import tell_masked
-from node.reports.paper import nothing_fits, paper_lines, render_paper
+from node.cli.views.gaps import print_masked_notice
+from node.reports.paper import no_match_warning, paper_lines, render_paper
 from node.reports.seizures import render_report
 from node.system.clock import wall_ms
 from node.text.formatting import when
@@ -58,16 +58,16 @@ def report(session: Session, *, words: list[str], output: Path | None, sealed: b
         if is_paper_seen
         else _("{file}: {count} records").format(file=output, count=content["match_count"])
     )
-    tell_masked(content["masked"])
+    print_masked_notice(content["masked"])
     if content["cut"]:
         note(content["cut"])
     if sys.stdout.isatty():
         say(_("Open it in a browser, and print it there with Ctrl-P:"))
         say(f"  xdg-open {shlex.quote(str(output))}")
-    if warning := nothing_fits(content):
+    if warning := no_match_warning(content):
         alarm(warning)
         note(_("For all seizures of a period, type only: hamkor report"))
-    tell_freshness(session)
+    warn_if_stale(session)
     return 0
 
 
@@ -90,6 +90,6 @@ def _ask_period() -> str:
         typed = numbered.get(typed, typed)
         if typed.casefold() == offered[-1]:
             return ""
-        if days := period(typed, wall_ms()):
+        if days := parse_period(typed, wall_ms()):
             return f"since:{days[0]} until:{days[1]}"
         note("  " + _("{text} is no period that is known here; try: 01.03.2026 - 15.03.2026").format(text=repr(typed)))

@@ -11,14 +11,30 @@ from node.api.calls.search import SearchMatch
 from node.api.incomplete import STATUS
 from node.app.core.session import Session
 from node.app.core.typed_text import text_of
-from node.app.reading.freshness import tell_freshness
-from node.app.reading.reader import fit_text, open_reading
-from node.app.records.find import SearchResult, save_search, search, with_saved
+from node.app.reading.freshness import warn_if_stale
+from node.app.reading.reader import describe_partial_match, open_reading
+from node.app.records.find import SearchResult, expand_saved_searches, save_search, search
 from node.cli.parsing.arguments import Parser, add_own_key, add_text, add_why, runs
-from node.cli.terminal.output import alarm, bold, hanging, height, note, print_json, say, say_lines, type_shown
+from node.cli.terminal.output import (
+    alarm,
+    bold,
+    format_type,
+    hanging_lines,
+    note,
+    print_json,
+    say,
+    say_lines,
+    screen_height,
+)
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.row_lines import hit_line
-from node.cli.views.gaps import tell_cut, tell_left_out, tell_masked, tell_missing, tell_unread
+from node.cli.views.gaps import (
+    print_left_out_notice,
+    print_masked_notice,
+    print_truncation_notice,
+    print_unheard_nodes,
+    print_unread_notices,
+)
 from node.text.i18n import _
 from node.text.record_state import is_alert_in_force, state_word
 
@@ -53,7 +69,7 @@ def find(
 ) -> int:
     """Print the records that match. Exit with 1 if none does, and with 9 if not everything could be searched."""
     home = session.home
-    query = with_saved(home, text_of(words, _("Plate, phone or name?")))
+    query = expand_saved_searches(home, text_of(words, _("Plate, phone or name?")))
     if save:
         save_search(home, save, query)
     form = "json" if session.json else format_
@@ -79,7 +95,7 @@ def find(
         else:
             say_lines(row["id"] for row in rows)
         _print_caveats(outcome, is_for_person=is_text and sys.stdout.isatty())
-        tell_freshness(session)
+        warn_if_stale(session)
     if outcome.answer.get("coming"):
         return STATUS
     return 0 if outcome.matches or (partly and outcome.partial_matches) else 1
@@ -89,26 +105,26 @@ def _print_matches(outcome: SearchResult, query: str) -> None:
     """Print the full matches, or say that there are none."""
     if outcome.matches:
         if sys.stdout.isatty():
-            say_lines(hanging("", _format_heading(outcome.matches, outcome.answer.get("total", 0)), 2, bold))
+            say_lines(hanging_lines("", _format_heading(outcome.matches, outcome.answer.get("total", 0)), 2, bold))
         for match in outcome.matches:
             hit_line(match, query)
-        tell_masked(outcome.matches)
+        print_masked_notice(outcome.matches)
         if outcome.older_alerts:
             text = _("ALERTS IN FORCE that are not shown: {count}; {command}")
             alarm(text.format(count=len(outcome.older_alerts), command=f"hamkor find type:alert {query}"))
     elif outcome.partial_matches:
-        tell_missing(outcome.answer["not_heard"])
+        print_unheard_nodes(outcome.answer["not_heard"])
         alarm(_("NO EXACT MATCH. The nearest, best first:"))
     else:
         print_notices([outcome.empty_notice])
-        tell_missing(outcome.answer["not_heard"])
+        print_unheard_nodes(outcome.answer["not_heard"])
 
 
 def _print_partial_matches(outcome: SearchResult, limit: int, *, to_stdout: bool) -> None:
     """Print partial matches under the words that they match. On standard error, no script takes them for matches."""
     with redirect_stdout(sys.stdout if to_stdout else sys.stderr):
-        for heading, group in groupby(outcome.partial_matches, key=fit_text):
-            say_lines(hanging("", heading + ":", 2, bold))
+        for heading, group in groupby(outcome.partial_matches, key=describe_partial_match):
+            say_lines(hanging_lines("", heading + ":", 2, bold))
             for match in group:
                 hit_line(match, " ".join(match["fits"]))
     if outcome.partial_matches and len(outcome.answer["hits"]) >= limit:
@@ -118,15 +134,15 @@ def _print_partial_matches(outcome: SearchResult, limit: int, *, to_stdout: bool
 def _print_caveats(outcome: SearchResult, *, is_for_person: bool) -> None:
     """Print what the list leaves out. A person is also reminded of alerts, and told how to read the first record."""
     answer, rows = outcome.answer, outcome.answer["hits"]
-    tell_cut(len(outcome.matches), answer.get("total"))
+    print_truncation_notice(len(outcome.matches), answer.get("total"))
     if is_for_person:
         alert_ids = [row["short"] for row in rows if is_alert_in_force(row)]
-        if alert_ids and 3 * len(rows) > height():  # they may have scrolled out of sight
+        if alert_ids and 3 * len(rows) > screen_height():  # they may have scrolled out of sight
             alarm(_("ALERTS IN FORCE among these: {ids}").format(ids=", ".join(alert_ids)))
         print_notices(outcome.alert_notices)
     if not outcome.matches or answer.get("must_run") or answer.get("keys_awaited") or not sys.stdout.isatty():
-        tell_unread(answer)
-    tell_left_out(answer)
+        print_unread_notices(answer)
+    print_left_out_notice(answer)
     print_notices(outcome.skipped_notices)
     if rows and is_for_person:
         say(_("to read all of it: {command}").format(command=f"hamkor show {rows[0]['short']}"))
@@ -134,7 +150,7 @@ def _print_caveats(outcome: SearchResult, *, is_for_person: bool) -> None:
 
 def _format_heading(matches: Sequence[SearchMatch], total: int) -> str:
     """Count the matches by type, so that nobody takes a question about a plate for a seizure."""
-    kinds = Counter(f"{type_shown(match)} {state_word(match)}".strip() for match in matches)
+    kinds = Counter(f"{format_type(match)} {state_word(match)}".strip() for match in matches)
     listing = ", ".join(f"{kind}: {count}" if len(kinds) > 1 else kind for kind, count in kinds.items())
     is_cut = total > len(matches)
     count = _("{count} of {all}").format(count=len(matches), all=total) if is_cut else len(matches)

@@ -4,7 +4,7 @@ from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.records.history import load_history
 from node.cli.parsing.arguments import Parser, add_id, add_own_key, add_why, runs
-from node.cli.terminal.output import hanging, print_json, red, say, say_lines
+from node.cli.terminal.output import hanging_lines, print_json, red, say, say_lines
 from node.cli.views.gaps import print_not_found
 from node.system.clock import wall_ms
 from node.text.record_state import state_sentences
@@ -29,7 +29,7 @@ def history(session: Session, *, id_: str) -> int:
     from node.cli.views.record_page import history_lines, starts  # imported late: --json needs none of it
 
     for sentence in state_sentences(outcome.answer, wall_ms()):
-        say_lines(hanging("", sentence, 4, red))
+        say_lines(hanging_lines("", sentence, 4, red))
     rows = outcome.answer["history"]
     for row, start in zip(rows, starts(rows, wall_ms()), strict=True):
         for line in history_lines(row, start):

@@ -7,7 +7,7 @@ from node.app.reading.reader import open_reading
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import note, print_json
 from node.cli.views.entry_page import entry_line
-from node.cli.views.gaps import tell_cut, tell_masked
+from node.cli.views.gaps import print_masked_notice, print_truncation_notice
 from node.text.i18n import _
 from protocol.limits import SEQ_MAX
 
@@ -42,9 +42,9 @@ def log(session: Session, *, key: str | None, limit: int, since: int | None, fol
         else:
             for entry in entries:
                 _print_entry(session, entry)
-            tell_masked(entries)
+            print_masked_notice(entries)
             if len(entries) == limit and not follow and newest:
-                tell_cut(limit, answer["cursor"], counted=True)
+                print_truncation_notice(limit, answer["cursor"], counted=True)
             elif len(entries) == limit and not follow:
                 note(_("there may be more; go on with: --since {cursor}").format(cursor=answer["cursor"]))
         if follow:

@@ -13,13 +13,13 @@ from node.api.calls.status import StatusRequest
 from node.api.request import follow, send
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
-from node.app.reading.freshness import freshness
+from node.app.reading.freshness import check_freshness
 from node.app.reading.reader import open_reading
-from node.app.records.find import with_saved
-from node.app.teamwork.inbox import Gathered, InboxRow, gathered, inbox_row
+from node.app.records.find import expand_saved_searches
+from node.app.teamwork.inbox import InboxRow, OfficerInbox, inbox_row, load_inbox
 from node.cli.parsing.arguments import Parser, add_why, list_of, runs
-from node.cli.terminal.output import alarm, height, note, print_json, say_lines
-from node.cli.views.news_lines import closed_sentence, news_line, news_lines, pressing_sections, say_sections
+from node.cli.terminal.output import alarm, note, print_json, say_lines, screen_height
+from node.cli.views.news_lines import describe_unopened, news_line, news_lines, pressing_sections, print_sections
 from node.client import Node
 from node.system.clock import wall_ms
 from node.system.systemd import start_command
@@ -41,7 +41,7 @@ def watch(session: Session, *, words: list[str]) -> int:
     if not words and not session.json:
         return _watch_inbox(session)
     home = session.home
-    query = with_saved(home, " ".join(words))
+    query = expand_saved_searches(home, " ".join(words))
     with open_reading(session) as node:
         if sys.stderr.isatty() and not session.json and node.running:
             note(_("new records that match {words} are shown here; Ctrl-C stops").format(words=query))
@@ -70,16 +70,16 @@ def _watch_inbox(session: Session) -> int:
                 command=start_command(session.home_path),
             )
         note(_("Leave this window open: it rings when something comes for you. Ctrl-C stops."))
-        if warning := freshness(session, node).warning:
+        if warning := check_freshness(session, node).warning:
             alarm(warning)
         status = send(node, StatusRequest())
         while True:
             if cursor is None or send(node, NewsRequest(after=cursor, limit=1))["cursor"] != cursor:
-                inbox = gathered(session, node, status)
+                inbox = load_inbox(session, node, status)
                 sections = pressing_sections(_drop_printed(inbox, printed_ids))
-                say_sections(sections, height())
+                print_sections(sections, screen_height())
                 if inbox.closed > closed:
-                    alarm(f"{closed_sentence(inbox)} → hamkor news")
+                    alarm(f"{describe_unopened(inbox)} → hamkor news")
                 sys.stdout.flush()
                 if sections or inbox.closed > closed:
                     sys.stderr.write("\a")
@@ -88,7 +88,7 @@ def _watch_inbox(session: Session) -> int:
             time.sleep(_POLL_S)
 
 
-def _drop_printed(inbox: Gathered, printed_ids: set[str]) -> Gathered:
+def _drop_printed(inbox: OfficerInbox, printed_ids: set[str]) -> OfficerInbox:
     """Return the inbox without the rows that were printed before, and add the other rows' ids to `printed_ids`."""
 
     def is_new(row: InboxRow) -> bool:

@@ -29,13 +29,19 @@ from node.app.records.write import write_record
 from node.app.teamwork.sending import Audience, stated_fields
 from node.app.teamwork.steps import unauthorised_step_warnings
 from node.app.teamwork.waiting import load_duties, own_unit
-from node.cli.terminal.output import field_shown, height, print_json, red, room, say_row, table
-from node.cli.views.gaps import tell_cut, tell_masked, tell_missing, tell_nothing, tell_unread
+from node.cli.terminal.output import format_field_name, print_json, red, say_row, screen_height, table, terminal_width
+from node.cli.views.gaps import (
+    print_masked_notice,
+    print_nothing_found,
+    print_truncation_notice,
+    print_unheard_nodes,
+    print_unread_notices,
+)
 from node.cli.views.news_lines import row_text
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, step_label
-from node.text.record_state import sender
+from node.text.record_state import sender_name
 from protocol.codec import Value
 
 MENU_ROWS_MAX: Final = 12
@@ -53,14 +59,14 @@ def print_board(session: Session, request: NodeRequest[_Board], print_rows: Call
         if session.json:
             print_json(as_value(board))
             return 0 if rows else 1
-        tell_unread(board)
+        print_unread_notices(board)
         if not rows:
-            tell_nothing(node, missing=board["not_heard"])
+            print_nothing_found(node, missing=board["not_heard"])
     if rows:
-        tell_masked(rows)
+        print_masked_notice(rows)
         print_rows(board)
-        tell_missing(board["not_heard"])
-    tell_cut(len(rows), board["total"], counted=True, more="")
+        print_unheard_nodes(board["not_heard"])
+    print_truncation_notice(len(rows), board["total"], counted=True, more="")
     return 0 if rows else 1
 
 
@@ -74,7 +80,7 @@ def listing(session: Session, *, type_: str, columns: Sequence[str]) -> int:
             step, space, unit = row["latest"].partition(" ")
             cells = ["" if fields.get(name) is None else code_label(name, fields[name]) for name in columns]
             lines.append((row["short"], *cells, masked_text(row) or step_label(step) + space + unit))
-        table((_("id"), *map(field_shown, columns), _("latest")), lines)
+        table((_("id"), *map(format_field_name, columns), _("latest")), lines)
 
     return print_board(session, RecordsRequest(type=type_), print_table)
 
@@ -103,8 +109,11 @@ def choose_id(question: str, rows: Sequence[WaitingRow], if_none: UsageError) ->
     """Ask which of these alerts or questions is meant, and return its id. Raise `if_none` if there are no rows."""
     if not rows:
         raise if_none
-    options = [fit(f"{row['short']} {sender(row)}: {row_text(row)}", room() - 12) for row in rows[:MENU_ROWS_MAX]]
-    tell_cut(len(options), len(rows), counted=True, more="")
+    options = [
+        fit(f"{row['short']} {sender_name(row)}: {row_text(row)}", terminal_width() - 12)
+        for row in rows[:MENU_ROWS_MAX]
+    ]
+    print_truncation_notice(len(options), len(rows), counted=True, more="")
     return rows[choose(question, options if len(options) == 1 else Unranked(options))]["id"]
 
 
@@ -123,4 +132,4 @@ def print_unauthorised_steps(row: AlertRow | RfiRow) -> None:
 
 def first_in_sight(rows: list[_Row]) -> list[_Row]:
     """Return rows of about four lines each, reversed if the first would otherwise scroll off the terminal."""
-    return rows[::-1] if sys.stdout.isatty() and 4 * len(rows) > height() else rows
+    return rows[::-1] if sys.stdout.isatty() and 4 * len(rows) > screen_height() else rows

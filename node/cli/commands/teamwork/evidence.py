@@ -20,9 +20,9 @@ from node.cli.commands.teamwork.exhibit_questions import (
 )
 from node.cli.parsing.adapter import Adapter
 from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_signing, add_why, command, subcommands
-from node.cli.terminal.output import note, red, room, say_row
+from node.cli.terminal.output import note, red, say_row, terminal_width
 from node.cli.views.news_lines import seal_text
-from node.text.changes import difference_lines
+from node.text.changes import describe_handover_differences
 from node.text.formatting import fit, masked_text, when, who_of
 from node.text.i18n import _
 
@@ -131,7 +131,7 @@ def _print_exhibits(board: CustodyAnswer) -> None:
             say_row(f"{exhibit['short']}  {masked_text(exhibit)}")
             continue
         start, condition = f"{exhibit['short']}  {exhibit['exhibit_no']}  ", seal_text(exhibit)
-        width = max(12, room() - len(start) - len(condition) - 2)
+        width = max(12, terminal_width() - len(start) - len(condition) - 2)
         say_row(f"{start}{fit(str(exhibit['object']), width)}  {condition}")
         for move in exhibit["moves"]:
             _print_move(move)
@@ -147,5 +147,5 @@ def _print_move(move: CustodyMove) -> None:
     if take is None:
         say_row("        " + red(_("pending: not taken yet")))
         return
-    for difference in difference_lines(give, take):
+    for difference in describe_handover_differences(give, take):
         say_row("        " + red(difference))

@@ -11,18 +11,18 @@ from node.app.core.interaction import Unranked, agreed, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.defaults import other_units
-from node.app.forms.questions import Answers, grams_of
+from node.app.forms.questions import Answers, parse_grams
 from node.app.records.write import Target, target_of
 from node.app.teamwork.exhibits import ExhibitCondition, can_give, list_exhibits, takeable_gives
 from node.cli.commands.teamwork.boards import MENU_ROWS_MAX
-from node.cli.terminal.output import alarm, note, room
+from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.prompt import line, needed
 from node.cli.terminal.prompter import print_notices
 from node.cli.views.written import print_ids
 from node.requests.handlers.waiting import pending_gives
 from node.system.clock import wall_ms
 from node.text.formatting import fit, masked_text
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from node.text.labels import amount_text
 
 _TRAILING_ID: Final = re.compile(r"(.+) ([0-9a-fA-F]{4,64})")
@@ -69,7 +69,7 @@ def choose_exhibit(session: Session, id_: str | None, *, giving: bool) -> str:
         message = _("The last {count} of {total}. For another, give its id: hamkor evidence list")
         note(message.format(count=len(offered), total=len(exhibits)))
     if offered:
-        options = [fit(_menu_text(exhibit), room() - 12) for exhibit in offered]
+        options = [fit(_menu_text(exhibit), terminal_width() - 12) for exhibit in offered]
         options += [_("register another")] if giving else []
         index = choose(_("Which exhibit?"), options if len(offered) == 1 else Unranked(options))
         if index < len(offered):
@@ -102,7 +102,7 @@ def ask_condition(seal: str | None, mass: str | None, defaults: ExhibitCondition
         seal = _ask_line(_("Number of the seal?"), defaults.seal_no)
     if mass is None:
         return ExhibitCondition(seal, _ask_mass(defaults.mass_g))
-    return ExhibitCondition(seal, grams_of(mass) if can_ask() else mass)
+    return ExhibitCondition(seal, parse_grams(mass) if can_ask() else mass)
 
 
 def _ask_mass(default_g: str) -> str:
@@ -111,9 +111,9 @@ def _ask_mass(default_g: str) -> str:
     while True:
         answer = _ask_line(_("Net mass in grams?"), default_text)
         try:
-            return default_g if answer == default_text else grams_of(answer)
+            return default_g if answer == default_text else parse_grams(answer)
         except UsageError as error:
-            alarm("  " + spoken(error.told))
+            alarm("  " + translate(error.told))
 
 
 def _ask_line(question: str, default: str) -> str:

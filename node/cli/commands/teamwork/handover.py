@@ -6,23 +6,23 @@ from pathlib import Path
 from shlex import quote
 from typing import Final
 
-from keys.unlocked_key import opened
+from keys.unlocked_key import find_unlocked_key
 from node.api.calls.status import StatusRequest
 from node.api.calls.teamwork import AlertRow, RfiRow
 from node.api.request import as_value, send
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
-from node.app.reading.freshness import freshness
+from node.app.reading.freshness import check_freshness
 from node.app.reading.reader import open_reading
-from node.app.teamwork.handover import ShiftSummary, shift_summary, standing_alerts
-from node.app.teamwork.inbox import inbox_row, owed_sentence
+from node.app.teamwork.handover import ShiftSummary, load_shift_summary, standing_alerts
+from node.app.teamwork.inbox import describe_owing_units, inbox_row
 from node.cli.commands.teamwork.op import operation_lines
 from node.cli.commands.trust.lock import lock
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
-from node.cli.terminal.output import alarm, bold, hanging, height, note, print_json, say
-from node.cli.views.gaps import tell_masked, tell_missing
-from node.cli.views.news_lines import exhibit_lines, news_lines, other_blocks, say_sections
+from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say, screen_height
+from node.cli.views.gaps import print_masked_notice, print_unheard_nodes
+from node.cli.views.news_lines import exhibit_lines, news_lines, other_blocks, print_sections
 from node.client.delivery import unsent_sentence
 from node.requests.handlers.waiting import units_owing
 from node.text.formatting import when
@@ -44,9 +44,9 @@ def declare(parser: Parser) -> None:
 def handover(session: Session, *, since: str) -> int:
     """Print one page for the next shift, and offer to lock the officer's key."""
     with open_reading(session) as node:
-        stale_warning = freshness(session, node).warning
+        stale_warning = check_freshness(session, node).warning
         status = send(node, StatusRequest())
-        summary = shift_summary(session, node, status, since)
+        summary = load_shift_summary(session, node, status, since)
         warnings = [text for text in (stale_warning, unsent_sentence(node)) if text]
         standing = standing_alerts(node, summary.unit) if sys.stdout.isatty() and not session.json else []
     if session.json:
@@ -66,11 +66,11 @@ def handover(session: Session, *, since: str) -> int:
     title = _("{unit}, end of shift, {time}").format(unit=summary.unit or "-", time=when(summary.now_ms))
     heading = bold(f"{title}, {officer[1].name}" if officer else title)
     say(heading)
-    warning_lines = sum(len(hanging("", text, 2)) for text in warnings)
-    fits = say_sections(_build_sections(summary, standing, since), height() - _FRAME_LINES - warning_lines)
+    warning_lines = sum(len(hanging_lines("", text, 2)) for text in warnings)
+    fits = print_sections(_build_sections(summary, standing, since), screen_height() - _FRAME_LINES - warning_lines)
     for sentence in summary.cuts:
         note(sentence)
-    tell_masked([*summary.alerts, *summary.questions, *summary.exhibits, *summary.changed])
+    print_masked_notice([*summary.alerts, *summary.questions, *summary.exhibits, *summary.changed])
     if not fits:
         counts = _("open alerts: {alerts}, open questions: {questions}, exhibits: {exhibits}; the list begins above")
         alert_count = len(standing) + sum(alert["kind"] != "cancel" for alert in summary.alerts)
@@ -79,7 +79,7 @@ def handover(session: Session, *, since: str) -> int:
         say(counts.format(alerts=alert_count, questions=len(summary.questions), exhibits=exhibit_count))
     if sys.stdout.isatty():
         say(_("Go through this list with the next shift."))
-    tell_missing(status.get("not_heard"))
+    print_unheard_nodes(status.get("not_heard"))
     for text in warnings:
         alarm(text)
     _offer_lock(session)
@@ -123,12 +123,12 @@ def _open_row_lines(row: AlertRow | RfiRow, summary: ShiftSummary) -> list[str]:
     if summary.unit in units_owing(row):
         return news_lines(inbox_row(row, waits=True), summary.now_ms, named=False)
     lines = news_lines(inbox_row(row), summary.now_ms, named=False)
-    return lines + hanging(" " * 6, owed_sentence(row, summary.now_ms), 6)
+    return lines + hanging_lines(" " * 6, describe_owing_units(row, summary.now_ms), 6)
 
 
 def _offer_lock(session: Session) -> None:
     """Offer to lock an unlocked key, with which the next shift could sign in this officer's name."""
-    if sys.stdout.isatty() and can_ask() and (key := opened()) is not None:
+    if sys.stdout.isatty() and can_ask() and (key := find_unlocked_key()) is not None:
         with suppress(EOFError):
             if agreed(_("The key of {name} is open. Lock it?").format(name=key.owner.name)):
                 lock(session)

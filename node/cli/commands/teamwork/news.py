@@ -12,17 +12,17 @@ from node.api.request import as_value, send
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.app.hits.news import mark_seen, read_hit_news
-from node.app.reading.freshness import freshness
-from node.app.reading.local_cleanup import drop_leftovers
+from node.app.reading.freshness import check_freshness
+from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.reading.reader import open_reading
-from node.app.teamwork.inbox import gathered, inbox_row, mark_read, must_wait_for_node, start_of
+from node.app.teamwork.inbox import inbox_row, load_inbox, mark_read, must_wait_for_node, period_start_ms
 from node.app.teamwork.news import own_unit_news, reader_list_notices
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, list_of, runs
-from node.cli.terminal.output import alarm, height, note, print_json, say
+from node.cli.terminal.output import alarm, note, print_json, say, screen_height
 from node.cli.terminal.prompter import print_notices
-from node.cli.views.gaps import tell_cut, tell_masked, tell_unread
+from node.cli.views.gaps import print_masked_notice, print_truncation_notice, print_unread_notices
 from node.cli.views.hit_lines import target_lines
-from node.cli.views.news_lines import closed_sentence, other_blocks, pressing_sections, say_sections
+from node.cli.views.news_lines import describe_unopened, other_blocks, pressing_sections, print_sections
 from node.text.formatting import when
 from node.text.i18n import _
 
@@ -46,11 +46,11 @@ def news(session: Session, *, since: str | None, limit: int, period: Sequence[st
         raise UsageError("give the time once: in words, or with --since")
     since = _SINCE.sub("", " ".join(period)) or since
     with open_reading(session) as node:
-        warning = freshness(session, node).warning
+        warning = check_freshness(session, node).warning
         status = send(node, StatusRequest())
-        drop_leftovers(session, node)
-        inbox = gathered(session, node, status, since=since)
-        start_ms = start_of(since, inbox.now_ms) if since else inbox.since_ms
+        forget_erased_locally(session, node)
+        inbox = load_inbox(session, node, status, since=since)
+        start_ms = period_start_ms(since, inbox.now_ms) if since else inbox.since_ms
         list_notices = reader_list_notices(session, node, status, inbox)
         hit_news = read_hit_news(session, node, since_ms=start_ms if since else None)
         hits = [*hit_news.rows]
@@ -79,19 +79,19 @@ def news(session: Session, *, since: str | None, limit: int, period: Sequence[st
         (_("your unit wrote"), unit_blocks[:limit]),
         (_("others"), rest_blocks[:limit]),
     ]
-    say_sections([(title, blocks) for title, blocks in sections if blocks], height() - 3)
+    print_sections([(title, blocks) for title, blocks in sections if blocks], screen_height() - 3)
     if hits and not since:
         mark_seen(session, hits)
-    tell_cut(len(unit_blocks[:limit]) + len(rest_blocks[:limit]), len(unit_blocks) + len(rest_blocks))
+    print_truncation_notice(len(unit_blocks[:limit]) + len(rest_blocks[:limit]), len(unit_blocks) + len(rest_blocks))
     if inbox.unlisted:
         note(_("and {count} more: {command}").format(count=inbox.unlisted, command="hamkor find"))
     if inbox.closed:
-        alarm(closed_sentence(inbox))
+        alarm(describe_unopened(inbox))
     if must_wait_for_node(inbox):
-        tell_unread(inbox.answer)
+        print_unread_notices(inbox.answer)
     if not since and len(rest_blocks) <= limit:
         mark_read(session, status, inbox)
-    tell_masked([*inbox.alerts, *rows, *unit_rows])
+    print_masked_notice([*inbox.alerts, *rows, *unit_rows])
     if warning:
         alarm(warning)
     print_notices(hit_news.notices)

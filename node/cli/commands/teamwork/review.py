@@ -9,8 +9,8 @@ from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.teamwork.reviews import keep_records, load_due_records, set_review_term
 from node.cli.parsing.arguments import Parser, add_key, add_own_key, add_why, command, list_of, runs
-from node.cli.terminal.output import note, print_json, table, type_shown
-from node.cli.views.gaps import tell_cut, tell_masked, tell_unread
+from node.cli.terminal.output import format_type, note, print_json, table
+from node.cli.views.gaps import print_masked_notice, print_truncation_notice, print_unread_notices
 from node.text.formatting import masked_text, when, who_of
 from node.text.i18n import _
 from node.text.labels import in_words
@@ -78,14 +78,14 @@ def due(session: Session, *, all_: bool, limit: int) -> int:
     if session.json:
         print_json(as_value(answer))
         return 0 if answer["rows"] else 1
-    tell_unread(answer)
+    print_unread_notices(answer)
     if not answer["rows"]:
         note(_("no record is to be reviewed now"))
         return 1
     rows = answer["rows"][:limit]
     table((_("id"), _("due since"), _("type"), _("who"), _("what")), [_table_cells(row) for row in rows])
-    tell_masked(rows)
-    tell_cut(len(rows), answer["count"], counted=True)
+    print_masked_notice(rows)
+    print_truncation_notice(len(rows), answer["count"], counted=True)
     note(_("keep one: {command}").format(command="hamkor review keep ID --reason TEXT"))
     note(_("let it go: {command}").format(command="hamkor review erase ID --reason TEXT"))
     return 0
@@ -94,7 +94,7 @@ def due(session: Session, *, all_: bool, limit: int) -> int:
 def _table_cells(row: ReviewRow) -> tuple[str, ...]:
     due_since = when(row["due_ms"])[:10] + (f" [{_('closed')}]" if row["closed"] else "")
     summary = f"{state_word(row)} {masked_text(row) or in_words(row['summary'])}".strip()
-    return row["short"], due_since, type_shown(row), who_of(row), summary
+    return row["short"], due_since, format_type(row), who_of(row), summary
 
 
 def keep(session: Session, *, until: str | None, ids: list[str], reason: str) -> WriteResult:

@@ -35,7 +35,7 @@ from node.cli.views.news_lines import row_text
 from node.requests.handlers.waiting import units_owing
 from node.text.formatting import moment, time_left
 from node.text.i18n import _
-from node.text.record_state import sender
+from node.text.record_state import sender_name
 
 
 def declare(parser: Parser) -> None:
@@ -143,7 +143,7 @@ def _print_requests(board: RfisAnswer, *, due_only: bool) -> None:
     now_ms = board["now_ms"]
     for row in first_in_sight(board["rows"]):
         units = [unit for unit in row["units"] if not due_only or unit["unit"] in units_owing(row)]
-        start = f"{moment(row['time_ms'], now_ms)}  {sender(row)}  {_(str(row['urgency']))}"
+        start = f"{moment(row['time_ms'], now_ms)}  {sender_name(row)}  {_(str(row['urgency']))}"
         states = [f"→ {unit['unit']}  {_(unit['state'])}  {time_left(unit, now_ms)}".rstrip() for unit in units]
         text = (f"[{_('sealed')}] " if row.get("sealed") else "") + row_text(row)
         if sys.stdout.isatty():

@@ -8,12 +8,12 @@ from typing import Final, TypedDict
 from keys.errors import LocalError, UsageError
 from keys.keyfile import read_owner
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.authority.council import ActEntry, Motion
 from ledger.authority.evaluate import Authority
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import (
-    Moved,
+    LogChange,
     moved,
     returning,
     voters,
@@ -26,7 +26,7 @@ from ledger.entries.what_if import (
 from ledger.records.view import short_id
 from node.api.calls.rows import Author
 from node.app.core.files import read_card
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed
 from node.app.core.session import Session
 from node.app.reading.store import open_reader
@@ -35,7 +35,7 @@ from node.cli.terminal.output import note, print_json, red, say, table
 from node.requests.views.key_lookup import one_standing
 from node.requests.views.rows import author_row
 from node.text.formatting import when
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from protocol.acts import Act, Admit, Approve, Change, Cutoff, Propose, Rekey, Remove, Threshold, encode_act
 from protocol.charter import Agency
 from protocol.entry import Entry, EntryId
@@ -208,7 +208,7 @@ def list_(session: Session, *, ids: bool) -> int:
         say(_("acts without effect:"))
         for row in ineffective:
             say(f"  {row['short']}  {row['author']['name'] or row['author']['key'][:12]}: {row['what']}")
-            say(f"      {spoken(row['why'])}")
+            say(f"      {translate(row['why'])}")
     if not rows:
         note(_("nothing was proposed to the council, as far as is known here"))
     return 0 if rows else 1
@@ -251,7 +251,7 @@ def show(session: Session, *, id_: str) -> int:
     if view["passed"] is not None:
         say("  " + _("passed by entry {id}").format(id=view["passed"][:12]))
     elif view["impossible"]:
-        say("  " + red(_("it cannot pass: {why}").format(why=spoken(view["impossible"]))))
+        say("  " + red(_("it cannot pass: {why}").format(why=translate(view["impossible"]))))
     else:
         say("  " + _("missing: {what}").format(what=_describe_missing_votes(view)))
         say_moved(losses)
@@ -271,7 +271,7 @@ def _describe_proposal(ledger: Ledger, proposal: Motion) -> ProposalRow:
     authority = ledger.authority
     eligible = voters(authority, proposal.change)
     counted_votes = [name for name in proposal.yes if name in eligible]
-    impossible = why_not(ledger, proposal.change) if proposal.passed is None else None
+    impossible = why_not_propose(ledger, proposal.change) if proposal.passed is None else None
     entry = ledger.entry(proposal.id)
     return {
         "id": proposal.id.hex(),
@@ -288,7 +288,7 @@ def _describe_proposal(ledger: Ledger, proposal: Motion) -> ProposalRow:
     }
 
 
-def why_not(ledger: Ledger, change: Change) -> str | None:
+def why_not_propose(ledger: Ledger, change: Change) -> str | None:
     """Return the reason why no root key should propose or approve this change, or None if there is none."""
     return why_not_change(ledger.authority, change) or why_not_root(ledger, change)
 
@@ -306,7 +306,7 @@ def _describe_ineffective_act(ledger: Ledger, entry: ActEntry, act: Act | None, 
 # -- what would change --------------------------------------------------------------------------------
 
 
-def moved_view(ledger: Ledger, row: Moved) -> ChangedLogRow:
+def moved_view(ledger: Ledger, row: LogChange) -> ChangedLogRow:
     """Describe a log in which the number of entries that count would change."""
     return {
         **author_row(ledger.authority, row.standing.key),
@@ -381,12 +381,12 @@ class ChangeOptions:
 def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
     """Sign a proposal, unless it could not pass. Exits with 1 if the person declines."""
     with open_reader(session.home) as ledger:
-        with misuse():
+        with as_usage_error():
             change = _build_change(ledger, options=options)
             act = Propose(change)
             body = encode_act(act)
         root_key = _check_voting_key(ledger.authority, key=key)
-        refusal = why_not(ledger, change) or _duplicate_refusal(ledger, change)
+        refusal = why_not_propose(ledger, change) or _duplicate_refusal(ledger, change)
         if refusal is not None:
             raise NoEffectError(refusal)
         new_authority = would_pass(ledger, root_key, act, change, ())
@@ -422,7 +422,7 @@ def _duplicate_refusal(ledger: Ledger, change: Change) -> str | None:
     """Return a message if the same change is already proposed and still open, or else None."""
     for motion in ledger.authority.council.proposals:
         if motion.passed is None and motion.change == change:
-            return told("that is proposed already: hamkor council approve {id}", id=short_id(ledger, motion.id))
+            return translatable("that is proposed already: hamkor council approve {id}", id=short_id(ledger, motion.id))
     return None
 
 
@@ -479,7 +479,7 @@ def entry_of(ledger: Ledger, key: PublicKey, prefix: str) -> Entry:
 
     Raises UsageError unless there is exactly one.
     """
-    with misuse():
+    with as_usage_error():
         matches = [
             entry for entry_id in ledger.ids_with(prefix) if (entry := ledger.entry(entry_id)) and entry.key == key
         ]
@@ -517,7 +517,7 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
             raise NoEffectError("{agency} has said yes to it already", agency=name)
         if name not in eligible:
             raise NoEffectError("it is about {agency} itself, whose yes is not counted", agency=name)
-        refusal = why_not(ledger, proposal.change)
+        refusal = why_not_propose(ledger, proposal.change)
         if refusal is not None:
             raise NoEffectError(refusal)
         new_authority = would_pass(ledger, root_key, Approve(proposal.id), proposal.change, proposal.yes)

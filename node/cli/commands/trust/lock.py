@@ -1,6 +1,6 @@
 """`hamkor lock`: lock your key before the shift ends."""
 
-from keys.unlocked_key import opened
+from keys.unlocked_key import find_unlocked_key
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, say
@@ -14,7 +14,7 @@ def declare(parser: Parser) -> None:
 
 def lock(session: Session) -> int:
     """Make the keeper forget the unlocked key. Exits with 1 if no key was unlocked."""
-    key = opened()
+    key = find_unlocked_key()
     if key is not None:
         key.forget()
     if session.json:

@@ -11,7 +11,7 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.authority.evaluate import Authority, Standing
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -25,13 +25,13 @@ from protocol.entry import EntryId
 _CREW_MAX: Final = 8  # officers who share one laptop; a larger unit is an office, whose server has no officer's key
 
 
-def machine_of(authority: Authority, unit: str) -> Standing | None:
+def find_unit_node(authority: Authority, unit: str) -> Standing | None:
     """Return the node of a unit, or None unless it has exactly one."""
     nodes = _find_serving_keys(authority, unit.casefold(), "node")
     return nodes[0] if len(nodes) == 1 else None
 
 
-def crew_of(authority: Authority, node: Standing) -> list[Standing] | None:
+def find_keys_on_machine(authority: Authority, node: Standing) -> list[Standing] | None:
     """Return the officers whose keys are assumed to have been on a machine, or None if that cannot be determined."""
     crew = _find_serving_keys(authority, node.serves, "officer") if node.rank == "node" else []
     if node.rank == "node" and _is_stolen(node):  # An earlier time of theft also applies to keys revoked with it.
@@ -68,21 +68,21 @@ def keys_text(keys: Sequence[Standing]) -> str:
     return ", ".join(f"{key.name} ({_(key.rank)}, {key.agency})" for key in keys)
 
 
-def close_keys(session: Session, key: Path, acts: Sequence[Revoke], names: str) -> list[EntryId]:
+def sign_revocations(session: Session, key: Path, acts: Sequence[Revoke], names: str) -> list[EntryId]:
     """Ask once, and sign all the revocations together. Return their ids, or [] if the person declines."""
     if not session.yes and not can_ask():
         raise UsageError("nothing was signed: to close these keys without a question, give --yes")
     if not session.yes and not agreed(_("Close for good: {names}?").format(names=names), default=False):
         note(_("nothing was signed"))
         return []
-    with misuse():
+    with as_usage_error():
         drafts = [("act", encode_act(act), ()) for act in acts]
     signer, _owner = session.memory.unlocked[key] = session.unlock(key, "agency", "admin")
     with session.node() as node:
         return session.sign(node, signer, key, "act", drafts)
 
 
-def say_open_keys(others: Sequence[Standing]) -> None:
+def warn_of_unrevoked_keys(others: Sequence[Standing]) -> None:
     """Name the keys on the machine that somebody else must revoke."""
     for standing in others:
         command = f"hamkor stolen {standing.key.hex()[:12]} --key {standing.agency}.key"

@@ -13,7 +13,7 @@ from keys.files import sync_folder
 from keys.keyfile import COSTS, load_key_file, read_cost, read_owner
 from keys.mark import Mark, mark_path
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
-from ledger.compartments.key_repair import help_out, lacks_now
+from ledger.compartments.key_repair import draft_missing_keys, list_suppliable_keys
 from ledger.compartments.ring import Ring
 from ledger.entries.ledger import Ledger, load
 from node.api.calls.writing import PrepareRequest
@@ -240,7 +240,7 @@ def take_over(session: Session, old_path: Path, path: Path) -> int:
         send(node, PrepareRequest(key=signer.public, kind="keys"))  # fails early if the key is not certified
         catalogue, ring = fetch(session.home, node).held, Ring(signer)
         ring.take(catalogue, Ring(old_signer))
-        drafts = help_out(catalogue, ring, lacks_now(catalogue, ring), system_entropy)
+        drafts = draft_missing_keys(catalogue, ring, list_suppliable_keys(catalogue, ring), system_entropy)
         ids = write(
             node,
             signer,

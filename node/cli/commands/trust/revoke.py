@@ -8,7 +8,7 @@ from keys.signing import PublicKey
 from ledger.authority.evaluate import Standing
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import moved, why_not_revoke, with_acts
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -47,9 +47,9 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
     """Print what would become void, ask, and sign. A revocation that would change nothing is refused."""
     actor_key = read_owner(key).public
     with open_reader(session.home) as ledger:
-        subject = key_named(ledger, name)
+        subject = find_key_by_name(ledger, name)
         seq, last_id = _choose_cutoff(ledger, subject, all_=all_, last=last)
-        with misuse():
+        with as_usage_error():
             act = Revoke(subject.key, seq, last_id, reason)
             body = encode_act(act)
         refusal = why_not_revoke(ledger, ledger.authority.of(actor_key), act)
@@ -106,7 +106,7 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
     return 0
 
 
-def key_named(ledger: Ledger, name: str) -> Standing:
+def find_key_by_name(ledger: Ledger, name: str) -> Standing:
     """Return the key that has this name or these digits.
 
     Of several with one name, return the one that is not revoked.

@@ -10,7 +10,7 @@ from typing import Final, TypedDict, cast
 from keys.errors import UsageError
 from keys.keyfile import read_owner
 from keys.signing import PublicKey
-from keys.translatable import told
+from keys.translatable import translatable
 from ledger.authority.evaluate import Authority, Standing
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import if_root_ended, moved, why_not_revoke, with_acts
@@ -27,7 +27,7 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.purpose import consult
 from node.app.reading.store import open_reader
-from node.cli.commands.access.exposure import ExposedRecord, exposed_records, say_exposed
+from node.cli.commands.access.exposure import ExposedRecord, exposed_records, print_exposed_records
 from node.cli.commands.trust.council import (
     ChangedLogRow,
     NoEffectError,
@@ -38,24 +38,24 @@ from node.cli.commands.trust.council import (
     say_returning,
 )
 from node.cli.commands.trust.lost_machine import (
-    close_keys,
-    crew_of,
+    find_keys_on_machine,
+    find_unit_node,
     keys_text,
-    machine_of,
     replace_machine,
-    say_open_keys,
+    sign_revocations,
+    warn_of_unrevoked_keys,
 )
-from node.cli.commands.trust.revoke import key_named
-from node.cli.commands.trust.who import became
+from node.cli.commands.trust.revoke import find_key_by_name
+from node.cli.commands.trust.who import key_warning_lines
 from node.cli.parsing.arguments import Parser, add_signing, add_why, runs
 from node.cli.terminal.output import alarm, note, print_json, say, say_row, table
 from node.cli.views.entry_page import entry_line
-from node.cli.views.gaps import tell_masked
+from node.cli.views.gaps import print_masked_notice
 from node.client.offline import up_to_date
 from node.requests.views.rows import entry_row, standing_row
 from node.system.clock import wall_ms
 from node.text.formatting import when
-from node.text.i18n import _, spoken
+from node.text.i18n import _, translate
 from protocol.acts import Revoke
 from protocol.body import time_of
 from protocol.codec import Value
@@ -151,15 +151,17 @@ def stolen(
         name = _ask_machine(ledger.authority) if name is None else name
         subject = _find_lost_key(ledger, name)
         crew = (
-            [key_named(ledger, crew_name) for crew_name in with_ if crew_name != "none"]
+            [find_key_by_name(ledger, crew_name) for crew_name in with_ if crew_name != "none"]
             if with_
-            else crew_of(ledger.authority, subject)
+            else find_keys_on_machine(ledger.authority, subject)
         )
     if crew is None:
-        question = told("Whose keys lay on {name}? Name each with --with NAME, or give --with none", name=subject.name)
+        question = translatable(
+            "Whose keys lay on {name}? Name each with --with NAME, or give --with none", name=subject.name
+        )
         if key is not None:
             raise UsageError(question)
-        note(spoken(question))
+        note(translate(question))
     keys = list({standing.key: standing for standing in (subject, *(crew or ()))}.values())
     exposed = exposed_records(session, {standing.key for standing in keys})
     if key is not None:
@@ -200,9 +202,9 @@ def _is_brief(subject: Standing) -> bool:
 def _find_lost_key(ledger: Ledger, name: str) -> Standing:
     """Return the key that has this name. For the name of a unit, return the key of its only node."""
     try:
-        return key_named(ledger, name)
+        return find_key_by_name(ledger, name)
     except UsageError:
-        if (machine := machine_of(ledger.authority, name)) is None:
+        if (machine := find_unit_node(ledger.authority, name)) is None:
             raise
         return machine
 
@@ -229,7 +231,7 @@ def _revoke_keys(
         refusals = {act.subject: why_not_revoke(ledger, ledger.authority.of(actor), act) for act in acts}
         acts = [act for act in acts if refusals[act.subject] is None]
         if not acts and keys[0].ended is not None and since_ms is None and not last:
-            say_open_keys([standing for standing in keys if standing.ended is None])
+            warn_of_unrevoked_keys([standing for standing in keys if standing.ended is None])
             raise NoEffectError(
                 "{name} is closed already. If the thief wrote before that, repeat this with --since TIME",
                 name=keys[0].name,
@@ -250,7 +252,7 @@ def _revoke_keys(
         say_returning(reinstated)
         if since_ms is None and not last:
             say(_("All that these keys have signed so far counts. If the thief has written, give --since TIME."))
-    ids = close_keys(session, key, acts, keys_text(closing))
+    ids = sign_revocations(session, key, acts, keys_text(closing))
     if ids and session.json:
         print_json(
             {
@@ -265,7 +267,7 @@ def _revoke_keys(
         )
     elif ids:
         say(_("Closed: {names}").format(names=keys_text(closing)))
-        say_open_keys(still_open)
+        warn_of_unrevoked_keys(still_open)
         replace_machine(session, key, closing, WriteResult(tuple(ids)))
     return 0 if ids else 1
 
@@ -283,7 +285,7 @@ def _print_access(keys: Sequence[Standing], could_read: dict[str, int], exposed:
     if len(keys) > 1:
         say(_("Keys taken to be on it (to name others: --with): {names}").format(names=keys_text(keys)))
     say(_("It could read all that is here in plain ({records} records, {files} files).").format(**could_read))
-    say_exposed(exposed)
+    print_exposed_records(exposed)
 
 
 def _print_report(
@@ -326,7 +328,7 @@ def _print_report(
         print_json(answer)
     else:
         _print_findings(answer, keys)
-        tell_masked([row for _record_id, row in rows if row["marked"]])
+        print_masked_notice([row for _record_id, row in rows if row["marked"]])
 
 
 def _describe_change(ledger: Ledger, change: Change) -> ChangedRecordRow:
@@ -431,7 +433,7 @@ def _print_findings(answer: LossReport, keys: Sequence[Standing]) -> None:
     )
     for step in answer["chain"][1:]:
         say("  " + _("certified by ") + f"{step['name']} ({_(step['rank'])}, {step['key'][:12]})")
-    for line in became(key):
+    for line in key_warning_lines(key):
         say("  " + line)
     _print_access(keys, answer["could_read"], answer["sealed"])
     since = when(answer["since_ms"]) if answer["since_ms"] else _("the beginning")

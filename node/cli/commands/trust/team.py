@@ -5,7 +5,7 @@ from pathlib import Path
 
 from keys.errors import UsageError
 from ledger.compartments.people import People
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import print_json, say
@@ -37,7 +37,7 @@ def team(session: Session, *, unit: str, agency: list[str], key: Path) -> int:
         root_keys = {code: people.member(code) for code in agency}
         _check_members(people, root_keys)
         earlier_ids = [earlier.id for earlier in team_words(sealed, node, signer.public).get(unit, ())]
-        with misuse():
+        with as_usage_error():
             body = encode_team(make_team(unit, [root for root in root_keys.values() if root is not None], earlier_ids))
         ids = session.sign(node, signer, key, "team", [("team", body, ())])
     if session.json:

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from node.app.core.input_errors import misuse
+from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import print_json, say
@@ -23,7 +23,7 @@ def declare(parser: Parser) -> None:
 
 def unit(session: Session, *, unit: str, title: str, region: list[str], key: Path) -> int:
     """Sign the act that gives a unit its title and regions."""
-    with misuse():
+    with as_usage_error():
         body = encode_act(Unit(unit, title, tuple(sorted(set(region)))))
     home = session.home
     signer, _owner = session.unlock(key, "agency", "admin")

@@ -11,8 +11,8 @@ from keys.errors import KeyFileError, UsageError
 from keys.keyfile import KeyOwner, read_owner
 from keys.locked_memory import close_to_others
 from keys.swap import is_swapped
-from keys.translatable import told
-from keys.unlocked_key import OpenedKey, opened
+from keys.translatable import translatable
+from keys.unlocked_key import OpenedKey, find_unlocked_key
 from node.app.core.officer_keys import SHIFT_S, other_officer
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_passphrase, runs
@@ -43,19 +43,19 @@ def unlock(session: Session, *, duration: str | None) -> int:
         raise KeyFileError(
             "{path} holds the key of {rank} {name}; only an officer's key is kept open",
             path=path,
-            rank=told(owner.rank),
+            rank=translatable(owner.rank),
             name=owner.name,
         )
     _refuse_shared_account(session, path, owner)
     close_to_others()  # this process has the key for a moment
     signer, _owner = session.open_key(path, f"{owner.name} ({path})")
-    earlier_key = opened()
+    earlier_key = find_unlocked_key()
     if earlier_key is not None:
         earlier_key.forget()
     settings = {"path": str(path), "name": owner.name, "agency": owner.agency, "unit": owner.unit, "for_s": for_s}
     cache_command = None if is_swapped() else python("node.client.sealed_cache")[0]
     _start_keeper(signer.seed + json.dumps(settings | {"reader": cache_command}).encode())
-    view = opened_view(opened())
+    view = opened_view(find_unlocked_key())
     if session.json:
         print_json({"unlocked": view})
     else:
@@ -132,5 +132,6 @@ def _start_keeper(secret: bytes) -> None:
     answer = json.loads(output or b"{}")
     if "public" not in answer:
         raise KeyFileError(
-            "the key cannot be kept open: {why}", why=str(answer.get("error") or told("its process ended at once"))
+            "the key cannot be kept open: {why}",
+            why=str(answer.get("error") or translatable("its process ended at once")),
         )

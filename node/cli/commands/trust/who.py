@@ -53,7 +53,7 @@ def who(session: Session, *, name: str) -> int:
                 )
             )
             if depth == 0:
-                remarks += became(standing)
+                remarks += key_warning_lines(standing)
     remarks += team_lines(teams)
     if not rows and not teams:
         note(_("nobody known here has that name"))
@@ -65,7 +65,7 @@ def who(session: Session, *, name: str) -> int:
     return 0
 
 
-def became(item: KeyStanding) -> list[str]:
+def key_warning_lines(item: KeyStanding) -> list[str]:
     """Return a warning for each problem with a key: revoked, forked, of a foreign unit, or with invalid entries."""
     lines: list[str] = []
     name = f"{item['name'] or '-'} ({item['key'][:12]})"

@@ -60,9 +60,9 @@ def add(
 ) -> int | WriteResult:
     """Write one record, or many from a file. If any of them is invalid, nothing is written."""
     if can_ask() or type_ is None:
-        from node.cli.commands.write.new import chosen_type, new  # imported late: scripts call `add` many times
+        from node.cli.commands.write.new import choose_type, new  # imported late: scripts call `add` many times
 
-        type_, fields = chosen_type(type_, fields)
+        type_, fields = choose_type(type_, fields)
         if not (file or edit or fields == ["-"] or session.json) and _lacks_fields(session, type_, fields):
             return new(session, fields=fields, photo=[], type_=type_, readers=readers)
     type_schema(type_)
@@ -88,9 +88,9 @@ def add(
             if not position:
                 raise UsageError(error.told) from None
             raise FormatError("{where}: {why}; nothing was written", where=position, why=error) from None
-    from node.app.reading.prior_records import tell_known  # imported late: it loads the code for reading
+    from node.app.reading.prior_records import notify_prior_records  # imported late: it loads the code for reading
 
-    tell_known(session, [values for values, _draft in records])
+    notify_prior_records(session, [values for values, _draft in records])
     return write_records(session, type_, records, readers=readers)
 
 

@@ -5,15 +5,15 @@ from node.api.arguments import LIMIT_MAX
 from node.api.calls.status import StatusRequest
 from node.api.calls.upkeep import ConflictsRequest
 from node.api.request import send
-from node.app.core.input_errors import digits
+from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.records.proposals import settle
 from node.cli.parsing.arguments import Parser, add_key, add_why, runs
-from node.cli.terminal.output import field_shown, note, print_json, say, say_row, type_shown, value_shown
+from node.cli.terminal.output import format_field_name, format_field_value, format_type, note, print_json, say, say_row
 from node.cli.views.entry_page import proposed_values
-from node.cli.views.gaps import tell_cut, tell_masked
+from node.cli.views.gaps import print_masked_notice, print_truncation_notice
 from node.text.formatting import masked_text, when, who_of
 from node.text.i18n import _
 from node.text.labels import in_words
@@ -35,19 +35,19 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
 
         return settle(session, id_=id_, take=take)
     with open_reading(session) as node:
-        rows = send(node, ConflictsRequest(prefix=id_ and digits(id_), **session.purpose()))
+        rows = send(node, ConflictsRequest(prefix=id_ and parse_id_prefix(id_), **session.purpose()))
         if len(rows) >= LIMIT_MAX:
-            tell_cut(len(rows), send(node, StatusRequest())["conflicts"], more="")
+            print_truncation_notice(len(rows), send(node, StatusRequest())["conflicts"], more="")
     if id_ is not None:
-        rows = [row for row in rows if row["id"].startswith(digits(id_))]
+        rows = [row for row in rows if row["id"].startswith(parse_id_prefix(id_))]
     if session.json:
         print_json(rows)
         return 0 if rows else 1
     for row in rows:
-        say_row(f"{row['short']}  {type_shown(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
+        say_row(f"{row['short']}  {format_type(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
         for name, versions in row["conflicts"].items():
             for number, version in enumerate(versions, 1):
-                value = _("removed") if version.get("removed") else value_shown(name, version.get("value"))
+                value = _("removed") if version.get("removed") else format_field_value(name, version.get("value"))
                 say_row(f"    {name}={number}: {value}  ({who_of(version)}, {when(version['time_ms'])})")
         for proposal in row["proposals"]:
             say(
@@ -57,9 +57,9 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
                 )
             )
             for name, value in proposed_values(proposal).items():
-                after = _("removed") if value is None else value_shown(name, value)
-                say_row(f"        {field_shown(name)}: {after}")
-    tell_masked(rows)
+                after = _("removed") if value is None else format_field_value(name, value)
+                say_row(f"        {format_field_name(name)}: {after}")
+    print_masked_notice(rows)
     if rows:
         note(_("settle with: hamkor conflicts ID --take FIELD=NUMBER; answer a proposal with: hamkor accept PROPOSAL"))
     else:

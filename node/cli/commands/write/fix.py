@@ -11,12 +11,12 @@ from node.app.core.interaction import agreed, can_ask
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.core.typed_text import keep_unsigned, kept_until_signed, unsigned
-from node.app.forms.amounts import leaps_are_meant
+from node.app.forms.amounts import confirm_large_changes
 from node.app.forms.fields import amended_fields
 from node.app.forms.normalize import fit
 from node.app.forms.questions import questions_of
-from node.app.records.correct import correct_record, current_answers, differences, show_changes
-from node.app.records.write import Target, shown_target, tell_readers
+from node.app.records.correct import changed_fields, correct_record, current_answers, show_changes
+from node.app.records.write import Target, shown_target, warn_of_plain_step
 from node.cli.commands.write.amend import amend
 from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.terminal.output import note
@@ -74,8 +74,8 @@ def _fix_by_questions(session: Session, target: Target) -> WriteResult:
 def _confirm_unsent(session: Session, target: Target, changed: Mapping[str, Value]) -> bool:
     """Show a correction that was not signed the last time, and return whether the officer wants to send it now."""
     show_changes(target, changed)
-    tell_readers(session, target)
-    return agreed(_("This correction was not sent. Send it now?")) and leaps_are_meant(target.values, changed)
+    warn_of_plain_step(session, target)
+    return agreed(_("This correction was not sent. Send it now?")) and confirm_large_changes(target.values, changed)
 
 
 def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> dict[str, Value]:
@@ -150,20 +150,20 @@ def _ask_changes(session: Session, target: Target) -> dict[str, Value]:
     answers = current_answers(type_name, current_fields, questions)
 
     def show_pending_changes() -> None:
-        if pending := differences(current_fields, answers.fields(questions)):
+        if pending := changed_fields(current_fields, answers.fields(questions)):
             show_changes(target, pending)
         else:
             note(_("Type the number of the line that you want to correct. The earlier text stays in the history."))
         note(_("Attached files stay."))
-        tell_readers(session, target)
+        warn_of_plain_step(session, target)
 
     try:
         review(session, questions, answers, show_pending_changes, is_new=False)
-        while not leaps_are_meant(current_fields, answers.fields(questions)):
+        while not confirm_large_changes(current_fields, answers.fields(questions)):
             review(session, questions, answers, show_pending_changes, is_new=False)
     except (KeyboardInterrupt, EOFError):
-        pending = differences(current_fields, answers.fields(questions))
+        pending = changed_fields(current_fields, answers.fields(questions))
         with kept_until_signed(session, target.record.hex(), pending, secret=target.is_secret or not pending):
             note("")
             raise KeyboardInterrupt from None
-    return differences(current_fields, answers.fields(questions))
+    return changed_fields(current_fields, answers.fields(questions))

@@ -13,20 +13,20 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.fields import parse_fields
 from node.app.forms.normalize import fill_record
-from node.app.forms.questions import Answers, Question, photo_of, questions_of, told
-from node.app.records.drafts import drafts_of, drop, keep
+from node.app.forms.questions import Answers, Question, photo_of, questions_of, summarize_answers
+from node.app.records.drafts import drop, keep, list_drafts
 from node.app.records.write import check_named_fields
 from node.app.submission.readers import choose_readers, complete_readers, describe_readers
 from node.app.submission.submit import FormFile, SubmittedRecord, check_form, submit_fields, submit_form
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
 from node.cli.parsing.options import add_hit, add_readers
-from node.cli.terminal.output import alarm, note, room
+from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.views.form_summary import show_summary
 from node.cli.views.questionnaire import fill_in, review
 from node.cli.views.written import print_written
 from node.system.clock import wall_ms
-from node.text.formatting import short_ids, when
-from node.text.i18n import _, spoken
+from node.text.formatting import shorten_ids, when
+from node.text.i18n import _, translate
 from node.text.labels import type_label
 from protocol.schema import record_problems, type_names
 
@@ -63,9 +63,11 @@ def declare(parser: Parser) -> None:
 
 def _resume_draft(session: Session, questions: Sequence[Question], *, type_: str) -> Answers | None:
     """Offer the unsent drafts of this type, the latest first. Return the one that the officer continues, or None."""
-    for answers in drafts_of(session, type_):
+    for answers in list_drafts(session, type_):
         _print_wrapped(
-            _("Not sent, from {time}: {text}").format(time=when(answers.began_ms), text=told(answers, questions) or "-")
+            _("Not sent, from {time}: {text}").format(
+                time=when(answers.began_ms), text=summarize_answers(answers, questions) or "-"
+            )
         )
         if agreed(_("Go on with it?")):
             return answers
@@ -74,7 +76,7 @@ def _resume_draft(session: Session, questions: Sequence[Question], *, type_: str
     return None
 
 
-def chosen_type(type_name: str | None, fields: list[str]) -> tuple[str, list[str]]:
+def choose_type(type_name: str | None, fields: list[str]) -> tuple[str, list[str]]:
     """Return (type, fields) of a command line. At a terminal, ask for the type if it is missing."""
     if type_name is not None and "=" in type_name and can_ask():
         fields, type_name = [type_name, *fields], None
@@ -89,7 +91,7 @@ def new(
 ) -> int | WriteResult:
     """Write a record through its form, for `new` and `seizure`. If the command line is complete, nothing is asked."""
     owner, now_ms = session.key[1], wall_ms()
-    type_, fields = chosen_type(type_, fields)
+    type_, fields = choose_type(type_, fields)
     typed_fields = parse_fields(fields)
     filled = fill_record(type_, typed_fields, owner, now_ms)
     if not can_ask() or (typed_fields and not record_problems(type_, filled)):
@@ -154,12 +156,12 @@ def _review_until_valid(session: Session, questions: Sequence[Question], answers
         try:
             return check_form(answers)
         except UsageError as error:
-            alarm(spoken(error.told))
+            alarm(translate(error.told))
 
 
 def _print_wrapped(text: str) -> None:
     """Print a text on standard error, with short ids and wrapped to the terminal's width."""
-    for part in wrap(short_ids(text), room()):
+    for part in wrap(shorten_ids(text), terminal_width()):
         note(part)
 
 
@@ -176,7 +178,7 @@ def _submit_with_retries(
         try:
             return submit_form(session, questions, answers, readers=readers, files=_to_form_files(answers.photos()))
         except KeyFileError as error:  # a mistyped passphrase, most of the time
-            alarm(spoken(error.told))
+            alarm(translate(error.told))
             if not agreed(_("Once more?")):
                 raise KeyboardInterrupt from None
         except HamkorError:

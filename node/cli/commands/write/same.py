@@ -23,7 +23,7 @@ def declare(parser: Parser) -> None:
 def same(session: Session, *, id_: str | None, other: str | None, remove: bool, no: bool = False) -> int | WriteResult:
     """Answer for the two seizures that are named, or go through all open pairs. Exits with 1 if there are none."""
     if id_ and other:
-        return links.same(session, id_=id_, other=other, remove=remove, no=no)
+        return links.declare_same_seizure(session, id_=id_, other=other, remove=remove, no=no)
     if id_ or remove or no:
         raise UsageError("name both seizures: hamkor same ID ID")
     answer = links.find_open_pairs(session)

@@ -11,7 +11,7 @@ from keys.errors import UsageError
 from ledger.search.language.moments import span
 from ledger.search.query import parse_query
 from node.cli.run import _with_hours
-from node.cli.terminal.output import tell_zone
+from node.cli.terminal.output import print_zone_note
 from node.reports.html import when_of
 from node.text.formatting import moment, when
 from protocol.zone import ZONE_NAME
@@ -80,13 +80,13 @@ def test_the_hour_after_a_day_belongs_to_it() -> None:
 @pytest.mark.usefixtures("far_away")
 def test_where_the_clock_on_the_wall_differs_the_zone_is_named(capsys: pytest.CaptureFixture[str]) -> None:
     assert when(NOW) == "2026-03-14 19:53"
-    tell_zone()
+    print_zone_note()
     assert ZONE_NAME in capsys.readouterr().err
-    tell_zone()  # nothing was shown since
+    print_zone_note()  # nothing was shown since
     assert not capsys.readouterr().err
 
 
 def test_where_it_does_not_nothing_is_said(capsys: pytest.CaptureFixture[str]) -> None:
     when(NOW)
-    tell_zone()
+    print_zone_note()
     assert not capsys.readouterr().err

@@ -3,7 +3,7 @@
 import pytest
 
 from ledger.search.language.date_words import date_parts
-from node.app.forms.split_answers import items_in, people_in, plate_and_words, plates_in
+from node.app.forms.split_answers import split_items, split_people, split_plate_and_words, split_plates
 
 
 @pytest.mark.parametrize("text", [
@@ -11,7 +11,7 @@ from node.app.forms.split_answers import items_in, people_in, plate_and_words, p
     "Qodirov Aziz, born 05.03.1991", "Aliyev Vali, haydovchi", "aliyev vali, 1990 yilda tug'ilgan", "Sherzod, Normatov",
 ])  # fmt: skip
 def test_one_person_is_not_asked_about(text):
-    assert people_in(text, lambda *asked: pytest.fail(str(asked))) == [text]
+    assert split_people(text, lambda *asked: pytest.fail(str(asked))) == [text]
 
 
 @pytest.mark.parametrize(("between", "people"), [
@@ -21,7 +21,7 @@ def test_one_person_is_not_asked_about(text):
 ])  # fmt: skip
 def test_the_officer_says_whether_it_is_several_people(between, people):
     text = between.join(people)
-    assert (people_in(text, lambda *_: 0), people_in(text, lambda *_: 1)) == ([text], people)
+    assert (split_people(text, lambda *_: 0), split_people(text, lambda *_: 1)) == ([text], people)
 
 
 @pytest.mark.parametrize(("between", "items"), [
@@ -31,7 +31,7 @@ def test_the_officer_says_whether_it_is_several_people(between, people):
     ("", ["heroin 2 kg, in 3 packages"]), ("", ["geroin va gashish 2 kg"]), ("", ["geroin 2 kg, gashish"]),
 ])  # fmt: skip
 def test_drugs_are_split_only_where_each_is_whole(between, items):
-    assert items_in(between.join(items)) == items
+    assert split_items(between.join(items)) == items
 
 
 @pytest.mark.parametrize(("text", "vehicles"), [
@@ -40,7 +40,7 @@ def test_drugs_are_split_only_where_each_is_whole(between, items):
     ("01A777BC MAN 01B204CA", [("01A777BC MAN 01B204CA", "")]),
 ])  # fmt: skip
 def test_plates_and_the_words_beside_them(text, vehicles):
-    assert [plate_and_words(part) for part in plates_in(text)] == vehicles
+    assert [split_plate_and_words(part) for part in split_plates(text)] == vehicles
 
 
 @pytest.mark.parametrize(("text", "clocks"), [

@@ -10,14 +10,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from keys.errors import UsageError
-from ledger.search.best_fit import best_fits
+from ledger.search.best_fit import find_partial_matches
 from ledger.search.index import Hit
 from ledger.search.language.moments import span, typed_moments
-from ledger.search.language.periods import period
+from ledger.search.language.periods import parse_period
 from ledger.search.query import parse_query, with_period
 from node.app.core.interaction import choose
 from node.app.forms.normalize import fill_record, fill_step
-from node.app.forms.parse_values import checked_item, item_of, place_of, plate_of, time_of
+from node.app.forms.parse_values import item_of, parse_item_with_checks, place_of, plate_of, time_of
 from node.cli.terminal.prompter import TerminalPrompter
 from node.text import i18n
 from node.text.labels import amount_text
@@ -103,20 +103,20 @@ def test_figures_are_asked_for_by_a_period_alone():
     ],
 )
 def test_a_period_is_read_as_people_say_it(first, last, texts):
-    read = {text: tuple(map(str, period(text, NOW) or ())) for text in texts.split("|")}
+    read = {text: tuple(map(str, parse_period(text, NOW) or ())) for text in texts.split("|")}
     assert read == dict.fromkeys(read, (first, last))
 
 
 @pytest.mark.parametrize("text", ["", "month", "с 15 по 1 декабря", "31 ноября", "01/02/2026", "Q3 0000", "25 год"])
 def test_what_is_no_clear_period_is_none(text):
-    assert period(text, NOW) is None
+    assert parse_period(text, NOW) is None
 
 
 def test_no_jumble_of_the_words_of_periods_gives_one_that_ends_before_it_begins():
     text = "с по - dan 1 31 0001-01 9999-12 2025 31.12.9999 29 февраля last 99 years q1 вчера завтра ² ١٢"
     words = text.split()
     random = Random(1)
-    periods = [period(" ".join(random.choices(words, k=random.randint(1, 4))), NOW) for _ in range(1000)]
+    periods = [parse_period(" ".join(random.choices(words, k=random.randint(1, 4))), NOW) for _ in range(1000)]
     assert {days[0] <= days[1] for days in periods if days} == {True}
 
 
@@ -124,7 +124,8 @@ def test_no_jumble_of_the_words_of_periods_gives_one_that_ends_before_it_begins(
     ("read", "text"),
     [
         (lambda text, choose: time_of(text, NOW, choose, or_day=True), "05.12"), (place_of, "граница с Афганистаном"),
-        (item_of, "марихуана 2 стакана"), (item_of, "geroin 2,350 g kukun"), (checked_item, "geroin 2350 kg kukun"),
+        (item_of, "марихуана 2 стакана"), (item_of, "geroin 2,350 g kukun"),
+        (parse_item_with_checks, "geroin 2350 kg kukun"),
     ],
 )  # fmt: skip
 def test_enter_takes_nothing_where_nothing_is_likeliest(read, text, monkeypatch):
@@ -192,7 +193,7 @@ def test_any_text_is_read_or_refused(text):
     with suppress(UsageError):
         span("since", text, NOW)
     with suppress(UsageError):
-        checked_item(text, lambda *_: 0)
+        parse_item_with_checks(text, lambda *_: 0)
     with suppress(UsageError):
         seizure(items=[ITEM | {"amount": text}], vehicles=text)
     try:
@@ -214,7 +215,9 @@ def nearest(text):
         return [Hit(at, bytes([at])) for at in INDEX.matching(query)][:most]
 
     query = parse_query(text, NOW)
-    return [(fit.hit.arrival, " ".join(fit.words)) for fit in best_fits(text, query, find(query, 9), 9, find)]
+    return [
+        (fit.hit.arrival, " ".join(fit.words)) for fit in find_partial_matches(text, query, find(query, 9), 9, find)
+    ]
 
 
 @pytest.mark.parametrize(

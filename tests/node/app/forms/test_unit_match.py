@@ -32,12 +32,12 @@ def names(**network):
     ],
 )  # fmt: skip
 def test_unit_is_taken_only_where_one_fits(typed, units):
-    assert names().certain(typed) == units.split()
+    assert names().match_exactly(typed) == units.split()
 
 
 def test_title_in_another_language_fits_and_two_units_of_an_agency_are_not_guessed():
-    assert names(agencies={"scc": "Таможенный комитет"}).certain("customs") == ["scc-hq"]
-    assert names(units=UNITS | {"scc-termiz": ""}).certain("customs") == []
+    assert names(agencies={"scc": "Таможенный комитет"}).match_exactly("customs") == ["scc-hq"]
+    assert names(units=UNITS | {"scc-termiz": ""}).match_exactly("customs") == []
 
 
 def test_what_is_not_certain_is_chosen_or_typed_again(monkeypatch):

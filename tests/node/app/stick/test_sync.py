@@ -23,7 +23,7 @@ from node.home import open_home
 from protocol.acts import Certify, Revoke, encode_act
 from protocol.body import encode_address
 from protocol.stick import PartKind, StickWriter
-from protocol.stick_word import Word, encode_word, pack_heads, pack_words, read_word, word_signature
+from protocol.stick_word import Word, encode_word, pack_heads, pack_words, read_word, sign_word
 from tests.support.cluster import seeded
 from tests.support.sealed_town import Town, town  # noqa: F401
 from tests.support.stick_alert import ALERT
@@ -262,7 +262,7 @@ def test_nobody_speaks_for_another_node(ring: Round) -> None:
     [last] = ring.write(0)
     network_id, heads = network_of(ring), pack_heads({ring.cluster.officers[0].public: (1, last[:8])})
     raw = encode_word(Word(ring.nodes[1].key.public, 2**50, 0, 0, heads))
-    forged = read_word(word_signature(ring.nodes[2].key, network_id, sha256(raw).digest()) + raw)
+    forged = read_word(sign_word(ring.nodes[2].key, network_id, sha256(raw).digest()) + raw)
     with (ring.stick / "0123456789abcdef.bin").open("wb") as file:
         writer = StickWriter(file.write, network_id, [ring.nodes[0].key.public], Random(1).randbytes)
         writer.add(99, b"of a newer program")

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from node.app.forms.regions import regions_named
+from node.app.forms.regions import find_regions
 from tests.support.sealed_town import Person, Town, prompted, town  # noqa: F401
 
 HEAD = "No;Date;Place;Substance;Weight, g;Whose\n"
@@ -48,7 +48,7 @@ def written(office: Town, field: str) -> dict[str, object]:
     ("граница с Афганистаном", []), ("г. Термез, ул. Навои 5", ["UZ-SU"]), ("трасса Ташкент - Термез, 45 км", []),
 ])  # fmt: skip
 def test_the_region_of_a_place(place: str, regions: list[str]) -> None:
-    assert regions_named(place) == regions
+    assert find_regions(place) == regions
 
 
 def test_without_a_terminal_no_region_is_guessed(town: Town) -> None:  # noqa: F811

@@ -238,12 +238,12 @@ STOPPED = f"""
 import os, signal, sys
 import node.cli.commands.audit.audit as auditor
 from node.cli import main
-told = auditor._Work._tell
+told = auditor._AuditRun._show_progress
 def tell(work, entries, part):
     told(work, entries, part)
     if entries > 2000:
         os.kill(os.getpid(), {int(signal.SIGINT)})
-auditor._Work._tell = tell
+auditor._AuditRun._show_progress = tell
 sys.exit(main())
 """
 

@@ -13,7 +13,7 @@ from keys.keyfile import load_key_file
 from node.app.reading import delivery as sending
 from node.cli import main
 from node.client import open_node
-from node.client.delivery import delivery
+from node.client.delivery import await_delivery
 from tests.support.cluster import HANGS_S, until
 from tests.support.office import Office
 from tests.support.terminal import Terminal
@@ -34,7 +34,9 @@ def office(tmp_path_factory):
 @pytest.fixture
 def sit(office, monkeypatch):
     """Runs a command of officer N at node N on a terminal; gives the screen as one line. typed None: by `input`."""
-    monkeypatch.setattr(sending, "delivery", lambda node, id_, units, wait_s: delivery(node, id_, units, wait_s * 30))
+    monkeypatch.setattr(
+        sending, "await_delivery", lambda node, id_, units, wait_s: await_delivery(node, id_, units, wait_s * 30)
+    )
     monkeypatch.setenv("COLUMNS", "80")
     monkeypatch.setenv("LINES", "40")
 
@@ -100,7 +102,7 @@ def test_sent_is_said_only_when_another_node_holds_it(sit, office):
     try:
         entry = bytes.fromhex(office.write(0, "add", "case", "title=x", by=0))
         with open_node(office.nodes[0].home) as node:
-            assert delivery(node, entry, wait_s=0.3).text.startswith("NOT CONFIRMED")
+            assert await_delivery(node, entry, wait_s=0.3).text.startswith("NOT CONFIRMED")
     finally:
         office.nodes[1].process.send_signal(signal.SIGCONT)
 
