@@ -5,11 +5,12 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 from shutil import get_terminal_size
-from typing import Any, Final, NoReturn, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeAlias
 
-from node.app.core.interaction import can_ask
-from node.app.core.results import WriteResult
 from node.text.i18n import LANGUAGES, _
+
+if TYPE_CHECKING:
+    from node.app.core.results import WriteResult
 
 Commands: TypeAlias = "argparse._SubParsersAction[Parser]"  # noqa: SLF001  # it has no other name
 
@@ -52,7 +53,7 @@ class Parser(argparse.ArgumentParser):
 
     def error(self, message: str, typed: str = "") -> NoReturn:
         """Print one sentence and exit with 2. `typed` is the subcommand that was meant, if this parser has any."""
-        if message.endswith(_COMMAND) and can_ask():
+        if message.endswith(_COMMAND) and _can_ask():
             self.exit(2, self._list_subcommands())
         if message.endswith(_COMMAND):  # then say which there are
             groups = (action.choices for action in self._actions if action.metavar == _COMMAND and action.choices)
@@ -81,7 +82,7 @@ def add_parser(commands: Commands, name: str, summary: str) -> Parser:
     return commands.add_parser(name, help=summary, description=summary[0].upper() + summary[1:] + ".")
 
 
-Runner: TypeAlias = Callable[..., int | WriteResult]  # returns an exit status, or what it wrote
+Runner: TypeAlias = Callable[..., "int | WriteResult"]  # returns an exit status, or what it wrote
 
 
 def runs(parser: Parser, run: Runner | str, example: str, *, printing: bool = True) -> None:
@@ -131,7 +132,7 @@ def list_of(
 
 def add_text(parser: argparse.ArgumentParser, name: str, metavar: str = "TEXT", text: str | None = None) -> None:
     """Add a positional text. At a terminal it may be left out, and the command then asks for it."""
-    nargs = "*" if can_ask() else "+"
+    nargs = "*" if _can_ask() else "+"
     list_of(parser, name, str, metavar, nargs=nargs, text=text or _("without it, it is asked for"))
 
 
@@ -203,7 +204,7 @@ def add_id(parser: argparse.ArgumentParser, name: str = "id") -> None:
 
 def add_id_or_choice(parser: argparse.ArgumentParser) -> None:
     """Add a record's id, which may be left out at a terminal: the command then offers the records that fit."""
-    parser.add_argument("id", nargs="?" if can_ask() else None, help=_("the first digits of its id"))
+    parser.add_argument("id", nargs="?" if _can_ask() else None, help=_("the first digits of its id"))
 
 
 def add_more_fields(parser: argparse.ArgumentParser) -> None:
@@ -227,3 +228,9 @@ def add_agency_key(parser: argparse.ArgumentParser, text: str) -> None:
     parser.add_argument("--key", metavar="FILE", type=Path, required=True, help=text)
     parser.add_argument("--yes", action="store_true", help=_("do not ask whether to sign"))
     add_signing(parser)
+
+
+def _can_ask() -> bool:
+    from node.app.core.interaction import can_ask  # imported late: `hamkor --help` does not need it
+
+    return can_ask()

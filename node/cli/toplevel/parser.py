@@ -10,7 +10,6 @@ from pathlib import Path
 from keys.errors import LocalError, UsageError
 from node.cli.parsing.arguments import Commands, Parser, add_parser
 from node.cli.parsing.table import COMMANDS
-from node.cli.terminal.prompter import use_terminal
 from node.cli.toplevel.errors import Chosen, Front, alone
 from node.cli.toplevel.version_option import PrintVersion
 from node.text.dashes import dashed_words
@@ -91,7 +90,10 @@ def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
 
     Unless `whole` is set, only the command that `words` names gets a real parser.
     """
-    use_terminal()  # here, because some arguments are optional only if a person can be asked for them
+    if [*words] not in (["--help"], ["-h"]):  # the first page of help asks nothing, and starts faster without this
+        from node.cli.terminal.prompter import use_terminal
+
+        use_terminal()  # here, because some arguments are optional only if a person can be asked for them
     parser = Front(prog="hamkor")
     parser.register("action", "parsers", Chosen)
     parser.add_argument(
