@@ -10,7 +10,7 @@ from dataclasses import replace
 from keys.signing import PublicKey
 from ledger.proof.acts import ProofActs
 from ledger.proof.verdict import Proved, Verdict, Witness
-from ledger.records.document import FILE, LINK, TAG, Document, Operation, SlotValue, fold
+from ledger.records.document import FIELD, FILE, LINK, TAG, Document, Operation, SlotValue, fold
 from ledger.records.view import described, plain, plain_map, replacing, slot_name, summary
 from protocol.body import Record, parse_record, parse_step, time_of
 from protocol.charter import Charter
@@ -143,17 +143,29 @@ def _name_agency(acts: ProofActs, first_root: PublicKey) -> str:
 
 
 def _describe_fields(acts: ProofActs, document: Document) -> list[Value]:
-    """Return a row for each current field, with all its values and the author and time of each."""
+    """Return a row for each current field, with all its values and the author and time of each.
+
+    For a merged field, "merged_from" has the values as they were signed, and "values" has their merge. Unless it is in
+    conflict, the merge bears the author and time of the latest of them.
+    """
+    merged_values = {name: value for merged in document.merged.values() for name, value in merged.fields().items()}
+    conflicts = document.conflicts()
+    rows: list[Value] = []
+    for name, values in document.standing(FIELD):
+        row: dict[str, Value] = {"field": name, "values": _describe_values(acts, values)}
+        if name in merged_values:
+            latest = max(values, key=lambda slot_value: slot_value.time_ms)
+            merge = conflicts.get(name) or [latest._replace(value=merged_values[name])]
+            row |= {"values": _describe_values(acts, merge), "merged_from": row["values"]}
+        rows.append(row)
+    return rows
+
+
+def _describe_values(acts: ProofActs, values: Sequence[SlotValue]) -> list[Value]:
     return [
-        {
-            "field": name,
-            "values": [
-                _describe_key(acts, slot_value.author)
-                | {"time_ms": slot_value.time_ms, "value": plain(slot_value.value), "entry": slot_value.op.hex()}
-                for slot_value in values
-            ],
-        }
-        for name, values in document.standing("f:")
+        _describe_key(acts, slot_value.author)
+        | {"time_ms": slot_value.time_ms, "value": plain(slot_value.value), "entry": slot_value.op.hex()}
+        for slot_value in values
     ]
 
 

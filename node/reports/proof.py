@@ -71,7 +71,10 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
 def _handling_mark(view: Mapping[str, Any], _: Translate) -> str:
     """Return the page's handling mark: the strictest among the values of the record's handling field."""
     handling_values = [
-        version["value"] for field in view["fields"] if field["field"] == "handling" for version in field["values"]
+        version["value"]
+        for field in view["fields"]
+        if field["field"] == "handling"
+        for version in field.get("merged_from", field["values"])
     ]
     return marked_words(handling_level(*handling_values), sealed=bool(view.get("sealed")), translate=_)
 
@@ -209,6 +212,12 @@ def _quote_for_shell(file: str) -> str:
     return file if file.replace("-", "").replace("_", "").replace(".", "").isalnum() else f"'{file}'"
 
 
+def value_authors(field: Mapping[str, Any], version: Mapping[str, Any], _: Translate) -> str:
+    """Return who wrote one value of a field. A value that merges several officers' changes names them all."""
+    sources = field.get("merged_from", [version]) if len(field["values"]) == 1 else [version]
+    return "; ".join(dict.fromkeys(who(source, _) for source in sources))
+
+
 def _fields_table(view: Mapping[str, Any], _: Translate) -> str:
     """Return a table of the record's fields, with notes on conflicts, proposals, tags, files and links."""
     rows = []
@@ -217,11 +226,17 @@ def _fields_table(view: Mapping[str, Any], _: Translate) -> str:
         name = field["field"]
         for version in field["values"]:
             value = _("removed") if version["value"] is None else page_lines(name, version["value"])
-            rows.append((escaped(label(name)), escaped(value), escaped(who(version, _)), when_of(version["time_ms"])))
+            authors = value_authors(field, version, _)
+            rows.append((escaped(label(name)), escaped(value), escaped(authors), when_of(version["time_ms"])))
     notes = [
         _("The field {field} is in conflict: it has several values.").format(field=label(field["field"]))
         for field in view["fields"]
         if len(field["values"]) > 1
+    ]
+    notes += [
+        _("The field {field} combines changes that were made independently.").format(field=label(field["field"]))
+        for field in view["fields"]
+        if "merged_from" in field and not field["field"].endswith("_as_written")
     ]
     if view["proposals"]:
         message = _("changes that another agency proposed and nobody answered: {count}")

@@ -1,6 +1,5 @@
 """The records among the vectors say what the hand-written cases expect, in whatever order the steps come."""
 
-import json
 from random import Random
 from typing import Any
 
@@ -8,6 +7,7 @@ import pytest
 
 from ledger.records.document import FIELD, FILE, LINK, RETRACTED, REVIEWED, TAG, fold
 from ledger.search.reviews import stated_ms
+from protocol.codec import encode
 from tests.conformance.bundles import imported, name_of, valid
 from tests.support.vector_operations import operation
 
@@ -23,9 +23,16 @@ def test_what_a_record_says(case: dict[str, Any]) -> None:
         Random(seed).shuffle(steps)
         found = fold(created, steps)
         values = {name: [said.value for said in values] for name, values in found.standing(FIELD)}
-        assert {name: sorted(map(json.dumps, said)) for name, said in values.items()} == {
-            name: sorted(map(json.dumps, said)) for name, said in case["fields"].items()
+        assert {name: sorted(map(encode, said)) for name, said in values.items()} == {
+            name: sorted(map(encode, said)) for name, said in case["fields"].items()
         }
+        assert sorted(found.merged) == case.get("merged", [])
+        assert {name: found.fields().get(name) for name in case.get("current", {})} == case.get("current", {})
+        assert {
+            name: [option.value for option in options]
+            for merged in found.merged.values()
+            for name, options in merged.conflicts().items()
+        } == case.get("element_conflicts", {})
         assert sorted(found.members(TAG)) == case["tags"]
         assert [slot.split(":", 1) for slot in sorted(found.members(LINK))] == case["links"]
         assert sorted(found.members(FILE)) == case["files"]

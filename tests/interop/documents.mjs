@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readBody } from "./bodies.mjs";
 import { attempt, encode, hex, isInt, isMap, isText } from "./codec.mjs";
+import { mergeOf } from "./merge.mjs";
 
 const DAY = 86_400_000;
 const MONTH = 30.4375 * DAY;
@@ -78,6 +79,10 @@ class Document {
     this.leftOut = all.length - taken.length;
     this.proposals = this.proposals.filter((id) => taken.some((op) => op.id === id));
     this.standing = standingOf(of(taken, said));
+    this.history = new Map(all.map((op) => [op.id, {
+      named: op.saw.filter((id) => id !== creation.id && !(op.step === "accept" && id === op.fields.proposal)),
+      sets: new Map(of([op], said).filter(({ kind }) => kind === "field").map(({ name, value }) => [name, value])),
+    }]));
   }
 
   /** The values that stand in the slots of a kind, or in one of them, ascending by their operations' ids. */
@@ -85,8 +90,15 @@ class Document {
     return this.standing.filter((one) => one.kind === kind && (name === undefined || one.name === name));
   }
 
+  /** The merge of a field's different values (10.1.1), or null. */
+  merge(name) {
+    return mergeOf(name, this.values("field", name).map(({ op }) => op.id), this.history, this.id);
+  }
+
   field(name) {
-    return this.values("field", name)[0]?.value ?? undefined;
+    const items = name === "items_as_written" && this.merge("items");
+    if (items) return items.words ?? undefined;
+    return (this.merge(name) ?? this.values("field", name)[0])?.value ?? undefined;
   }
 
   /** [id, agency] for each link of that relation, and each agency that says so. */

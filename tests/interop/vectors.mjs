@@ -157,6 +157,9 @@ function readDocument(ledger, { name, hex: _, record, ...expected }) {
     fields: Object.fromEntries(names("field").map((field) => [field, values("field", field).sort(byJson)])),
     tags: names("tag"), links: names("link").map((link) => link.split(" ")), files: names("file"),
     retracted: values("retracted"), proposals: document.proposals,
+    current: Object.fromEntries(Object.keys(expected.current ?? {}).map((field) => [field, document.field(field) ?? null])),
+    element_conflicts: Object.assign({}, ...names("field").map((field) => document.merge(field)?.conflicts)),
+    merged: names("field").filter((field) => document.merge(field)),
     reviewed: values("reviewed").map((said) => said.review_at).sort(), review_ms: statedReview(document),
   };
   for (const [slot, value] of Object.entries(expected)) check(sorted(found[slot]) === sorted(value), `${slot}: ${sorted(found[slot])}`);

@@ -39,6 +39,7 @@ import os
 import sqlite3
 from collections.abc import Iterable, Iterator
 from contextlib import closing, contextmanager, suppress
+from functools import partial
 from hashlib import sha256
 from pathlib import Path
 from shutil import disk_usage
@@ -78,7 +79,7 @@ from ledger.search.sqlite.sqlite_index import Search
 from protocol.body import parse_record
 from protocol.entry import EntryId
 
-SCHEMA_VERSION: Final = 19
+SCHEMA_VERSION: Final = 20
 _BATCH_BYTES_MAX: Final = 16 * 1024 * 1024  # of bodies that one call of `catch_up` holds in memory
 _RESERVED_BYTES: Final = 256 * 1024 * 1024  # of the disk, for everything but the index; at most an eighth of it
 _DISK_BYTES_PER_BYTE: Final = 2  # at most, for each byte of a body: once in SQLite's log, and once in its file
@@ -524,6 +525,7 @@ class _StepApplier:
     def _store_all(self) -> None:
         """Write all cached documents to the index, and empty the cache."""
         for arrival, type_name, document in self._documents.values():
+            document.merge(partial(self._read_operation_on, document.record))
             _store(self._db, self._ledger, arrival, type_name, document, self._voices)
         self._documents.clear()
 
@@ -536,6 +538,16 @@ class _StepApplier:
             return operation(self._ledger, entry)
         except FormatError:
             return None  # it was readable when it arrived
+
+    def _read_operation_on(self, record: EntryId, entry_id: EntryId) -> Operation | None:
+        """Return a record's creation or one of its indexed steps, or None if the entry is neither or does not count."""
+        entry = self._ledger.entry(entry_id)
+        if entry is None:
+            return None
+        sql = "SELECT record FROM steps JOIN authors ON number = author WHERE key = ? AND seq = ? AND id = ?"
+        if entry_id != record and self._db.execute(sql, (entry.key, entry.seq, entry_id)).fetchone() != (record,):
+            return None
+        return self._read_operation(entry_id)
 
     def _find_referring_steps(self, step: Arriving) -> Iterator[Operation]:
         """Yield, lazily, the steps on the same record that arrived earlier and have this one in their `refs`."""

@@ -3,59 +3,21 @@
 The expected values are written out here, slot by slot, not computed.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from datetime import datetime, timedelta, timezone
 
-from protocol.body import encode_record, encode_step
-from protocol.entry import Entry, EntryId
-from sim.vectors.fixtures.ledger import Script
+from protocol.entry import EntryId
+from sim.vectors.fixtures.document_story import DocumentStory
 from sim.vectors.fixtures.vector_cast import Case, filler
+from sim.vectors.rules.merge import merge_cases
 
 OTHER = filler("another record").hex()
 CHUNKS = filler("a list of chunks").hex()
 
 
-class _DocumentStory(Script):
-    """One record by officer one, and steps on it by the officers one and two of mia and three of scc."""
-
-    def __init__(self, fields: dict[str, object]) -> None:
-        super().__init__()
-        self.certify("mia", "officer one", "officer", "mia")
-        self.certify("mia", "officer two", "officer", "mia")
-        self.certify("scc", "officer three", "officer", "scc")
-        self.record = self.write("officer one", "record", encode_record("seizure", fields)).id
-
-    def step(self, number: str, name: str, fields: dict[str, object], saw: Sequence[Entry | EntryId] = ()) -> Entry:
-        """Write a step by officer `number` ("one", "two" or "three"), whose refs name the steps in `saw`."""
-        refs = [earlier.id if isinstance(earlier, Entry) else earlier for earlier in saw]
-        return self.write(f"officer {number}", "step", encode_step(self.record, name, fields), [self.record, *refs])
-
-    def amend(self, number: str, place: object, saw: Sequence[Entry | EntryId] = ()) -> Entry:
-        """Write a step by officer `number` that sets the field `place`."""
-        return self.step(number, "amend", {"set": {"place": place}}, saw)
-
-    def state_case(
-        self, name: str, proposals: Sequence[Entry] = (), counts: dict[str, int] | None = None, **slots: object
-    ) -> Case:
-        """Return a case that states the record's slots and open proposals after the steps so far.
-
-        `slots` may give `fields` ({name: [value, ...]}), `tags`, `links`, `files` and `retracted`. By default the place
-        is Denov and the others are empty. `counts` gives the size of each log that does not count in full.
-        """
-        expected = {"fields": {"place": ["Denov"]}, "tags": [], "links": [], "files": [], "retracted": []} | slots
-        case = self.case(name, counts or {}, {})
-        return {
-            "name": name,
-            "hex": case["hex"],
-            "record": self.record.hex(),
-            **expected,
-            "proposals": sorted(proposal.id.hex() for proposal in proposals),
-        }
-
-
 def _make_amendment_cases() -> Iterator[Case]:
     """Yield cases in which amendments replace or conflict with one another."""
-    story = _DocumentStory({"place": "Denov"})
+    story = DocumentStory({"place": "Denov"})
     first = story.amend("one", "Termiz")
     yield story.state_case("an amendment takes the place of what it saw", fields={"place": ["Termiz"]})
     second = story.amend("two", "Boysun")
@@ -67,15 +29,15 @@ def _make_amendment_cases() -> Iterator[Case]:
     story.amend("one", None, [third])
     yield story.state_case("a removal stands as nil", fields={"place": ["Sherobod", None]})
 
-    story = _DocumentStory({"place": "Denov"})
+    story = DocumentStory({"place": "Denov"})
     story.amend("one", "Termiz", [EntryId(filler("never came"))])
     yield story.state_case("an id that is not here was seen and says nothing", fields={"place": ["Termiz"]})
 
-    story, tags = _DocumentStory({"place": "Denov"}), [f"{number:03}" for number in range(501)]
+    story, tags = DocumentStory({"place": "Denov"}), [f"{number:03}" for number in range(501)]
     story.step("one", "tag", {"add": tags[::-1]})
     yield story.state_case("an operation changes its first 500 slots", tags=tags[1:])
 
-    story = _DocumentStory({"place": "Denov"})
+    story = DocumentStory({"place": "Denov"})
     story.step("one", "comment", {"text": "ok"})
     story.step("one", "amend", {"set": "nonsense"})
     story.step("one", "dance", {"set": {"place": "x"}})
@@ -84,7 +46,7 @@ def _make_amendment_cases() -> Iterator[Case]:
 
 def _make_proposal_cases() -> Iterator[Case]:
     """Yield cases in which another agency's step is a proposal that the originator accepts or declines."""
-    story = _DocumentStory({"place": "Denov"})
+    story = DocumentStory({"place": "Denov"})
     proposal = story.amend("three", "Termiz")
     yield story.state_case("another agency's amendment is a proposal", [proposal])
     story.step("three", "accept", {"proposal": proposal.id.hex(), "set": {"place": "Termiz"}}, [proposal])
@@ -94,12 +56,12 @@ def _make_proposal_cases() -> Iterator[Case]:
     story.step("two", "accept", {"proposal": proposal.id.hex(), "set": {"place": "Termiz"}}, [proposal])
     yield story.state_case("the originator accepts", fields={"place": ["Termiz"]})
 
-    story = _DocumentStory({"place": "Denov"})
+    story = DocumentStory({"place": "Denov"})
     proposal = story.amend("three", "Termiz")
     story.step("one", "decline", {"proposal": proposal.id.hex(), "reason": "no"}, [proposal])
     yield story.state_case("the originator declines")
 
-    story = _DocumentStory({"place": "Denov"})
+    story = DocumentStory({"place": "Denov"})
     proposal = story.step("three", "retract", {"reason": "doubtful"})
     yield story.state_case("another agency cannot retract", [proposal])
     retraction = story.step("one", "retract", {"reason": "counted twice"})
@@ -110,7 +72,7 @@ def _make_proposal_cases() -> Iterator[Case]:
 
 def _make_set_cases() -> Iterator[Case]:
     """Yield cases that add and remove tags, links and files."""
-    story = _DocumentStory(
+    story = DocumentStory(
         {"place": "Denov", "tags": ["border", "night"], "links": [{"relation": "same_event", "to": OTHER}]}
     )
     links = [["same_event", OTHER]]
@@ -126,7 +88,7 @@ def _make_set_cases() -> Iterator[Case]:
     story.step("one", "link", {"to": OTHER, "relation": "same_event", "remove": True})
     yield story.state_case("the originator takes a link away", tags=["car"])
 
-    story = _DocumentStory({"place": "Denov"})
+    story = DocumentStory({"place": "Denov"})
     file = {"chunks": CHUNKS, "name": "photo.jpg", "size": 1, "sha256": filler("photo").hex(), "media": "image/jpeg"}
     attachment = story.step("three", "attach", file)
     yield story.state_case("a file", files=[CHUNKS])
@@ -136,7 +98,7 @@ def _make_set_cases() -> Iterator[Case]:
 
 def _make_review_cases() -> Iterator[Case]:
     """Yield cases about the date on which a record is due for review."""
-    story = _DocumentStory({"place": "Denov", "handling": {"review_at": "2026-03"}})
+    story = DocumentStory({"place": "Denov", "handling": {"review_at": "2026-03"}})
     fields = {"place": ["Denov"], "handling": [{"review_at": "2026-03"}]}
     yield story.state_case("a month is named", fields=fields, review_ms=_to_midnight_ms(2026, 3, 1))
     story.step("three", "review", {"reason": "ours, too", "review_at": "2025"})
@@ -171,7 +133,7 @@ def _to_midnight_ms(*day: int) -> int:
 
 
 def _make_void_step_cases() -> Iterator[Case]:
-    story = _DocumentStory({"place": "Denov"})
+    story = DocumentStory({"place": "Denov"})
     stolen = story.amend("two", "Nowhere")
     story.revoke("mia", "officer two", 0)
     yield story.state_case("a void step says nothing", counts={"officer two": 0})
@@ -189,6 +151,8 @@ def documents() -> tuple[str, list[Case], list[Case]]:
         " are there, `retracted` what stands in that slot, `proposals` the open ones' ids."
         " Where they are given: `reviewed`, the days that stand there, and `review_ms`, when the record is to be"
         " looked at by what was said of it (10.3)."
+        " Also where given (10.1.1): `merged`, the fields whose values merge; `current`, the value that counts;"
+        " `element_conflicts`, the values of each element in conflict, the one that counts first."
     )
     return (
         about,
@@ -198,6 +162,7 @@ def documents() -> tuple[str, list[Case], list[Case]]:
             *_make_set_cases(),
             *_make_review_cases(),
             *_make_void_step_cases(),
+            *merge_cases(),
         ],
         [],
     )

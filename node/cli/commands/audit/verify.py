@@ -11,7 +11,17 @@ from node.app.core.file_input import handed
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, red, say
-from node.reports.proof import attested_by, chain_lines, sealed_lines, shortfall, step_name, step_text, text_line, who
+from node.reports.proof import (
+    attested_by,
+    chain_lines,
+    sealed_lines,
+    shortfall,
+    step_name,
+    step_text,
+    text_line,
+    value_authors,
+    who,
+)
 from node.text.formatting import when
 from node.text.i18n import _, noted, translate
 from node.text.labels import label, page_lines, type_label
@@ -120,7 +130,8 @@ def _print_record(view: Mapping[str, Any]) -> None:
         say("  " + red(_("The record was retracted: {reason}").format(reason=view["retracted"])))
     for field in view["fields"]:
         for version in field["values"]:
-            by = f"  ({who(version, _)}, {when(version['time_ms'])})" if version["entry"] != view["record"] else ""
+            authors = value_authors(field, version, _)
+            by = f"  ({authors}, {when(version['time_ms'])})" if version["entry"] != view["record"] else ""
             first, *more = page_lines(field["field"], version["value"]).split("\n")
             for line in (f"{label(field['field'])}: {first}", *(f"  {line}" for line in more)):
                 say(f"  {line}{by}")

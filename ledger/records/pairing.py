@@ -1,0 +1,89 @@
+"""Works out which elements of a list a step kept, changed or added (SPEC.md 10.1.1).
+
+A step holds the whole new list, and its elements carry no ids. So they are compared with those that its writer found.
+"""
+
+from collections import defaultdict, deque
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from itertools import count
+
+from protocol.codec import Value
+
+# An element's encoding when it was added, and a number that tells equal elements apart. Two officers who add the same
+# element therefore give it the same id.
+ElementId = tuple[bytes, int]
+START: ElementId = (b"", 0)  # stands for the beginning of a list
+
+
+def identify(
+    found: Mapping[ElementId, Collection[bytes | None]], written: Sequence[bytes], decoded: Mapping[bytes, Value]
+) -> list[ElementId]:
+    """Return an id for each element of the list `written`: that of an element in `found`, or a new one.
+
+    `found` has the encoded values of each element, in the list's order. Cost: linear in the length of both lists.
+    """
+
+    def substance(encoded: bytes | None) -> str | None:
+        element = decoded[encoded] if encoded else None
+        name = element.get("substance") if isinstance(element, dict) else None
+        return name if isinstance(name, str) else None
+
+    pairs = _pair_ends(found, written)
+    _pair_by_key(pairs, found, found.__getitem__, written)
+    _pair_by_key(pairs, found, lambda old: map(substance, found[old]), [substance(new) for new in written])
+    paired_ids = set(pairs.values())
+    old_neighbours = dict(zip(found, _last_paired(old if old in paired_ids else None for old in found), strict=True))
+    new_neighbours = list(_last_paired(map(pairs.get, range(len(written)))))
+    _pair_by_key(pairs, found, lambda old: [old_neighbours[old]], new_neighbours)
+
+    numbers: defaultdict[bytes, Iterator[int]] = defaultdict(count)
+    return [
+        pairs.get(index) or next((new, number) for number in numbers[new] if (new, number) not in found)
+        for index, new in enumerate(written)
+    ]
+
+
+def _pair_ends(found: Mapping[ElementId, Collection[bytes | None]], written: Sequence[bytes]) -> dict[int, ElementId]:
+    """Pair the equal elements at the beginning of both lists, and then those at their end."""
+    old_ids = list(found)
+    shorter = min(len(old_ids), len(written))
+    pairs: dict[int, ElementId] = {}
+    for index in range(shorter):
+        if written[index] not in found[old_ids[index]]:
+            break
+        pairs[index] = old_ids[index]
+    for distance in range(1, shorter - len(pairs) + 1):
+        if written[-distance] not in found[old_ids[-distance]]:
+            break
+        pairs[len(written) - distance] = old_ids[-distance]
+    return pairs
+
+
+def _pair_by_key(
+    pairs: dict[int, ElementId],
+    old_ids: Iterable[ElementId],
+    keys_of: Callable[[ElementId], Iterable[Hashable]],
+    new_keys: Sequence[Hashable],
+) -> None:
+    """Pair each unpaired new element with the first unpaired old one that has its key. None matches nothing."""
+    taken = set(pairs.values())
+    candidates: defaultdict[Hashable, deque[ElementId]] = defaultdict(deque)
+    for old_id in old_ids:
+        for key in () if old_id in taken else keys_of(old_id):
+            candidates[key].append(old_id)
+    candidates.pop(None, None)
+    for index, key in enumerate(new_keys):
+        queue = candidates.get(key)
+        while queue and index not in pairs:
+            old_id = queue.popleft()
+            if old_id not in taken:
+                pairs[index] = old_id
+                taken.add(old_id)
+
+
+def _last_paired(ids: Iterable[ElementId | None]) -> Iterator[ElementId]:
+    """Yield, for each position, the last id so far that is not None."""
+    last = START
+    for element_id in ids:
+        last = element_id or last
+        yield last

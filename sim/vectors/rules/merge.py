@@ -1,0 +1,171 @@
+"""Generate the cases of `document.json` in which lists and maps merge (SPEC.md 10.1.1).
+
+The expected values are written out here, not computed. Where they depend on which step has the smaller id, `_by_id`
+puts them in that order.
+"""
+
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from protocol.entry import Entry, EntryId
+from sim.vectors.fixtures.document_story import DocumentStory
+from sim.vectors.fixtures.vector_cast import Case, filler
+
+_WORDS: Final = "items_as_written"
+
+
+def _item(substance: str, amount: int) -> dict[str, object]:
+    return {"amount": str(amount), "mass_g": str(1000 * amount), "substance": substance, "unit": "kg"}
+
+
+_HEROIN_2, _HEROIN_3, _HEROIN_4 = (_item("heroin", amount) for amount in (2, 3, 4))
+_OPIUM_1, _OPIUM_5 = _item("opium", 1), _item("opium", 5)
+
+
+class _MergeStory(DocumentStory):
+    """A record whose fields the officers one and two change without seeing each other."""
+
+    def __init__(self, **fields: object) -> None:
+        super().__init__(fields)
+        self._standing: dict[str, dict[EntryId, object]] = {name: {self.record: fields[name]} for name in fields}
+
+    def change(self, number: str, *saw: Entry | EntryId, **changed: object) -> Entry:
+        """Write an amendment by officer `number` that names the steps `saw`."""
+        step = self.step(number, "amend", {"set": changed}, saw)
+        replaced = {self.record, *(earlier.id if isinstance(earlier, Entry) else earlier for earlier in saw)}
+        for name, value in changed.items():
+            kept = {op: old for op, old in self._standing.get(name, {}).items() if op not in replaced}
+            self._standing[name] = kept | {step.id: value}
+        return step
+
+    def merge_case(
+        self,
+        name: str,
+        conflicts: Mapping[str, Sequence[object]] | None = None,
+        *,
+        merges: bool = True,
+        **current: object,
+    ) -> Case:
+        """Return a case in which the fields `current` have these values, and only these elements are in conflict."""
+        return self.state_case(
+            name,
+            fields={field: sorted(values.values(), key=_as_json) for field, values in self._standing.items()},
+            current=current,
+            merged=sorted(current.keys() - {_WORDS}) if merges else [],
+            element_conflicts=conflicts or {},
+        )
+
+
+def _as_json(value: object) -> str:
+    return json.dumps(value, sort_keys=True, separators=(",", ":"))
+
+
+def _by_id(*pairs: tuple[Entry, object]) -> list[object]:
+    """Return the values of (step, value) pairs in the order of the steps' ids."""
+    return [value for _, value in sorted(pairs, key=lambda pair: pair[0].id)]
+
+
+def _two_sides(name: str, base: object, one: object, other: object) -> tuple[_MergeStory, Entry, Entry]:
+    story = _MergeStory(**{name: base})
+    return story, story.change("one", **{name: one}), story.change("two", **{name: other})
+
+
+def _make_list_cases() -> Iterator[Case]:
+    story, one, two = _two_sides("suspects", ["S"], ["S", "A"], ["S", "B"])
+    yield story.merge_case("two additions both stay", suspects=["S", *_by_id((one, "A"), (two, "B"))])
+    story.change("one", one, two, suspects=["S", "B"])
+    yield story.merge_case("a single value stands as written", merges=False, suspects=["S", "B"])
+
+    story, *_ = _two_sides("suspects", ["S"], ["S", "A", "A"], ["S", "A"])
+    yield story.merge_case("the same addition by both is one", suspects=["S", "A", "A"])
+    story, *_ = _two_sides("suspects", ["S"], None, ["S", "B"])
+    yield story.merge_case("a removed list counts as empty", suspects=["B"])
+    story, *_ = _two_sides("suspects", ["S", "A", "B"], ["A", "B"], ["S", "A", "C"])
+    yield story.merge_case("a removal and a change of another element both apply", suspects=["A", "C"])
+    story, *_ = _two_sides("suspects", ["S", "A", "B"], ["A", "C"], ["A", "B"])
+    yield story.merge_case("an element is paired after the same neighbour", suspects=["A", "C"])
+    story, one, two = _two_sides("suspects", ["S"], ["T"], ["U"])
+    options = _by_id((one, "T"), (two, "U"))
+    yield story.merge_case("two changes of one element conflict", {"suspects[0]": options}, suspects=options[:1])
+    story, *_ = _two_sides("suspects", ["S"], ["T"], ["S", "T"])
+    yield story.merge_case("a copy that no side has does not count", {"suspects[1]": [None, "T"]}, suspects=["T"])
+
+
+def _make_item_cases() -> Iterator[Case]:
+    both = [_HEROIN_2, _OPIUM_1]
+    story, one, two = _two_sides("items", both, [_HEROIN_3, _OPIUM_1], [_HEROIN_4, _OPIUM_5])
+    options = _by_id((one, _HEROIN_3), (two, _HEROIN_4))
+    yield story.merge_case("only one item conflicts", {"items[0]": options}, items=[options[0], _OPIUM_5])
+
+    for changer, remover in (("one", "two"), ("two", "one")):
+        story = _MergeStory(items=[_OPIUM_1, _HEROIN_2])
+        story.change(changer, items=[_OPIUM_1, _HEROIN_3])
+        story.change(remover, items=[_OPIUM_1])
+        name = f"a removal by officer {remover} counts after a change"
+        yield story.merge_case(name, {"items[1]": [_HEROIN_3, None]}, items=[_OPIUM_1, _HEROIN_3])
+
+    story, *_ = _two_sides("items", both, [_OPIUM_5], [_OPIUM_1])
+    yield story.merge_case("items of one substance are paired", items=[_OPIUM_5])
+    story, *_ = _two_sides("items", [_HEROIN_2, _HEROIN_2], [_HEROIN_3, _HEROIN_2], [_HEROIN_2, _HEROIN_4])
+    yield story.merge_case("equal items are paired from both ends", items=[_HEROIN_3, _HEROIN_4])
+    story, one, two = _two_sides("items", both, [_HEROIN_2], [_OPIUM_1])
+    first = _by_id((one, [_HEROIN_2]), (two, [_OPIUM_1]))[0]
+    yield story.merge_case("a seizure is never left without items", merges=False, items=first)
+
+    heroin_words = {"substance": "geroin", "text": "geroin 2 kg"}
+    story = _MergeStory(items=both, items_as_written=[heroin_words, {"text": "opiy 1 kg"}])
+    story.change("one", items=[_HEROIN_3, _OPIUM_1])
+    story.change("two", items=[_HEROIN_2, _OPIUM_5], items_as_written=[heroin_words, {"text": "opiy 5 kg"}])
+    words = [{"substance": "geroin"}, {"text": "opiy 5 kg"}]
+    yield story.merge_case("the words follow each item", items=[_HEROIN_3, _OPIUM_5], items_as_written=words)
+
+
+def _make_map_cases() -> Iterator[Case]:
+    base = {"tlp": "GREEN", "codes": ["H0"]}
+    story, *_ = _two_sides("handling", base, {"tlp": "AMBER", "codes": ["H0", "H1"]}, {"tlp": "GREEN", "note": "n"})
+    yield story.merge_case("maps merge by key", handling={"tlp": "AMBER", "codes": ["H1"], "note": "n"})
+    story, one, two = _two_sides("handling", base, base | {"tlp": "AMBER"}, base | {"tlp": "CLEAR"})
+    options = _by_id((one, "AMBER"), (two, "CLEAR"))
+    yield story.merge_case("one key conflicts", {"handling.tlp": options}, handling=base | {"tlp": options[0]})
+
+    point = {"latitude": "41", "longitude": "69"}
+    north, east = point | {"latitude": "42"}, point | {"longitude": "70"}
+    story, one, two = _two_sides("position", point, north, east)
+    yield story.merge_case("a position is never split", merges=False, position=_by_id((one, north), (two, east))[0])
+
+    many = {f"key {number}": 0 for number in range(255)}
+    story, one, two = _two_sides("totals", {}, many, {"other": 1})
+    yield story.merge_case("256 keys merge", totals=many | {"other": 1})
+    story, one, two = _two_sides("totals", {}, many, more := {"other": 1, "third": 1})
+    yield story.merge_case("257 keys do not", merges=False, totals=_by_id((one, many), (two, more))[0])
+
+
+def _make_history_cases() -> Iterator[Case]:
+    story = _MergeStory(suspects=["S", "A"])
+    story.change("one", story.change("one", suspects=["S"]), suspects=["S", "A"])
+    story.change("two", suspects=["S"])
+    name = "what was entered again conflicts with a removal"
+    yield story.merge_case(name, {"suspects[1]": ["A", None]}, suspects=["S", "A"])
+
+    story, one, two = _two_sides("suspects", ["S"], ["S", "A"], ["S", "B"])
+    story.change("one", one, two, suspects=["S", "A"])
+    story.change("two", one, two, suspects=["S", "B"])
+    yield story.merge_case("each removes one addition after both saw both", suspects=["S"])
+
+    story, missing = _MergeStory(suspects=["S"]), EntryId(filler("never came"))
+    one, two = story.change("one", missing, suspects=["S", "A"]), story.change("two", suspects=["S", "B"])
+    first = _by_id((one, ["S", "A"]), (two, ["S", "B"]))[0]
+    yield story.merge_case("a missing step after the base prevents a merge", merges=False, suspects=first)
+    settled = story.change("one", one, two, missing, suspects=["S", "A", "B"])
+    story.change("one", settled, suspects=["S", "A"])
+    story.change("two", settled, suspects=["S", "B"])
+    yield story.merge_case("a missing step before the base does not", suspects=["S"])
+
+
+def merge_cases() -> Iterator[Case]:
+    """Yield all the cases."""
+    yield from _make_list_cases()
+    yield from _make_item_cases()
+    yield from _make_map_cases()
+    yield from _make_history_cases()
