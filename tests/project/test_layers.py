@@ -95,6 +95,7 @@ FOLDERS_WITH_ONE_JOB = {
     "ledger/entries",
     "node/api/calls",
     "node/engine",
+    "node/web/screens",
     "sim/exercise",
 }
 FILES = sorted(

@@ -18,7 +18,7 @@ from node.system.clock import wall_ms
 from node.text.access import reader_lines
 from node.text.audience import TextAudience
 from node.text.changes import describe_handover_differences, describe_step, describe_take_differences
-from node.text.formatting import entry_note, moment, time_left, when, who_of
+from node.text.formatting import entry_note, moment, span, time_left, when, who_of
 from node.text.i18n import _, language
 from node.text.labels import (
     code_label,
@@ -61,8 +61,9 @@ class PageAudience(TextAudience):
 
 
 def render(template: str, /, **values: object) -> str:
-    """Return the HTML of a template."""
-    return _environment().get_template(f"{template}.html").render(values)
+    """Return the HTML of a template. A screen loads the style sheet and the script that have the template's name."""
+    own_files = [address for address in static_files() if f"/{template}." in address]
+    return _environment().get_template(f"{template}.html").render(values, own_files=own_files)
 
 
 @cache
@@ -127,6 +128,7 @@ def _environment() -> Environment:
         row_text,
         seizure_text,
         sender_name,
+        span,
         state_sentences,
         describe_step,
         describe_take_differences,
@@ -143,6 +145,8 @@ def _environment() -> Environment:
         now_ms=wall_ms,
         static=next(iter(static_files())).rpartition("/")[0],
         common_types=_COMMON_TYPES,
-        other_types=[name for name in type_names() if name not in (*_COMMON_TYPES, "inject")],
+        other_types=[name for name in type_names() if name not in (*_COMMON_TYPES, "inject", "retention")],
     )
+    icons = environment.get_template("icons.html").module
+    environment.globals.update({name: getattr(icons, name) for name in ("icon", "type_icon", "entity_icon")})
     return environment

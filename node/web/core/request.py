@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cached_property
-from typing import Final
+from typing import Final, TypeAlias
 from urllib.parse import parse_qsl
 
 from starlette.datastructures import FormData
@@ -19,6 +19,7 @@ from node.api.masking import content_rows
 from node.api.request import send
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.network.overview import unreachable_units
 from node.app.reading.delivery import delivery_notice
 from node.app.reading.reader import ReadingNode
 from node.app.reading.status import status_notice, trouble_notices
@@ -64,6 +65,7 @@ class PageCall:
             return False
         passphrase = self.passphrase if ":passphrase" in self.form else None
         self.shift, self.session = shift, PageSession(self.workplace.home, shift, key, passphrase)
+        self.session.node_passphrase = str(self.form.get(":node-passphrase", "")).encode()
         if shift.purpose_address and f"{self.path}/".startswith(f"{shift.purpose_address}/") and not self._is_renewal:
             self.session.why = shift.purpose
         return True
@@ -153,6 +155,7 @@ class PageCall:
             unsearched=unsearched.text if (unsearched := coverage_warning(self.session.coverage)) else "",
             gaps=[*dict.fromkeys(self.dialogue.take_lines())],
             state=self._node_state(),
+            unreachable=unreachable_units(self.status),
             **values,
         )
 
@@ -233,6 +236,9 @@ class PageCall:
     @property
     def _wants_json(self) -> bool:
         return self.request.headers.get("accept") == "application/json"
+
+
+Responder: TypeAlias = Callable[[PageCall], Response]
 
 
 class _RecordingNode(ReadingNode):

@@ -25,6 +25,7 @@ from node.app.core.key_files import no_key_error
 from node.app.core.officer_keys import SHIFT_S, officer_keys, other_officer
 from node.app.core.session import Session
 from node.app.records.write import Target
+from node.system.clock import wall_ms
 from node.system.subprocesses import python
 from node.text.i18n import language
 from node.web.core.key_process import open_privately
@@ -62,6 +63,7 @@ class Shift:
     private_key: OpenedKey | None = None  # None if the process of `hamkor unlock` holds the key
     shared: bool = False
     ends_s: float = field(default_factory=lambda: seconds_since_boot() + SHIFT_S)  # of the private key
+    ends_ms: int = 0  # when the key closes, by the wall clock; it is known once `key` has been called
     searches: Tokens[str] = field(default_factory=Tokens)
     charts: Tokens[list[Entity]] = field(default_factory=Tokens)  # the entities that were expanded in each chart
     uploads: dict[str, tuple[str, bytearray]] = field(default_factory=dict)  # token -> name and content
@@ -80,10 +82,12 @@ class Shift:
 
     def key(self) -> OpenedKey | None:
         """Return a handle on the officer's key, or None if the shift is over or `hamkor lock` has locked the key."""
-        if self.private_key is not None:
-            return self.private_key if seconds_since_boot() < self.ends_s else None
-        unlocked = find_unlocked_key()
-        return unlocked if unlocked is not None and unlocked.public == self.owner.public else None
+        key: OpenedKey | None = self.private_key
+        left_s = self.ends_s - seconds_since_boot()
+        if key is None and (unlocked := find_unlocked_key()) is not None and unlocked.public == self.owner.public:
+            key, left_s = unlocked, unlocked.left_s
+        self.ends_ms = wall_ms() + round(left_s * 1000)
+        return None if key is self.private_key and left_s <= 0 else key
 
 
 class Workplace:

@@ -1,10 +1,10 @@
-"""The session that the page gives to actions. It signs through other processes, and never opens a key file itself."""
+"""The session that the page gives to actions. It signs through other processes, and opens no officer's key file."""
 
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from keys.errors import KeyFileError
-from keys.keyfile import KeyOwner
+from keys.keyfile import KeyOwner, load_key_file
 from keys.signing import SigningKey
 from keys.unlocked_key import OpenedKey
 from node.app.core.session import Session
@@ -30,6 +30,7 @@ class PageSession(Session):
         self.memory.exercise_named = True  # the banner does that
         self.is_writing = False  # otherwise it signs only the records of its own reading
         self.has_written = False  # once the action has signed a record or a step, it must not run again
+        self.node_passphrase = b""  # of the node's own key, if the form has it
         self._home = home
         self._shift = shift
         self._key = key
@@ -43,6 +44,8 @@ class PageSession(Session):
 
     def unlock(self, path: Path, *_ranks: str) -> tuple[SigningKey, KeyOwner]:
         """Return the key after checking its passphrase, even though it is already open. Raises NoPassphraseError."""
+        if path == self._home.key_path:
+            return load_key_file(path, self.node_passphrase)
         if self._passphrase is None and (self._shift.shared or has_passphrase(path)):
             raise NoPassphraseError
         try:

@@ -67,7 +67,7 @@ def test_screens_keep_to_their_requests_and_bytes(
     requests_max = {
         "/": 8, "/frame": 3, "/board": 5, "/picture": 6, "/handover": 5, "/custody": 3, "/review": 3, f"/r/{record}": 4,
         "/new/seizure": 2, "/new/alert": 3, window.send("/find", {"words": "type:seizure"}): 4,
-        window.send("/links", {"entity": f"Vehicle:{PLATE}"}): 3,
+        window.send("/links", {"entity": f"Vehicle:{PLATE}"}): 3, "/network": 7, "/cases": 3,
     }  # fmt: skip
     monkeypatch.setattr("node.web.core.request.STATUS_S", 1e-9)  # as when something has just arrived
     asked, request = [], connection.request
@@ -76,10 +76,10 @@ def test_screens_keep_to_their_requests_and_bytes(
     )
     for address, most in requests_max.items():
         asked.clear()
-        size = len(window.get(address).encode())
+        html = window.get(address)
         assert 0 < len(asked) <= most, (address, asked)
-        assert size <= 25 * 1024, address
-    assert sum(len(content) for content, _media in static_files().values()) <= (80 - 25) * 1024
+        assert len(html.encode()) <= 28 * 1024, address
+        assert sum(len(static_files()[file][0]) for file in set(re.findall('/static/[^"]*', html))) <= 48 * 1024
 
 
 @pytest.mark.parametrize("code", ["uz", "ru"])

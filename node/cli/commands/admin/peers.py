@@ -10,24 +10,16 @@ from typing import Final
 from node.api.calls.operating import PeerRow, PeersAnswer, PeersRequest
 from node.api.request import send
 from node.app.core.session import Session
+from node.app.network.troubles import describe_troubles
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import hanging_lines, print_json, say, say_lines, table
 from node.cli.views.bundles import counts_text
 from node.system.clock import wall_ms
 from node.text.formatting import moment
-from node.text.i18n import _, noted
+from node.text.i18n import _
 from node.text.transfers import SLOW_RATE, megabytes
 
 _PURPOSES: Final = ("entries", "files", "comparing", "upkeep")
-_TROUBLES: Final = {
-    "disk": noted("its disk is full or failing"),
-    "store": noted("its store is damaged, or is being filled again"),
-    "index": noted("its search index does not work"),
-    "signing": noted("its key cannot sign"),
-    "clock": noted("its clock is wrong"),
-    "program": noted("it must be upgraded"),
-    "other": noted("hamkor status there names a further fault"),
-}
 
 
 def declare(parser: Parser) -> None:
@@ -125,8 +117,7 @@ def _remarks(peer_rows: Sequence[PeerRow], answer: PeersAnswer) -> Iterator[str]
     for peer in peer_rows:
         if troubles := peer.get("troubles"):
             text = _("{node}: {troubles}") if peer["up"] else _("{node}, when last heard: {troubles}")
-            words = (_(_TROUBLES[word]) if word in _TROUBLES else word for word in troubles)
-            yield text.format(node=peer["name"], troubles="; ".join(words))
+            yield text.format(node=peer["name"], troubles=describe_troubles(troubles))
     for peer in peer_rows:
         waiting = peer.get("waiting") or {"entries": 0, "bytes": 0}
         if waiting["entries"] or waiting["bytes"] >= 1000:

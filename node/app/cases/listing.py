@@ -1,0 +1,28 @@
+"""Lists cases, the open ones first."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from node.api.calls.rows import Fields
+from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
+from node.api.request import send
+from node.app.core.session import Session
+from node.client import Node
+
+
+@dataclass(frozen=True, slots=True)
+class CaseList:
+    cases: Sequence[SearchMatch]
+    answer: FindAnswer
+
+
+def case_status(fields: Fields) -> str:
+    """Return "open", "suspended" or "closed". A case that states no status is open."""
+    return str(fields["status"]) if fields.get("status") in ("suspended", "closed") else "open"
+
+
+def list_cases(session: Session, node: Node, *, limit: int) -> CaseList:
+    """Return the latest cases that are not retracted. The open ones come first, and the newest first among equals."""
+    answer = send(node, FindRequest(words="type:case", limit=limit, total=True, **session.purpose()))
+    cases = [match for match in answer["hits"] if match["kind"] == "record" and not match.get("retracted")]
+    return CaseList(sorted(cases, key=lambda case: case_status(case["fields"]) != "open"), answer)
