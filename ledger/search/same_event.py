@@ -1,10 +1,84 @@
 """Groups reports of the same event (SPEC.md 10.2), by the links that agencies set."""
 
 import sqlite3
-from collections.abc import Container, Iterable
+from collections.abc import Collection, Container, Iterable, Mapping
 from itertools import groupby
+from typing import NamedTuple
 
+from ledger.entries.ledger import Ledger
+from ledger.records.document import LINK, Document
+from ledger.records.handling import document_mark
+from ledger.search.index import Index
 from ledger.search.likeness import SAME_EVENT, SeizureFacts, sum_amounts
+
+_Pair = tuple[bytes, bytes]
+
+
+class SeizureReport(NamedTuple):
+    """What decides whether a report of a seizure is the one that counts."""
+
+    agency: str  # that wrote it
+    is_retracted: bool
+    is_by_counting_agency: bool
+
+
+class SeizureGroups(NamedTuple):
+    """Which reports are of one seizure."""
+
+    certain: list[frozenset[bytes]]  # groups of two or more reports that are not retracted
+    possible: list[_Pair]
+    counted_as: dict[bytes, bytes]  # each report of a group -> the one that counts, which maps to itself
+
+
+def group_reports(links: Mapping[_Pair, Collection[str]], reports: Mapping[bytes, SeizureReport]) -> SeizureGroups:
+    """Apply the rules of SPEC.md 10.2. `links` has the agencies that linked each pair of records."""
+    agency_of = {record: report.agency for record, report in reports.items()}
+    retracted = {record for record, report in reports.items() if report.is_retracted}
+    pairs = [pair for pair in links if agency_of.get(pair[0]) and agency_of.get(pair[1])]
+    components = _find_components(pair for pair in pairs if all(agency_of[record] in links[pair] for record in pair))
+    group_numbers = {record: number for number, group in enumerate(components) for record in group}
+    possible = [
+        pair
+        for pair in pairs
+        if retracted.isdisjoint(pair) and group_numbers.get(pair[0], pair[0]) != group_numbers.get(pair[1], pair[1])
+    ]
+    certain = sorted((group - retracted for group in components if len(group - retracted) > 1), key=sorted)
+    counted_as: dict[bytes, bytes] = {}
+    for group in certain:
+        counted = min(group, key=lambda record: (not reports[record].is_by_counting_agency, record))
+        counted_as |= dict.fromkeys(group, counted)
+    return SeizureGroups(certain, sorted(possible), counted_as)
+
+
+def find_counted_reports(ledger: Ledger, index: Index, seizure: Document, *, marked: bool) -> dict[bytes, bytes]:
+    """Return the report that counts for a seizure, and for each report that links connect it with.
+
+    Only those reports are read. `marked` says whether marked ones take part.
+    """
+    links: dict[_Pair, set[str]] = {}
+    reports: dict[bytes, SeizureReport] = {}
+    seen_ids, unvisited = {bytes(seizure.record)}, [seizure]
+    while unvisited:
+        document = unvisited.pop()
+        if not marked and document_mark(document):
+            continue
+        record = bytes(document.record)
+        neighbours = {bytes(source) for source, relation in index.links_to(record) if relation == SAME_EVENT}
+        for name, versions in document.members(LINK).items():
+            relation, _, target_hex = name.rpartition(":")
+            if relation == SAME_EVENT and (target := bytes.fromhex(target_hex)) != record:
+                neighbours.add(target)
+                agencies = links.setdefault((min(record, target), max(record, target)), set())
+                agencies.update(version.agency for version in versions)
+        if not neighbours:
+            continue
+        counting_agency = document.fields().get("counting_agency")
+        is_by_counting_agency = not isinstance(counting_agency, str) or counting_agency == document.agency
+        reports[record] = SeizureReport(document.agency, document.retracted is not None, is_by_counting_agency)
+        linked = index.documents(ledger, sorted(neighbours - seen_ids))
+        unvisited += [other for type_name, _entry, other in linked if type_name == "seizure"]
+        seen_ids |= neighbours
+    return {record: record for record in reports} | group_reports(links, reports).counted_as
 
 
 def read_links(db: sqlite3.Connection, relation: str = SAME_EVENT) -> dict[tuple[bytes, bytes], set[str]]:
@@ -42,17 +116,10 @@ def _find_components(pairs: Iterable[tuple[bytes, bytes]]) -> list[frozenset[byt
     return [frozenset(group) for group in {id(group): group for group in group_of.values()}.values()]
 
 
-def counted_record(group: Iterable[bytes], by_counting_agency: Container[bytes]) -> bytes:
-    """Return the record that represents an event in statistics: its counting agency's, else that with the least id."""
-    return min(group, key=lambda record: (record not in by_counting_agency, record))
+def group_events(db: sqlite3.Connection, hidden: Container[bytes], *, marked: bool) -> SeizureGroups:
+    """Group all reports in the index, treating those in `hidden` as absent.
 
-
-def group_events(
-    db: sqlite3.Connection, hidden: Container[bytes], *, marked: bool
-) -> tuple[list[frozenset[bytes]], list[tuple[bytes, bytes]], set[bytes]]:
-    """Return the certain groups and possible pairs of reports of one event, and those by their counting agency.
-
-    See `Index.same_events` for the rules. If any records are linked, this reads every seizure.
+    If any records are linked, this reads every seizure.
     """
     links = read_links(db)
     sql = (
@@ -60,24 +127,10 @@ def group_events(
         " WHERE type = 'seizure' AND counts AND record IN (SELECT source FROM links WHERE relation = 'same_event'"
         " UNION SELECT target FROM links WHERE relation = 'same_event') AND (? OR marked_ms = 0)"
     )
-    agency_of: dict[bytes, str] = {}
-    retracted: set[bytes] = set()
-    by_counting_agency: set[bytes] = set()
-    for record, agency, is_retracted, is_by_counting_agency in db.execute(sql, (marked,)) if links else ():
-        if record in hidden:
-            continue
-        agency_of[record] = agency
-        if is_retracted:
-            retracted.add(record)
-        if is_by_counting_agency:
-            by_counting_agency.add(record)
-    pairs = [pair for pair in links if agency_of.get(pair[0]) and agency_of.get(pair[1])]
-    certain_groups = _find_components(pair for pair in pairs if {agency_of[pair[0]], agency_of[pair[1]]} <= links[pair])
-    group_numbers = {record: number for number, group in enumerate(certain_groups) for record in group}
-    groups = [group - retracted for group in certain_groups]
-    possible = [
-        pair
-        for pair in pairs
-        if retracted.isdisjoint(pair) and group_numbers.get(pair[0], pair[0]) != group_numbers.get(pair[1], pair[1])
-    ]
-    return sorted((group for group in groups if len(group) > 1), key=sorted), sorted(possible), by_counting_agency
+    rows = db.execute(sql, (marked,)) if links else ()
+    reports = {
+        record: SeizureReport(agency, bool(is_retracted), bool(is_by_counting_agency))
+        for record, agency, is_retracted, is_by_counting_agency in rows
+        if record not in hidden
+    }
+    return group_reports(links, reports)

@@ -6,22 +6,27 @@ and say how many there are (`node/requests/audit_log/marked_search.py`). `table.
 """
 
 from collections.abc import Iterable, Mapping
-from typing import Final
+from typing import TYPE_CHECKING, Final, cast
 
 from node.api.table import spec_of
 from protocol.codec import Value
 from protocol.ids import EntryId
 
+if TYPE_CHECKING:
+    from node.api.calls.states import StateRow
+
 _PUBLIC_KEYS: Final = frozenset({  # what a row may say of a record whose content is hidden
     "id", "short", "kind", "type", "seq", "time_ms", "header_ms", "author", "agency", "status", "marked", "arrival",
     "record", "to", "for_us", "urgency", "units", "open", "due_ms", "late", "lead_unit", "meets", "acknowledged",
     "missing", "named", "sealed", "new", "mine", "ours", "review_ms", "due", "closed", "followed_by",
+    "amendments",
 })  # fmt: skip
 _PUBLIC_KEYS_OF_FOLLOWER: Final = _PUBLIC_KEYS | {
     "relation",
     "binding",
     "order_ms",
 }  # nobody may act on an alert that has ended
+_REVEALING_KEYS: Final = ("follows", "remarks", "remarks_more", "ended_ms", "until_ms", "counted_as")  # by being there
 _LINK_KEYS: Final = ("linked_from", "followed_by", "follows")  # lists in a row that hold rows of other records
 
 
@@ -69,7 +74,7 @@ def hide_or_collect(request: Mapping[str, Value], rows: Iterable[dict[str, Value
 
 def hide(row: dict[str, Value]) -> None:
     """Blank a row's content in place. Its keys stay, so that programs still find them."""
-    for name in ("follows", "remarks", "remarks_more", "ended_ms"):  # even their presence would reveal something
+    for name in _REVEALING_KEYS:
         row.pop(name, None)
     row["retracted"] = None
     live = row.get("live")  # by slot; the slots' names reveal content
@@ -79,12 +84,16 @@ def hide(row: dict[str, Value]) -> None:
         row["live"] = {slot: ops for slot, ops in live.items() if slot in (RETRACTED, REVIEWED)}
     public_keys = _PUBLIC_KEYS_OF_FOLLOWER if "binding" in row else _PUBLIC_KEYS
     for name, field in row.items():
-        if name == "live":
+        if name == "live" or (name in ("state", "cause") and "cause" in row):  # the last two are computed below
             continue
         is_content_kind = name == "kind" and field not in ("record", "step")  # a field that is also named "kind"
         if name not in public_keys or is_content_kind:
             row[name] = _blank(field)
     row["masked"] = True
+    if "cause" in row:
+        from node.api.row_state import update_state  # imported late: most commands never need it
+
+        update_state(cast("StateRow", row))
 
 
 def drop_links(answer: Value) -> None:

@@ -44,6 +44,8 @@ TABLE: Final = {
     "void": RequestSpec(subject="erasures"),
     "gone": RequestSpec(subject="erasures", index=False, answers=False),
     "find": RequestSpec("hits", subject="search", counts=True, long=True),
+    "states": RequestSpec("rows", subject="states", long=True),
+    "sealed_records": RequestSpec("rows", subject="states", long=True),
     "watch": RequestSpec(stream=True, rows_of="find"),
     "stats": RequestSpec(subject="seizures", counts=True, long=True),
     "same": RequestSpec("rows", subject="seizures", answers=False),
@@ -105,6 +107,7 @@ TABLE: Final = {
 UNKNOWN: Final = RequestSpec(index=False)  # any other request, which the node refuses
 REQUESTS: Final = {op: row for op, row in TABLE.items() if row.subject}  # those that a ledger and its index answer
 RUNNING: Final = {op: row.rows_of for op, row in TABLE.items() if not row.subject}  # all others
+SEARCHES: Final = ("find", "stats", "sealed_records")  # with a purpose, these are logged even if nothing matches
 OPERATING: Final = frozenset(op for op, row in TABLE.items() if row.operating)
 # The module and function of each command that reads the store itself, and what it reveals of marked records.
 DIRECT_STORE_READERS: Final = {

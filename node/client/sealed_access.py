@@ -125,17 +125,15 @@ class DecryptedView:
     def joined(self, request: Request, answer: Value, sealed_question: Request, in_plain: Events) -> Value:
         """Return the node's answer merged with these entries. `sealed_question` comes from `merge.question`.
 
-        Marked rows are included, and the caller must log or hide them. A sum cannot be hidden, so marked records are
-        counted only if there is a purpose; `pop_counted_records` then names them. For `decrypt_entry`, see
-        `DecryptedIndex`.
+        Marked rows are included, and the caller must log or hide them. Neither a sum nor the fact that a word matches
+        can be hidden, so marked records are searched and counted only if there is a purpose. `pop_counted_records` then
+        names those that were counted. For `in_plain`, see `DecryptedIndex`.
         """
         unread = answer.get("sealed_unread") if isinstance(answer, dict) else None
         still_unread = unread - len(self.opened.records.items) if isinstance(unread, int) else 0
         self.opened.in_plain = in_plain
         try:
-            own_answer = self.opened.answer(
-                sealed_question if sealed_question.get("op") == "stats" else {**sealed_question, "why": "own"}
-            )
+            own_answer = self.opened.answer(sealed_question)
         finally:
             self.opened.in_plain = None  # it refers to the caller's connections
         joined_answer = merge_answer(request, answer, {"answer": own_answer, "unread": max(0, still_unread)})

@@ -1,12 +1,13 @@
 """What a reader must know besides a record's content: that it has ended, is due for review, or is incomplete.
 
-`node/requests/views/alert_chain.py` computes the keys that say whether a record is still in force.
+`ledger/search/current.py` decides whether a record is still in force.
 """
 
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from ledger.records.field_values import extract_message, time_ms
+from node.api.row_state import binding_successor, cause_in
 from node.text.audience import notice_text
 from node.text.field_lines import fields_of
 from node.text.formatting import when
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
 
 def has_ended(row: "Validity") -> bool:
     """Return whether a record was retracted, cancelled or replaced, or has expired."""
-    return bool(row.get("retracted") or row.get("ended_ms") or _binding_successor(row))
+    return bool(cause_in(row))
 
 
 def is_alert_in_force(match: "SearchMatch") -> bool:
@@ -34,12 +35,18 @@ def is_alert_in_force(match: "SearchMatch") -> bool:
 
 def state_word(row: "Validity") -> str:
     """Return CANCELLED, REPLACED, RETRACTED or EXPIRED, translated; "" while the record is in force."""
-    successor = _binding_successor(row)
-    if successor is not None:
-        return _("CANCELLED") if successor["relation"] == "cancels" else _("REPLACED")
-    if row.get("retracted"):
-        return _("RETRACTED")
-    return _("EXPIRED") if row.get("ended_ms") else ""
+    return cause_word(cause_in(row))
+
+
+def cause_word(cause: str) -> str:
+    """Return the translated word for the cause of a record's end, or "" for any other cause."""
+    words = {
+        "cancelled": _("CANCELLED"),
+        "replaced": _("REPLACED"),
+        "retracted": _("RETRACTED"),
+        "expired": _("EXPIRED"),
+    }
+    return words.get(cause, "")
 
 
 def state_sentences(row: "RecordRow | HistoryAnswer", now_ms: int) -> list[str]:
@@ -48,8 +55,9 @@ def state_sentences(row: "RecordRow | HistoryAnswer", now_ms: int) -> list[str]:
     If it has not, report other agencies' cancellations and updates, which do not end it.
     """
     sentences = []
-    if (successor := _binding_successor(row)) is not None:
-        sentences.append(f"{state_word(row)} {_quote_alert(successor, now_ms)}")
+    if (successor := binding_successor(row)) is not None:
+        word = state_word({"followed_by": [successor]})
+        sentences.append(f"{word} {_quote_alert(successor, now_ms)}")
     if row.get("retracted"):
         sentences.append(f"{_('RETRACTED')}: {row['retracted']}")
     if sentences:
@@ -151,11 +159,6 @@ def sender_name(row: "Authored | HistoryAnswer") -> str:
 def clock_time(at_ms: int, now_ms: int) -> str:
     """Format a time to the minute, with its day unless that is today."""
     return written(at_ms).removeprefix(written(now_ms)[:11])
-
-
-def _binding_successor(row: "Validity") -> "RelatedAlert | None":
-    """Return the alert by which this alert's own agency has cancelled or replaced it."""
-    return next((alert for alert in row.get("followed_by") or () if alert.get("binding")), None)
 
 
 def _quote_alert(alert: "RelatedAlert", now_ms: int) -> str:

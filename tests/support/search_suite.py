@@ -149,6 +149,7 @@ class SearchSuite:
         office.follow(index)
         assert index.same_events() == ([frozenset(pair)], [])
         assert index.repeated() == {max(pair)}
+        assert index.counted_as() == {max(pair): min(pair)}
         office.step(office.mia, office.first, "amend", set={"vehicles": ["01A777BC"]})
         office.follow(index)
         [facts] = index.seizure_facts(parse_query("since:2026-01-05 until:2026-01-05", 0), 9, now_ms=0)

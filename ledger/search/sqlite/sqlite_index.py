@@ -21,13 +21,14 @@ from ledger.search.likeness import SAME_EVENT, SeizureFacts
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from ledger.search.reviews import Term, Terms
-from ledger.search.same_event import counted_record, group_events, read_facts, read_links
+from ledger.search.same_event import group_events, read_facts, read_links
 from ledger.search.sqlite.checkpoint_tables import CheckpointTables
 from ledger.search.sqlite.conditions import Condition, find_matching_entries, seizure_conditions
 from ledger.search.sqlite.docs_table import doc_of, state_of
 from ledger.search.sqlite.imports import has_imports_of_0_1, perhaps_imported
 from protocol.entry import Entry, EntryId
 
+_IDS_PER_SCAN: Final = 30_000  # SQLite takes 32,766 parameters
 _IMPORTED: Final = (
     "SELECT d.record, d.marked_ms > 0 FROM words JOIN docs d ON d.arrival = words.rowid"
     " WHERE words MATCH ? AND d.counts AND d.retracted = 0"
@@ -351,8 +352,8 @@ class Search(CheckpointTables):
         `Index.same_events` has the details.
         """
         with self.connection() as db:
-            groups, possible, _ = group_events(db, hidden, marked=marked)
-            return groups, possible
+            groups = group_events(db, hidden, marked=marked)
+        return groups.certain, groups.possible
 
     def said_same(self, relation: str = SAME_EVENT) -> dict[tuple[bytes, bytes], set[str]]:
         """Return the pairs of records that are linked by `relation`, each with the agencies that linked them."""
@@ -361,9 +362,13 @@ class Search(CheckpointTables):
 
     def repeated(self, hidden: Container[bytes] = (), *, marked: bool = True) -> set[bytes]:
         """Return the reports that statistics skip, because another report of the same event is counted."""
+        return set(self.counted_as(hidden, marked=marked))
+
+    def counted_as(self, hidden: Container[bytes] = (), *, marked: bool = True) -> dict[bytes, bytes]:
+        """Return, for each report that statistics skip, the report of the same event that they count."""
         with self.connection() as db:
-            groups, _, by_counting_agency = group_events(db, hidden, marked=marked)
-        return {record for group in groups for record in group - {counted_record(group, by_counting_agency)}}
+            groups = group_events(db, hidden, marked=marked)
+        return {record: counted for record, counted in groups.counted_as.items() if record != counted}
 
     def seizure_facts(
         self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None
@@ -379,13 +384,19 @@ class Search(CheckpointTables):
 
     def seizures(self, records: Iterable[bytes], *, marked: bool = True) -> dict[bytes, str]:
         """Return {record: agency} for those of the records that are valid, unretracted seizures."""
-        sql = (
-            "SELECT agency FROM docs JOIN authors ON number = author WHERE record = ? AND type = 'seizure' AND counts"
-            " AND NOT retracted AND (? OR marked_ms = 0)"
-        )
+        ids, agencies = list(records), dict[bytes, str]()
         with self.connection() as db:
-            rows = {record: db.execute(sql, (record, marked)).fetchone() for record in records}
-        return {record: str(row[0]) for record, row in rows.items() if row is not None and row[0]}
+            for start in range(
+                0, len(ids), _IDS_PER_SCAN
+            ):  # there is no index of ids, so each query reads all seizures
+                part = ids[start : start + _IDS_PER_SCAN]
+                sql = (
+                    "SELECT record, agency FROM docs JOIN authors ON number = author WHERE type = 'seizure' AND counts"  # noqa: S608
+                    " AND NOT retracted AND agency != '' AND (? OR marked_ms = 0)"
+                    f" AND record IN ({', '.join('?' * len(part))})"
+                )
+                agencies.update(db.execute(sql, (marked, *part)))
+        return agencies
 
     def totals(
         self,

@@ -21,6 +21,7 @@ class SearchMatch(EntryView):
     links: NotRequired[list[LinkRow]]  # only if they were asked for
     remarks: NotRequired[list[EntryView]]  # the latest replies and comments
     remarks_more: NotRequired[int]
+    counted_as: NotRequired[str]  # for a second report of a seizure: the report that statistics count
     # Only for a partial match:
     fits: NotRequired[list[str]]  # the words of the query that it matches
     fit: NotRequired[int | None]  # their weight

@@ -73,6 +73,7 @@ class SameSeizureRow(Maskable):
     record: bytes
     agency: str
     same: list[list[Any]]  # [id of a sealed report, the agencies that call it the same seizure]
+    counted_as: NotRequired[bytes | None]  # the plain report that counts in its place
 
 
 class SameAnswer(TypedDict):

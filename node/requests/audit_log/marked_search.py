@@ -35,8 +35,8 @@ class Searched:
         self._search = search
         self._now_ms = now_ms
         self._marks = marks
-        # In an index of sealed records: returns the reports that a plain report stands for in the statistics.
-        self.elsewhere: Callable[[bool], frozenset[bytes]] = lambda _: frozenset()
+        # In an index of sealed records: returns the plain report that counts in place of each sealed one.
+        self.elsewhere: Callable[[bool], Mapping[bytes, bytes]] = lambda _: {}
 
     def find(self, query: Query, limit: int, authors: Authors, after: int) -> list[Hit]:
         """Return the matches of `Index.find`, without any that depend on the content of records marked since."""
@@ -70,11 +70,11 @@ class Searched:
         search, now_ms = self._search, self._now_ms()
         all_seizures = search.counted(Query(), now_ms=now_ms, marked_only=False) if self._marks is not None else []
         marked_since = self._marked_by_now(all_seizures)
-        elsewhere = self.elsewhere(query.marked)
+        elsewhere = frozenset(self.elsewhere(query.marked))
         hidden = elsewhere if query.marked else marked_since | elsewhere
         groups, possible = search.same_events(hidden, marked=query.marked)
-        repeated = (search.repeated(hidden, marked=query.marked) if groups else set()) | elsewhere
-        counted_as = {other: first for group in groups for first in group - repeated for other in group - {first}}
+        counted_as = search.counted_as(hidden, marked=query.marked) if groups else {}
+        repeated = counted_as.keys() | elsewhere
         if repeated or possible:  # only those that the query is about
             matching = set[bytes](search.counted(query, now_ms=now_ms, authors=authors, marked_only=False))
             denied = self._find_denied_pairs()

@@ -9,12 +9,13 @@ from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import DamagedError
 from ledger.records.view import short_id, summary
+from ledger.search.alert_chain import earlier_alerts
 from ledger.search.best_fit import find_partial_matches
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from node.api.arguments import COUNTED_MAX, LIMIT_MAX
 from node.requests.handlers.record import marked_views
-from node.requests.views.alert_chain import earlier_alerts, later_alerts_of, validity
+from node.requests.views.alert_chain import later_alerts_of, validity_of
 from node.requests.views.rows import author_row, document_state, entry_row
 from protocol.limits import SEQ_MAX
 
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from ledger.search.best_fit import PartialMatch
+    from ledger.search.current import CurrentStates
     from ledger.search.index import Hit
     from ledger.search.query import Query
     from node.api.calls.imports import ImportedByOldVersionRequest, ImportedRequest
@@ -53,9 +55,10 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
             partial_fits[fit.hit.id] = fit
     rows: list[SearchMatch] = []
     unreadable = 0
+    current_states = sources.current_states(marked=query.marked)
     for hit in hits:
         try:
-            row = _match_row(sources, hit, with_links=request.links)
+            row = _match_row(sources, current_states, hit, with_links=request.links)
         except DamagedError:
             unreadable += 1
             continue
@@ -109,7 +112,7 @@ def _parse_words(sources: Sources, request: FindRequest | StatsRequest) -> tuple
     return query, wanted_authors(query, sources.ledger.authority)
 
 
-def _match_row(sources: Sources, hit: Hit, *, with_links: bool) -> SearchMatch | None:
+def _match_row(sources: Sources, current_states: CurrentStates, hit: Hit, *, with_links: bool) -> SearchMatch | None:
     """Return the row of a match, or None if its entry is not here."""
     stored = sources.index.document(sources.ledger, hit.id)
     matched = [step_id.hex() for step_id in hit.matched]
@@ -123,6 +126,7 @@ def _match_row(sources: Sources, hit: Hit, *, with_links: bool) -> SearchMatch |
     else:
         entry, document = stored
         view, state = entry_row(sources.ledger, entry), document_state(sources.ledger, document)
+        current = current_states.of_document(view["type"], document)
         row = {
             **view,
             "arrival": hit.arrival,
@@ -134,8 +138,10 @@ def _match_row(sources: Sources, hit: Hit, *, with_links: bool) -> SearchMatch |
             "summary": state["summary"],
             "marked": state["marked"],
             "proposals": len(document.proposals),
-            **validity(sources.ledger, sources.index, view["type"], document, sources.clock()),
+            **validity_of(sources.ledger, sources.index, current),
         }
+        if current.counted_as is not None:
+            row["counted_as"] = current.counted_as.hex()
         if with_links:
             row["links"] = state["links"]
         _add_remarks(sources, row, sources.index.steps_of(hit.id) if view["type"] in ("rfi", "alert") else hit.matched)

@@ -63,6 +63,13 @@ def _search() -> _Table:
     return [FindRequest.answered_by(search.find)]
 
 
+def _states() -> _Table:
+    from node.api.calls.states import SealedRecordsRequest, StatesRequest
+    from node.requests.handlers import states
+
+    return [StatesRequest.answered_by(states.states), SealedRecordsRequest.answered_by(states.sealed_records)]
+
+
 def _seizures() -> _Table:
     from node.api.calls import seizures as calls
     from node.requests.handlers import search, seizures
@@ -202,6 +209,7 @@ _TABLES: Final[dict[str, Callable[[], _Table]]] = {
     "records": _records,
     "erasures": _erasures,
     "search": _search,
+    "states": _states,
     "seizures": _seizures,
     "upkeep": _upkeep,
     "news": _news,

@@ -178,31 +178,38 @@ class DecryptedIndex:
         """Return how many decrypted records there are of each type."""
         return {name: count for name, count in self._index.counts().items() if name}
 
-    def _counted_in_plain(self, marked: bool) -> frozenset[bytes]:  # noqa: FBT001  # `Searched` calls it so
-        """Return the sealed reports of seizures that also have a plain report, which every node counts (SPEC.md 10.2).
+    def _counted_in_plain(self, marked: bool) -> dict[bytes, bytes]:  # noqa: FBT001  # `Searched` calls it so
+        """Return, for each sealed report of a seizure that also has a plain report, the plain one that counts.
 
-        `marked` says whether marked reports are considered.
+        Every node counts the plain report (SPEC.md 10.2). `marked` says whether marked reports are considered.
         """
-        if self.in_plain is None:
-            return frozenset()
         links = self._index.said_same()
+        if self.in_plain is None or not (links or self._may_have_links_from_plain()):
+            return {}
         plain = self.in_plain({record for pair in links for record in pair}, marked)
         for pair, agencies in plain.said.items():
             links.setdefault(pair, set()).update(agencies)
-        sealed_agencies, plain_agencies = (
-            self._index.seizures({record for pair in links for record in pair}, marked=marked),
-            plain.seizures,
-        )
-        duplicates = {
-            sealed_id
-            for pair, agencies in links.items()
+        sealed_agencies = self._index.seizures({record for pair in links for record in pair}, marked=marked)
+        counted_as = {
+            sealed_id: plain.counted_as.get(plain_id, plain_id)
+            for pair, agencies in sorted(
+                links.items(), reverse=True
+            )  # of several plain reports, the same one everywhere
             for sealed_id, plain_id in (pair, pair[::-1])
             if sealed_id in sealed_agencies
-            and plain_id in plain_agencies
-            and {sealed_agencies[sealed_id], plain_agencies[plain_id]} <= agencies
+            and plain_id in plain.seizures
+            and {sealed_agencies[sealed_id], plain.seizures[plain_id]} <= agencies
         }
-        groups, _ = self._index.same_events(marked=marked)
-        return frozenset(duplicates.union(*(group for group in groups if not duplicates.isdisjoint(group))))
+        for group in self._index.same_events(marked=marked)[0] if counted_as else ():
+            if plain_ids := [counted_as[record] for record in group if record in counted_as]:
+                counted_as |= dict.fromkeys(group, min(plain_ids))
+        return counted_as
+
+    def _may_have_links_from_plain(self) -> bool:
+        """Return whether a plain record may call a decrypted one the same seizure."""
+        if self._plain is None:
+            return True
+        return any(self.ledger.opened(record) for pair in self._plain.said_same() for record in pair)
 
     def receipts_due(self) -> list[EntryId]:
         """Return the records decrypted since the last call that still need a receipt from this node's unit."""

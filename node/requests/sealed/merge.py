@@ -16,10 +16,11 @@ from heapq import merge
 from typing import TYPE_CHECKING, Any, Final, TypedDict, TypeVar, cast
 
 from ledger.records.workflow import area
-from node.api.arguments import Request
+from node.api.arguments import Request, ids_in
 from node.api.calls.rows import EntryView, KeysAwaited, LinkRow, RecordRow, RelatedAlert, SealedAccess, SealedCoverage
 from node.api.masking import content_rows
 from node.api.request import as_value
+from node.api.row_state import update_state
 from node.requests.views.alert_chain import decisive_alerts_first
 from node.requests.views.boards import note_overlap
 from protocol.codec import Value
@@ -32,6 +33,7 @@ if TYPE_CHECKING:  # a command loads only the request classes that it needs
     from node.api.calls.records import BackLink, FileRow, HistoryAnswer, HistoryRow, ShowAnswer, UnopenedRecord
     from node.api.calls.search import FindAnswer, SearchMatch
     from node.api.calls.seizures import StatsAnswer, StatsRow
+    from node.api.calls.states import SealedRecordsAnswer, StateRow, StatesAnswer
     from node.api.calls.teamwork import OperationRow, OperationsAnswer
     from node.api.calls.upkeep import ConflictRow, ReviewAnswer
 
@@ -117,6 +119,8 @@ def _add_sealed_followers(request: Request, plain: Value, sealed: SealedResult) 
         later_alerts = [later for alert_id in _chain_ids(alert) for later in _flag_sealed(followers.get(alert_id))]
         if later_alerts:
             alert["followed_by"] = decisive_alerts_first([*alert.get("followed_by", ()), *later_alerts])
+            if "cause" in alert:
+                update_state(cast("StateRow", alert))
 
 
 def _alerts_in(request: Request, answer: Value) -> list[RecordRow]:
@@ -295,6 +299,23 @@ def _match_rank(match: SearchMatch) -> tuple[bool, bool, int, int]:
     return "fits" in match, bool(match.get("weak")), -(match.get("fit") or 0), -match["arrival"]
 
 
+def _merge_states(request: Request, plain: StatesAnswer, sealed: SealedResult) -> StatesAnswer:
+    """Merge the rows in the order of the request. If the plain ledger says that a record is gone, it is."""
+    answer = _with_counts(plain, sealed)
+    decrypted: StatesAnswer | None = sealed.get("answer")
+    rows = {row["id"]: row for row in (*_flag_sealed(decrypted["rows"] if decrypted else ()), *plain["rows"])}
+    requested_ids = dict.fromkeys(record.hex() for record in ids_in(request, "records"))
+    answer["rows"] = [rows[record_id] for record_id in requested_ids if record_id in rows]
+    return answer
+
+
+def _merge_sealed_records(_request: Request, plain: SealedRecordsAnswer, sealed: SealedResult) -> SealedRecordsAnswer:
+    answer = _with_counts(plain, sealed, "marked_left_out")
+    decrypted: SealedRecordsAnswer | None = sealed.get("answer")
+    answer["rows"] = [*plain["rows"], *_flag_sealed(decrypted["rows"] if decrypted else ())]
+    return answer
+
+
 def _merge_totals(request: Request, plain: StatsAnswer, sealed: SealedResult) -> StatsAnswer:
     """Add up the statistics. Of a sealed and a plain report of one event, the index has counted only the plain one."""
     summed_keys = ("same", "possibly", "alike", "repeated", "compared", "counted", "marked_left_out")
@@ -407,6 +428,8 @@ _JOINS: Final = {  # how sealed records are merged into the answer to each reque
     "erasure": Join(_merge_erasure, _ask_erasure),
     "log": Join(_merge_log, _ask_log),
     "find": Join(_merge_hits, _ask_hits),
+    "states": Join(_merge_states),
+    "sealed_records": Join(_merge_sealed_records),
     "news": Join(_merge_news, _ask_news),
     "stats": Join(_merge_totals),
     "conflicts": Join(_merge_list),

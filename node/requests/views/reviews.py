@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from keys.moved import keep_moved_members
+from keys.moved import keep_moved_members, keep_moved_names
 from ledger.records.handling import document_mark
 from ledger.records.view import short_id, summary
+from ledger.search.current import CurrentStates
 from ledger.search.reviews import last_review, review_ms
-from node.requests.views.alert_chain import ended, validity
+from node.requests.views.alert_chain import validity
 from node.requests.views.rows import author_row
 from protocol.schema import review_months
 
@@ -64,11 +65,12 @@ class Reviews:
         now_ms, terms = self._clock(), self._search.terms()
         due_ms = terms.due_ms(review_ms(document, self._ledger.charter.founded_ms), document.agency, type_name)
         state: ReviewState = {"review_ms": due_ms}
-        if expiry := ended(type_name, document.fields(), now_ms):
-            state["ended_ms"] = expiry["ended_ms"]
+        current = CurrentStates(self._ledger, self._search, now_ms).of_document(type_name, document)
+        if current.expired_ms is not None:
+            state["ended_ms"] = current.expired_ms
         if due_ms <= now_ms:
             state["due"] = True
-        if terms.closes_ms(due_ms, document.agency, type_name) <= now_ms:
+        if current.cause == "unreviewed":
             state["closed"] = True
         review = last_review(document)
         if review is not None:
@@ -107,3 +109,4 @@ class Reviews:
 
 
 keep_moved_members(Reviews)
+keep_moved_names(__name__)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, TypedDict, cast, overload
 from ledger.records import view
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
 
     from ledger.authority.evaluate import Authority, Standing
     from ledger.entries.clock_check import ClockWarning
@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from node.api.calls.records import FileRow, HistoryRow
     from node.api.calls.rows import Author, EntryView, Fields, FieldVersion, LinkRow, ProposedChange
     from node.api.calls.writing import ClockDoubt
+    from protocol.codec import Value
     from protocol.entry import Entry
 
     class DocumentState(TypedDict):
@@ -56,6 +57,11 @@ def standing_row(ledger: Ledger, standing: Standing) -> KeyStanding:
 def document_state(ledger: Ledger, document: Document) -> DocumentState:
     """Return a record's agreed fields, conflicts, proposals, tags, links and files."""
     return cast("DocumentState", view.document_view(ledger, document))
+
+
+def plain_fields(fields: Mapping[str, Value]) -> Fields:
+    """Return a record's fields with byte strings as hexadecimal text."""
+    return view.plain_map(dict(fields))
 
 
 def history_rows(ledger: Ledger, creation: Operation, steps: Sequence[Operation]) -> list[HistoryRow]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, cast
 
 from keys.moved import keep_moved_names
@@ -28,6 +28,7 @@ class InPlain:
 
     said: Mapping[tuple[bytes, bytes], Collection[str]]  # for each pair of reports, the agencies that link them
     seizures: Mapping[bytes, str]  # the agency of each plain report that is in force
+    counted_as: Mapping[bytes, bytes] = field(default_factory=dict)  # for a second report: the one that counts
 
 
 Events = Callable[[Collection[bytes], bool], InPlain]  # takes records, and whether to include marked ones
@@ -39,7 +40,8 @@ def indexed(search: Index) -> Events:
     def events(records: Collection[bytes], marked: bool) -> InPlain:  # noqa: FBT001  # `Events` fixes the signature
         links = search.said_same()
         linked_records = {record for pair in links for record in pair}
-        return InPlain(links, search.seizures({*records, *linked_records}, marked=marked))
+        seizures = search.seizures({*records, *linked_records}, marked=marked)
+        return InPlain(links, seizures, search.counted_as(marked=marked))
 
     return events
 
@@ -62,6 +64,7 @@ def list_same_seizures(ledger: Ledger, search: Index, request: SameRequest) -> S
                 "agency": reports.seizures[record],
                 "marked": marks[record],
                 "same": sealed_links[record],
+                "counted_as": reports.counted_as.get(record),
             }
             for record in records
         ]
@@ -77,17 +80,20 @@ def read_same(rows: Iterable[Mapping[str, object]]) -> InPlain:
     """Parse the rows of the answer to "same", skipping masked ones. Raises FormatError on any other shape."""
     links: Said = {}
     seizures = {}
+    counted_as = {}
     for row in rows:
         match row:
             case {"masked": True}:
                 continue
             case {"record": bytes() as record, "agency": str() as agency, "same": list() as sealed_links}:
                 seizures[record] = agency
+                if isinstance(counted := row.get("counted_as"), bytes):  # an older node does not say
+                    counted_as[record] = counted
                 for other, agencies in cast("list[tuple[bytes, list[str]]]", sealed_links):
                     links[min(record, other), max(record, other)] = set(agencies)
             case _:
                 raise not_understood()
-    return InPlain(links, seizures)
+    return InPlain(links, seizures, counted_as)
 
 
 keep_moved_names(__name__)

@@ -1,12 +1,13 @@
 """Everything from which answers are built. Each handler of a request takes this as its first argument."""
 
 from collections.abc import Callable, Mapping
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, cast
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
+from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from node.requests.audit_log.disclosure import Disclosure, Readings
 from node.requests.audit_log.marked_search import Searched
@@ -66,6 +67,11 @@ class Sources:
         self.boards = Boards(ledger, projection, me, self.absent)
         self.reviews = Reviews(ledger, projection, me, clock)
         self._held = held
+
+    def current_states(self, *, marked: bool) -> CurrentStates:
+        """Return the records' states for one answer. `marked` says whether its reader has a purpose."""
+        elsewhere = partial(self.searched.elsewhere, marked)
+        return CurrentStates(self.ledger, self.index, self.clock(), marked=marked, elsewhere=elsewhere)
 
     @cached_property
     def checkpoints(self) -> "CheckpointRequests":

@@ -1,0 +1,130 @@
+"""Computes the current state of records (`ledger/records/state.py`). Every output reads it from here.
+
+    for state in CurrentStates(ledger, index, now_ms).of_records(ids):
+        print(state.status, state.fields, state.counted_as)
+
+Sealed records have an in-memory ledger and index of their own, and go through the same code.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import cached_property
+
+from ledger.entries.ledger import Ledger
+from ledger.records.document import Document
+from ledger.records.field_values import time_ms
+from ledger.records.handling import document_mark
+from ledger.records.state import RecordState, cause_of_end
+from ledger.search.alert_chain import find_later_alerts, relation_of
+from ledger.search.index import Index
+from ledger.search.operations import entry_at
+from ledger.search.reviews import Terms, review_ms
+from ledger.search.same_event import find_counted_reports
+from protocol.codec import Value
+from protocol.entry import Entry, EntryId
+from protocol.schema import ends
+
+
+class CurrentStates:
+    """The states of one ledger's records at one moment. It caches what it reads, so make a new one for each answer.
+
+    Args:
+        now_ms: the time that decides what has expired or is closed to searches.
+        marked: whether marked reports of a seizure take part in deciding which report counts. As in statistics, they
+            do only for a reader who has a purpose.
+        elsewhere: for an index of sealed records, returns the plain report that counts for each sealed one.
+    """
+
+    def __init__(
+        self,
+        ledger: Ledger,
+        index: Index,
+        now_ms: int,
+        *,
+        marked: bool = True,
+        elsewhere: Callable[[], Mapping[bytes, bytes]] = dict,
+    ) -> None:
+        self._ledger = ledger
+        self._index = index
+        self._now_ms = now_ms
+        self._with_marked = marked
+        self._find_elsewhere = elsewhere
+        self._counted: dict[bytes, bytes] = {}  # each seizure that was looked at -> the report that counts for it
+
+    def of_records(self, records: Iterable[bytes]) -> Iterator[RecordState]:
+        """Yield the state of each record, in the same order. The cost of each does not depend on the ledger's size.
+
+        An id is skipped if its entry is not here, is not a record, is malformed, or is not indexed yet. A sealed entry
+        is skipped too, unless it is gone: that much is known without its key.
+        """
+        for record in records:
+            entry = entry_at(self._ledger, record)
+            if entry is None or entry.kind not in ("record", "sealed"):
+                continue
+            # The ledger is asked first, because the index may not have followed an erasure or a revocation yet.
+            if cause := self._find_cause_of_absence(entry):
+                yield RecordState(entry.id, cause)
+                continue
+            for type_name, _entry, document in list(self._index.documents(self._ledger, [record])):
+                yield self.of_document(type_name, document)
+
+    def of_document(self, type_name: str, document: Document) -> RecordState:
+        """Return the state of a record whose document the caller has just read from the index."""
+        fields = document.fields()
+        expires_ms = expiry_ms(type_name, fields)
+        has_expired = expires_ms is not None and expires_ms <= self._now_ms
+        later_alerts = find_later_alerts(self._ledger, self._index, document) if type_name == "alert" else []
+        relation = next((relation_of(later.document) for later in later_alerts if later.is_binding), "")
+        cause = cause_of_end(is_retracted=document.retracted is not None, relation=relation, has_expired=has_expired)
+        closes_ms = self._compute_closes_ms(type_name, document)
+        until_ms: int | None = closes_ms if cause or expires_ms is None else min(expires_ms, closes_ms)
+        if closes_ms <= self._now_ms:
+            cause, until_ms = "unreviewed", None
+        return RecordState(
+            id=document.record,
+            cause=cause,
+            type=type_name,
+            document=document,
+            fields=fields,
+            mark=document_mark(document),
+            expired_ms=expires_ms if has_expired else None,
+            until_ms=until_ms,
+            later_alerts=tuple(later_alerts),
+            counted_as=self._find_counted_report(document) if type_name == "seizure" else None,
+        )
+
+    def _find_cause_of_absence(self, entry: Entry) -> str:
+        """Return why an entry's text is missing or does not count, or "" if it is here and counts."""
+        if entry.body is None and (text_state := self._ledger.text_state(entry)) != "kept":
+            return text_state
+        if (status := self._ledger.status(entry)) != "ok":
+            return status
+        return "withheld" if entry.body is None else ""
+
+    def _compute_closes_ms(self, type_name: str, document: Document) -> int:
+        """Return when a record is closed to searches, unless somebody reviews it (SPEC.md 10.3)."""
+        stated_ms = review_ms(document, self._ledger.charter.founded_ms)
+        due_ms = self._terms.due_ms(stated_ms, document.agency, type_name)
+        return self._terms.closes_ms(due_ms, document.agency, type_name)
+
+    def _find_counted_report(self, seizure: Document) -> EntryId | None:
+        """Return the other report that statistics count in place of this one, or None (SPEC.md 10.2)."""
+        if seizure.retracted is not None:
+            return None
+        counted = self._elsewhere.get(seizure.record) or self._counted.get(seizure.record)
+        if counted is None:
+            self._counted |= find_counted_reports(self._ledger, self._index, seizure, marked=self._with_marked)
+            counted = self._counted.get(seizure.record, seizure.record)
+        return None if counted == seizure.record else EntryId(counted)
+
+    @cached_property
+    def _terms(self) -> Terms:
+        return self._index.terms()
+
+    @cached_property
+    def _elsewhere(self) -> Mapping[bytes, bytes]:
+        return self._find_elsewhere()
+
+
+def expiry_ms(type_name: str, fields: Mapping[str, Value]) -> int | None:
+    """Return when an alert or an intelligence report expires, or None if the record does not say."""
+    return time_ms(ends(type_name, fields))

@@ -1,0 +1,56 @@
+"""Requests for the current state of records (`ledger/records/state.py`)."""
+
+from collections.abc import Sequence
+from typing import NotRequired, final
+
+from node.api.calls.rows import EntryView, FieldVersion, LinkRow, Maskable, SealedCoverage
+from node.api.request import NodeRequest
+
+
+@final
+class StateRow(EntryView):
+    """A record as it stands now. "fields" has one value for every field, also for those in "conflicts".
+
+    A record that is gone has no content, unless its cause is "unreviewed". Whoever lists records must leave that out.
+    """
+
+    state: str  # "stands", "ended", "retracted" or "gone". If it is masked: "ended" if a later alert ends it, else ""
+    cause: str  # why it does not stand
+    reason: str  # the words of whoever retracted, cancelled or erased it, or revoked its author's key
+    summary: str
+    conflicts: dict[str, list[FieldVersion]]
+    proposals: int | None
+    tags: list[str]
+    links: list[LinkRow]
+    counted_as: NotRequired[str]  # for a second report of a seizure: the report that statistics count
+    until_ms: NotRequired[int]  # when it will expire or be closed to searches, unless an entry changes that
+
+
+class StatesAnswer(SealedCoverage):
+    rows: list[StateRow]
+
+
+class StatesRequest(NodeRequest[StatesAnswer]):
+    """Get the states of up to LIMIT_MAX records, in the same order. An id that is of no readable record has no row."""
+
+    op = "states"
+    records: Sequence[bytes]
+
+
+class SealedRecordRow(Maskable):
+    id: str
+    sealed: NotRequired[bool]
+
+
+class SealedRecordsAnswer(SealedCoverage):
+    rows: list[SealedRecordRow]
+    marked_left_out: int  # marked records that were not searched, because no purpose was given
+    searched: NotRequired[int]  # marked records that were searched; the node logs and removes this key
+
+
+class SealedRecordsRequest(NodeRequest[SealedRecordsAnswer]):
+    """List the ids of all sealed records that can be read here and that match a query as they stand now."""
+
+    op = "sealed_records"
+    words: str = ""  # empty for all records
+    counted: bool = False  # select the seizures as "stats" does, not as "find" does

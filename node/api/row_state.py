@@ -1,0 +1,31 @@
+"""Reads from any row of an answer why its record is no longer in force (`ledger/records/state.py`)."""
+
+from typing import TYPE_CHECKING
+
+from ledger.records.state import cause_of_end, status_of_cause
+
+if TYPE_CHECKING:
+    from node.api.calls.rows import RelatedAlert, Validity
+    from node.api.calls.states import StateRow
+
+
+def cause_in(row: "Validity") -> str:
+    """Return "retracted", "cancelled", "replaced" or "expired"; "" while the record is in force."""
+    successor = binding_successor(row)
+    return cause_of_end(
+        is_retracted=bool(row.get("retracted")),
+        relation=successor["relation"] if successor is not None else "",
+        has_expired=bool(row.get("ended_ms")),
+    )
+
+
+def binding_successor(row: "Validity") -> "RelatedAlert | None":
+    """Return the alert by which this alert's own agency has cancelled or replaced it."""
+    return next((alert for alert in row.get("followed_by") or () if alert.get("binding")), None)
+
+
+def update_state(row: "StateRow") -> None:
+    """Set "state" and "cause" again, after sealed later alerts were added to a row or its content was masked."""
+    if row["state"] != "gone":
+        row["cause"] = cause_in(row)
+        row["state"] = status_of_cause(row["cause"]) if row["cause"] or not row.get("masked") else ""

@@ -1,0 +1,46 @@
+"""Answers the requests for the current state of records."""
+
+from dataclasses import replace
+
+from keys.errors import UsageError
+from ledger.entries.in_memory import InMemory
+from ledger.search.marked_records import record_marks
+from ledger.search.matches import select_records, select_seizures
+from ledger.search.query import parse_query
+from node.api.arguments import LIMIT_MAX
+from node.api.calls.states import SealedRecordsAnswer, SealedRecordsRequest, StatesAnswer, StatesRequest
+from node.requests.views.sources import Sources
+from node.requests.views.states import state_row
+
+
+def states(sources: Sources, request: StatesRequest) -> StatesAnswer:
+    if len(request.records) > LIMIT_MAX:
+        raise UsageError("the limit must be from 1 to {limit_max}", limit_max=LIMIT_MAX)
+    ledger = sources.ledger
+    records = list(dict.fromkeys(request.records))
+    if isinstance(ledger, InMemory):  # the plain answer has the others
+        records = [record for record in records if ledger.opened(record) is not None]
+    current = sources.current_states(marked=bool(request.why))
+    return {"rows": [state_row(ledger, sources.index, state) for state in current.of_records(records)]}
+
+
+def sealed_records(sources: Sources, request: SealedRecordsRequest) -> SealedRecordsAnswer:
+    """Return the matching records of a ledger of decrypted entries. The plain ledger only checks the query."""
+    ledger, index, now_ms = sources.ledger, sources.index, sources.clock()
+    query = replace(parse_query(request.words, now_ms), marked=bool(request.why))
+    if not isinstance(ledger, InMemory):
+        return {"rows": [], "marked_left_out": 0, "searched": 0}
+    if request.counted:
+        ids = select_seizures(ledger, index, query, now_ms)
+        marked_count = index.marked("seizure")
+    else:
+        ids = select_records(ledger, index, query if request.words.strip() else None, now_ms)
+        marked_count = index.marked() if query.asks_content else 0
+    # A search also finds void records, and sealed steps whose records are in another ledger.
+    records = [entry.id for _type, entry, _document in index.documents(ledger, ids)]
+    marks = record_marks(ledger, index, records)
+    return {
+        "rows": [{"id": record.hex(), "marked": marks[record]} for record in records],
+        "marked_left_out": 0 if query.marked else marked_count,
+        "searched": marked_count if query.marked else 0,
+    }

@@ -1,0 +1,56 @@
+"""Turns the current state of a record into the row of an answer."""
+
+from typing import TYPE_CHECKING
+
+from ledger.entries.ledger import Ledger
+from ledger.records.state import RecordState
+from ledger.search.index import Index
+from node.requests.views.alert_chain import validity_of
+from node.requests.views.erasures import gone_view
+from node.requests.views.rows import document_state, entry_row, plain_fields
+from protocol.entry import Entry
+
+if TYPE_CHECKING:
+    from node.api.calls.states import StateRow
+
+
+def state_row(ledger: Ledger, index: Index, state: RecordState) -> "StateRow":
+    """Return the row of a record's state. A marked record's row must still be logged or masked."""
+    entry = ledger.entry(state.id)
+    assert entry is not None, "only a stored entry has a state"
+    row: StateRow = {
+        **entry_row(ledger, entry),
+        "state": state.status,
+        "cause": state.cause,
+        "reason": "",
+        "marked": state.mark,
+        "fields": plain_fields(state.fields),
+        "summary": "",
+        "conflicts": {},
+        "proposals": 0,
+        "tags": [],
+        "links": [],
+        "retracted": None,
+    }
+    if state.document is None:
+        row["reason"] = _find_reason_of_absence(ledger, entry)
+        return row
+    content = document_state(ledger, state.document)
+    row["summary"], row["conflicts"] = content["summary"], content["conflicts"]
+    row["tags"], row["links"], row["proposals"] = content["tags"], content["links"], len(content["proposals"])
+    row["reason"] = state.document.retracted or ""
+    row.update({**validity_of(ledger, index, state)})
+    if state.until_ms is not None:
+        row["until_ms"] = state.until_ms
+    if state.counted_as is not None:
+        row["counted_as"] = state.counted_as.hex()
+    return row
+
+
+def _find_reason_of_absence(ledger: Ledger, entry: Entry) -> str:
+    """Return the reason that was given for erasing a text or for revoking its author's key. Both are public."""
+    if (erased := gone_view(ledger, entry)) is not None:
+        orders = [order for order in erased["words"] if order["counts"] and order["ground"]]
+        return "; ".join(dict.fromkeys(order["reason"] or order["ground"] or "" for order in orders))
+    standing = ledger.authority.of(entry.key)
+    return standing.ended.reason if standing is not None and standing.ended is not None else ""
