@@ -4,7 +4,7 @@ If the search index lags, the node sends a note with each answer that says how m
 The command line shows the answer, warns on standard error, and exits with `STATUS`, which means neither "found" nor
 "not found".
 
-The node also sends a note while entries are still on their way over a slow link. In that case only `find` exits with
+The node also sends a note while entries are known to be missing. In that case only `find` exits with
 `STATUS`. The wording of both warnings is in `node/text/coverage.py`.
 """
 
@@ -49,11 +49,17 @@ def with_missing(op: object, answer: Value, missing: int, why: str) -> "Value | 
     return Partial(answer, missing, why) if missing and spec.answers else answer
 
 
+def depends_on_coming(op: object) -> bool:
+    """Return whether entries that have yet to arrive could change the answer to `op`."""
+    spec = spec_of(op)
+    return bool(spec.index and spec.answers and spec.subject and not spec.action)
+
+
 def with_coming(op: object, answer: "Value | Partial", coming: dict[str, Value]) -> "Value | Partial":
     """Add to the answer to `op` that more entries are on their way, if they could change it."""
-    spec = spec_of(op)
-    if not (spec.index and spec.answers and spec.subject and not spec.action):
+    if not depends_on_coming(op):
         return answer
+    spec = spec_of(op)
     partial = answer if isinstance(answer, Partial) else Partial(answer, 0)
     value = {**partial.value, "coming": coming} if spec.counts and isinstance(partial.value, dict) else partial.value
     return replace(partial, value=value, coming=coming)

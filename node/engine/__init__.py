@@ -8,5 +8,6 @@ has all inputs and outputs, then `engine.py`.
 | how a peer is chosen for any purpose              | `peer_choice.py` |
 | which peers get a push, and which an announcement | `gossip.py`      |
 | what is requested, and when another peer is asked | `sync.py`        |
+| how large a frame is, and how many are under way  | `send_window.py` |
 | a timeout, a limit, or a peer's budget            | `settings.py`    |
 """

@@ -1,13 +1,13 @@
-"""Estimates how many entries are still to be fetched from peers, and how long that will take. No I/O, no clock.
+"""Tracks the entries that peers are known to have and this node lacks, and estimates their time. No I/O, no clock.
 
-It does not report a fetch that is over in a moment, or entries that a peer announces and never sends. It keeps
-reporting after a link is lost, because the entries are still missing then.
+They stay missing when their link is lost, for however long, until they arrive or their source is revoked. Only a peer
+that stays linked and sends none of what it announced is no longer believed.
 """
 
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import Final
+from typing import Final, NamedTuple
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
@@ -15,9 +15,8 @@ from node.engine.peer import Peer
 from node.engine.sync import Sync
 
 _SECOND_NS: Final = 10**9
-_BRIEF_NS: Final = 3 * _SECOND_NS  # a shorter fetch is not worth reporting
-_STALLED_NS: Final = 120 * _SECOND_NS  # a connected peer that sends no entry for this long will not send them
-_DISCONNECTED_NS: Final = 3600 * _SECOND_NS  # the same limit for a peer whose link is lost
+BRIEF_NS: Final = _SECOND_NS  # entries that were announced more recently are waited for instead of being reported
+_STALLED_NS: Final = 120 * _SECOND_NS  # a connected peer that sends nothing for this long will not send the entries
 _FINDING_NS: Final = 30 * _SECOND_NS  # from a hello until the first want, at 2.4 kbit/s
 _MANY_ENTRIES: Final = 100  # programs that count entries differently differ by fewer than this
 _SAMPLES_MAX: Final = 100  # progress samples, at least a second apart, so the rate covers the last minutes
@@ -29,103 +28,146 @@ class BacklogEstimate:
 
     entries: int
     seconds: int | None
+    is_linked: bool  # with a peer that has some of them
+
+
+class PeerHolding(NamedTuple):
+    """A peer's word that it has `size` entries of a log, or in its whole ledger if `log` is None."""
+
+    source: PublicKey
+    log: PublicKey | None
+    size: int
+
+
+@dataclass(slots=True)
+class _Expected:
+    holding: PeerHolding
+    since_ns: int  # since when entries are known to be missing
+    told_ns: int  # since when from this source
 
 
 class Backlog:
-    """Follows the requests that `sync` makes to `peers`, and the entries that arrive for them."""
+    """Follows the hellos of `peers`, the requests that `sync` makes to them, and the entries that arrive."""
 
     def __init__(self, ledger: Ledger, sync: Sync, peers: Mapping[PublicKey, Peer]) -> None:
         self._ledger = ledger
         self._sync = sync
         self._peers = peers
-        # log -> the size that was requested, and from which peer
-        self._requested: dict[PublicKey, tuple[int, PublicKey]] = {}
-        self._began_ns = 0
-        self._hello: tuple[Peer, int] | None = None  # the last peer that said it holds many more, and when
+        self._logs: dict[PublicKey, _Expected] = {}  # by log: the largest size that was requested
+        self._totals: dict[PublicKey, _Expected] = {}  # by peer: the size in its hello, until its logs are known
+        self._progress_ns: dict[PublicKey, int] = {}  # by linked peer: when it said hello, or last sent what was wanted
         self._arrived_count = 0
         self._samples: deque[tuple[int, int]] = deque(maxlen=_SAMPLES_MAX)  # (mono_ns, entries arrived by then)
 
+    # -- events ---------------------------------------------------------------------------------------
+
     def greeted(self, peer: Peer, mono_ns: int) -> None:
-        """Note a link's first hello, if the peer says that it holds many more entries than this node."""
-        if (peer.entries or 0) - self._ledger.entries >= _MANY_ENTRIES:
-            self._hello = peer, mono_ns
+        """Note a link's first hello, in which the peer says how many entries it holds."""
+        self._progress_ns[peer.key] = mono_ns
+        self._samples.clear()  # the pause between two links says nothing of the rate
+        previous = self._totals.pop(peer.key, None)
+        if (peer.entries or 0) - self._ledger.entries >= (1 if previous else _MANY_ENTRIES):
+            since_ns = previous.since_ns if previous else mono_ns
+            self._totals[peer.key] = _Expected(PeerHolding(peer.key, None, peer.entries or 0), since_ns, mono_ns)
 
     def asked(self, key: PublicKey, mono_ns: int) -> None:
         """Note that a want for the log `key` is being sent."""
-        wanted = self._sync.wanting.get(key)
+        wanted, previous = self._sync.wanting.get(key), self._logs.get(key)
         if wanted is None:
             return  # it is a search for a fork
-        # the peer sent nothing the last time
-        is_repeat = self._requested.get(key) == (wanted.end, wanted.peer) and not self._samples
-        if not self._requested or (mono_ns - self._last_progress_ns() > _STALLED_NS and not is_repeat):
-            self._began_ns = mono_ns
-            self._samples.clear()  # a long pause says nothing of the rate
-        self._requested[key] = wanted.end, wanted.peer
+        if not self._logs or (self._samples and mono_ns - self._samples[-1][0] > _STALLED_NS):
+            self._samples.clear()
+        expected = _Expected(PeerHolding(wanted.peer, key, wanted.end), mono_ns, mono_ns)
+        if previous is not None and self._is_believed(previous, mono_ns):
+            if previous.holding.size > wanted.end:
+                return
+            expected.since_ns = previous.since_ns
+        if previous is not None and previous.holding.source == wanted.peer:
+            expected.since_ns, expected.told_ns = previous.since_ns, previous.told_ns  # asking again is no progress
+        self._logs[key] = expected
+
+    def progressed(self, peer: PublicKey, mono_ns: int) -> None:
+        """Note that a peer is sending what it was asked for."""
+        if peer in self._progress_ns:
+            self._progress_ns[peer] = mono_ns
 
     def arrived(self, key: PublicKey, end: int, count: int, mono_ns: int) -> None:
         """Note that a log has grown by `count` entries, to the size `end`."""
-        if key not in self._requested:
+        if (expected := self._logs.get(key)) is None:
             return
+        self.progressed(expected.holding.source, mono_ns)
         self._arrived_count += count
         if self._samples and mono_ns - self._samples[-1][0] < _SECOND_NS:
             self._samples[-1] = self._samples[-1][0], self._arrived_count
         else:
             self._samples.append((mono_ns, self._arrived_count))
-        if end >= self._requested[key][0]:
-            del self._requested[key]
+        if end >= expected.holding.size:
+            del self._logs[key]
+
+    def fetched(self, peer: PublicKey) -> None:
+        """Forget the size in a peer's hello, because all that was wanted after it has arrived."""
+        self._totals.pop(peer, None)
 
     def settled(self, peer: PublicKey) -> None:
         """Stop expecting entries from a peer, because it holds the same as this node."""
-        self._requested = {key: request for key, request in self._requested.items() if request[1] != peer}
+        self._logs = {key: expected for key, expected in self._logs.items() if expected.holding.source != peer}
+        self._totals.pop(peer, None)
+
+    def leaving(self, peer: PublicKey, mono_ns: int) -> None:
+        """Forget what a peer was no longer believed to have, before its link is removed. The rest stays missing."""
+        for table in (self._logs, self._totals):
+            for key, expected in list(table.items()):
+                if expected.holding.source == peer and not self._is_believed(expected, mono_ns):
+                    del table[key]
+        self._progress_ns.pop(peer, None)
+
+    def restore(self, holdings: Iterable[PeerHolding], mono_ns: int) -> None:
+        """Expect again what `holdings` returned before a restart."""
+        for holding in holdings:
+            table = self._totals if holding.log is None else self._logs
+            table[holding.log or holding.source] = _Expected(holding, mono_ns - BRIEF_NS, mono_ns)
+
+    # -- queries --------------------------------------------------------------------------------------
+
+    def holdings(self, mono_ns: int) -> list[PeerHolding]:
+        """Return what peers are believed to have beyond this node's ledger."""
+        return [expected.holding for expected, _ in self._missing(mono_ns)]
+
+    def missing_since_ns(self, mono_ns: int) -> int | None:
+        """Return since when the oldest of the missing entries is known, or None if none is missing."""
+        return min((expected.since_ns for expected, _ in self._missing(mono_ns)), default=None)
 
     def rest(self, mono_ns: int) -> BacklogEstimate | None:
-        """Return what is still to be fetched; None if nothing is, or it will take only a moment.
-
-        Cost: O(logs behind).
-        """
-        if not self._requested or mono_ns - self._began_ns < _BRIEF_NS:
-            return self._estimate_from_hello(mono_ns)
-        quiet_ns = mono_ns - self._last_progress_ns()
-        arriving = unreachable = 0
-        for key, (end, source) in self._requested.items():
-            missing, peer = max(0, end - self._ledger.heads.get(key).size), self._peers.get(source)
-            if key in self._sync.wanting:
-                arriving += missing
-            elif peer is None or peer.life.asked_ns is not None:
-                unreachable += missing
-        new_peers = [peer for peer in self._peers.values() if peer.same_ms is None and not peer.compared]
-        claimed = max((peer.entries or 0 for peer in new_peers if self._sync.is_wanting(peer.key)), default=0)
-        # also count the logs whose certificates have not arrived yet
-        arriving = max(arriving, claimed - self._ledger.entries - unreachable)
-        if arriving and quiet_ns < _STALLED_NS:
-            # A busy network always has a few entries on their way.
-            seconds = self._estimate_seconds(arriving + unreachable, mono_ns)
-            return (
-                BacklogEstimate(arriving + unreachable, seconds)
-                if seconds is None or seconds * _SECOND_NS >= _BRIEF_NS
-                else None
-            )
-        return (
-            BacklogEstimate(unreachable, None)
-            if unreachable and self._samples and quiet_ns < _DISCONNECTED_NS
-            else None
-        )
-
-    def _estimate_from_hello(self, mono_ns: int) -> BacklogEstimate | None:
-        """Return how many more entries a new peer claimed in its hello; None if that is few or no longer current.
-
-        This covers the seconds that finding the logs takes on a slow link.
-        """
-        peer, hello_ns = self._hello or (None, 0)
-        if peer is None or self._peers.get(peer.key) is not peer or peer.same_ms is not None or peer.compared:
+        """Return what is still to be fetched; None if nothing is, or only since BRIEF_NS. Cost: O(logs behind)."""
+        missing = list(self._missing(mono_ns))
+        if all(mono_ns - expected.since_ns < BRIEF_NS for expected, _ in missing):
             return None
-        extra_entries, room = (peer.entries or 0) - self._ledger.entries, self._ledger.room
-        is_due = _SECOND_NS <= mono_ns - hello_ns < _FINDING_NS and not (room is not None and room.full)
-        return BacklogEstimate(extra_entries, None) if is_due and extra_entries >= _MANY_ENTRIES else None
+        in_logs = sum(count for expected, count in missing if expected.holding.log is not None)
+        # A hello also counts the logs that were not compared yet, or whose certificates have not arrived.
+        entries = max([in_logs, *(count for expected, count in missing if expected.holding.log is None)])
+        is_linked = any(expected.holding.source in self._peers for expected, _ in missing)
+        return BacklogEstimate(entries, self._estimate_seconds(entries, mono_ns) if is_linked else None, is_linked)
 
-    def _last_progress_ns(self) -> int:
-        """Return when an entry last arrived, or else when the fetch began."""
-        return self._samples[-1][0] if self._samples else self._began_ns
+    def _missing(self, mono_ns: int) -> Iterator[tuple[_Expected, int]]:
+        """Yield each believed holding that goes beyond this node's ledger, with the number of missing entries."""
+        for expected in (*self._logs.values(), *self._totals.values()):
+            if (count := self._count_missing(expected.holding)) > 0 and self._is_believed(expected, mono_ns):
+                yield expected, count
+
+    def _count_missing(self, holding: PeerHolding) -> int:
+        if holding.log is not None:
+            return self._sync.count_lacking(holding.log, holding.size)
+        room = self._ledger.room
+        return 0 if room is not None and room.full else holding.size - self._ledger.entries
+
+    def _is_believed(self, expected: _Expected, mono_ns: int) -> bool:
+        """Return whether the source is still a node, and has not been linked for long without sending the entries."""
+        source = expected.holding.source
+        if source not in self._progress_ns:
+            return self._ledger.awaited or self._ledger.authority.is_node(source)
+        is_finding = expected.holding.log is None and not self._sync.is_wanting(source)
+        quiet_ns = mono_ns - max(expected.told_ns, self._progress_ns[source])
+        return quiet_ns < (_FINDING_NS if is_finding else _STALLED_NS)
 
     def _estimate_seconds(self, entries: int, mono_ns: int) -> int | None:
         """Return the seconds that `entries` will take at the recent rate, or None if the rate is not known yet."""

@@ -2,11 +2,15 @@
 
 from collections import deque
 from dataclasses import dataclass
+from typing import Final
 
 from ledger.entries.ingest import Offered
 from node.engine.pace import RateLimit
 from node.engine.peer import Peer
 from node.engine.settings import MS, EngineSettings
+
+_KEPT_BYTES_MAX: Final = 256 * 1024  # a closed link's items are kept only within this many bytes at the queue's front
+_KEPT_ITEMS_MAX: Final = 64
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,9 +57,19 @@ class CommitQueue:
         self._size_bytes += origin.size_bytes
         self._awaited = self._awaited or origin.request is not None
 
-    def drop(self, peer: Peer) -> None:
-        """Drop the items from a closed link. Sync will fetch them again."""
-        self._queue = deque(queued for queued in self._queue if queued[0].peer is not peer)
+    def drop(self, peer: Peer, *, is_banned: bool = False) -> None:
+        """Drop the items from a closed link, which sync will fetch again, except for the first few of an honest peer.
+
+        Those may be all that a short connection has brought.
+        """
+        kept: deque[tuple[Origin, Offered | str]] = deque()
+        size_bytes = 0
+        for origin, item in self._queue:
+            size_bytes += origin.size_bytes
+            is_in_front = size_bytes <= _KEPT_BYTES_MAX and len(kept) < _KEPT_ITEMS_MAX
+            if origin.peer is not peer or (is_in_front and not is_banned):
+                kept.append((origin, item))
+        self._queue = kept
 
     def clear(self) -> tuple[Origin, ...]:
         """Empty the queue, and return the items' origins."""

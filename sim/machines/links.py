@@ -31,7 +31,7 @@ class SimulatedLinks:
         size = len(stage.machines)
         self._links_of: list[dict[int, int]] = [{} for _ in range(size)]  # machine -> peer -> the number of their link
         self._links_made = 0
-        self._greeted: set[tuple[int, int, int]] = set()  # (link, from, to) on which something was sent
+        self._given_bytes: dict[tuple[int, int, int], int] = {}  # (link, from, to) -> all that was sent on it
         self._free_at: dict[tuple[int, int, int], int] = {}  # (link, from, to) -> when it has sent what it was given
         self._sent_before: dict[tuple[int, int, int], History] = {}
         self._cut: frozenset[int] = frozenset()  # machines without a link to the others outside this set
@@ -104,7 +104,7 @@ class SimulatedLinks:
         for end, far in ((machine, other), (other, machine)):
             self._free_at.pop((number, end.number, far.number), None)
             self._sent_before.pop((number, end.number, far.number), None)
-            self._greeted.discard((number, end.number, far.number))
+            self._given_bytes.pop((number, end.number, far.number), None)
             if end.alive:
                 report = partial(self._report_link_down, end, far, end.life, reason)
                 self._stage.at(self._stage.rng.randrange(100 * MS), report)
@@ -137,9 +137,9 @@ class SimulatedLinks:
     # -- messages ---------------------------------------------------------------------------------
 
     def flow(self, machine: Machine, peer: PublicKey) -> SimulatedFlow | None:
-        """Return the speed and backlog of a machine's link to a peer, or None if the bandwidth is unlimited."""
+        """Return the speed and backlog of a machine's link to a peer, or None if it sees no limit there."""
         rate, other = self._stage.weather.bytes_per_s, self._by_key.get(peer)
-        if not rate or other is None:
+        if not rate or other is None or self._stage.weather.burst_bytes:
             return None
         direction = self._get_link_number(machine, other) or 0, machine.number, other.number
         waits_ns = max(0, self._free_at.get(direction, 0) - self._stage.now_ns)
@@ -153,17 +153,18 @@ class SimulatedLinks:
         if number is None:
             return
         direction = (number, machine.number, other.number)
-        is_first = direction not in self._greeted  # the first message of a stream is never lost or overtaken
-        self._greeted.add(direction)
+        earlier_bytes = self._given_bytes.get(direction, 0)
+        is_first = not earlier_bytes  # the first message of a stream is never lost or overtaken
+        self._given_bytes[direction] = earlier_bytes + len(send.message)
+        left_bytes = weather.break_after_bytes - earlier_bytes
+        if weather.break_after_bytes and len(send.message) > left_bytes and not stage.calm:
+            if left_bytes >= 0:  # this is the message in which the link breaks
+                wait_ns = self._transmit(direction, left_bytes) + (weather.delay_ms + weather.jitter_ms + 1) * MS
+                stage.at(wait_ns, partial(self._break, machine, other, number))
+            return
         lost = not stage.calm and rng.randrange(100) < weather.loss_percent and not is_first
         copies = 0 if lost else 2 if not stage.calm and rng.randrange(100) < weather.repeat_percent else 1
-        waits_ns = 0
-        if weather.bytes_per_s:
-            sent_at = (
-                max(stage.now_ns, self._free_at.get(direction, 0)) + len(send.message) * SECOND // weather.bytes_per_s
-            )
-            self._free_at[direction] = sent_at
-            waits_ns = sent_at - stage.now_ns
+        waits_ns = self._transmit(direction, len(send.message))
 
         def arrive() -> None:
             if self._get_link_number(machine, other) == number:
@@ -177,6 +178,21 @@ class SimulatedLinks:
         for _ in range(copies):
             jitter = rng.randint(0, weather.jitter_ms * MS) if weather.jitter_ms else 0
             stage.at(waits_ns + weather.delay_ms * MS + (0 if is_first else jitter), arrive)
+
+    def _transmit(self, direction: tuple[int, int, int], size_bytes: int) -> int:
+        """Queue bytes on a link, and return the nanoseconds until the last of them has left."""
+        weather, now_ns = self._stage.weather, self._stage.now_ns
+        if not weather.bytes_per_s:
+            return 0
+        full_bucket_ns = now_ns - weather.burst_bytes * SECOND // weather.bytes_per_s  # unused time is saved up
+        begins_ns = max(full_bucket_ns, self._free_at.get(direction, full_bucket_ns))
+        self._free_at[direction] = begins_ns + size_bytes * SECOND // weather.bytes_per_s
+        return max(0, self._free_at[direction] - now_ns)
+
+    def _break(self, machine: Machine, other: Machine, number: int) -> None:
+        if self._get_link_number(machine, other) == number:
+            self._stage.count("break", f"its link to machine {other.number} breaks", machine)
+            self._unlink(machine, other, "the link broke")
 
     def _check_durable(self, machine: Machine, message: bytes, before: History) -> None:
         """Check that the entries in a message are already on the sender's disk."""

@@ -31,8 +31,8 @@ SECOND: Final = 1_000 * MS
 MINUTE: Final = 60 * SECOND
 SHAPES: Final = ("all", "ring", "line", "star", "islands")
 FAULTS: Final = (  # what can go wrong, by name
-    "away", "branches", "claim", "corrupt", "council", "crash", "cut", "endorse", "flood", "forge", "full", "garble",
-    "hostile", "loss", "lost files", "lost write", "refused", "reorder", "repeat", "replay", "restore",
+    "away", "branches", "break", "claim", "corrupt", "council", "crash", "cut", "endorse", "flood", "forge", "full",
+    "garble", "hostile", "loss", "lost files", "lost write", "refused", "reorder", "repeat", "replay", "restore",
     "revoke", "rollback", "skew", "stolen", "twice", "withhold",
 )  # fmt: skip
 TRACE_LINES: Final = 2000  # of what happened last
@@ -76,6 +76,8 @@ class Weather:
     erase_every_s: int = 0  # an agency erases a text (`sim/actors/erasures.py`); released nodes stop before the hole
     replace_every_s: int = 0  # a machine gets a new disk that holds only the founding entries
     lists_every_s: int = 0  # with `sealed_every_s`: two officers change a named list at the same moment
+    burst_bytes: int = 0  # with `bytes_per_s`: a token bucket passes so many at once, and no machine can see its rate
+    break_after_bytes: int = 0  # a link breaks when it has carried so many in one direction
 
 
 @dataclass(frozen=True, slots=True)

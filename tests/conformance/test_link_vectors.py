@@ -12,7 +12,7 @@ from node.engine import events
 from node.engine.engine import Engine
 from protocol.codec import decode, encode
 from protocol.frame import decode_frame
-from protocol.limits import MESSAGE_BYTES_MAX
+from protocol.limits import CLOCK_SAID_MS_MIN, MESSAGE_BYTES_MAX
 from tests.conformance.bundles import CHARTER, Case, imported
 from tests.support.vector_links import CASES, KEYS, MS, NAMES, UPTIME_NS
 
@@ -115,7 +115,8 @@ class Stage:
             return [self._from_peer(peer, {"ends": True})]
         message: Any = decode(output.message, size_max=MESSAGE_BYTES_MAX)
         name, item = message[:2]
-        self.sent.append(Sent(self._ms, peer, name, summary(*message), self._ms - link["heard"]))
+        if name != "ping" or item >= CLOCK_SAID_MS_MIN:  # a ping that only counts is the sender's own choice
+            self.sent.append(Sent(self._ms, peer, name, summary(*message), self._ms - link["heard"]))
         if name == "hello" and item == 2:
             words = [word for word in message[5]["can"] if word.startswith(("crowded", "unwell-"))]
             self.sent.append(self.sent[-1]._replace(name="words", says=words))

@@ -62,8 +62,10 @@ def test_a_node_knows_how_long_the_rest_takes_and_that_it_lacks_it_while_the_lin
     wait(world, lambda: there.ledger.entries > 200)
     world.links.cut_off(frozenset({0}))
     world.run(world.now_ns + 5 * SECOND)
-    assert there.engine.backlog.rest(world.now_ns) == BacklogEstimate(here.ledger.entries - there.ledger.entries, None)
-    world.run(world.now_ns + 10 * MINUTE)
+    missing = BacklogEstimate(here.ledger.entries - there.ledger.entries, None, is_linked=False)
+    assert there.engine.backlog.rest(world.now_ns) == missing
+    world.run(world.now_ns + 600 * MINUTE)
+    assert there.engine.backlog.rest(world.now_ns) == missing
     world.links.heal()
     wait(world, lambda: there.ledger.entries > 450)
     rest = there.engine.backlog.rest(world.now_ns)

@@ -33,7 +33,7 @@ from node.api.calls.sealed import SealedStateAnswer, SealedStateRequest, UnreadF
 from node.api.calls.search import FindAnswer, WatchRequest
 from node.api.calls.status import DisagreeingNode, StatusAnswer, StatusRequest
 from node.api.calls.writing import SentAnswer, SentRequest, SubmitAnswer, SubmitRequest
-from node.api.incomplete import Partial, with_coming
+from node.api.incomplete import Partial, depends_on_coming, with_coming
 from node.api.request import Handler, as_value
 from node.api.submit import import_answer, submit_answer, submitted_run
 from node.api.table import RequestSpec
@@ -91,6 +91,9 @@ class LiveRequests:
     async def answer(self, request: Request, send_items: SendItems) -> "Value | Partial":
         """Answer one request from the control socket."""
         op = request.get("op")
+        if op == "status" or depends_on_coming(op):
+            await self._driver.catch_up.wait_for_announced()
+        incoming = self._driver.coming()  # entries that arrive from now on may be too late for the answer
         try:
             answer = await dispatch(self, request, send_items)
         except IndexDamagedError as error:
@@ -104,7 +107,6 @@ class LiveRequests:
             view = view["answer"]  # it was held back for the signature; `looked_at` ignores anything but a record
         if op in ("show", "signed") and isinstance(view, dict) and "masked" not in view:
             self._driver.own.looked_at(view)
-        incoming = self._driver.coming()
         return answer if incoming is None else with_coming(op, answer, incoming)
 
     def status(self, counts: dict[str, int] | None, unreadable: str = "") -> StatusAnswer:

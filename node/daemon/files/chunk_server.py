@@ -1,6 +1,6 @@
 """Serves the file chunks that peers request, reading them in a thread and sending at each peer's pace (SPEC.md 9.4).
 
-A peer that supports `pieces` gets smaller pieces on a slower link, and none while entries are queued for it.
+A peer that supports `pieces` gets smaller pieces on a new or slow link, and none while entries are queued for it.
 """
 
 from collections.abc import Callable
@@ -22,6 +22,7 @@ _FAST_LINK_PENDING: Final = 4  # a peer that asks for more chunks at a time has 
 _READ_BATCH: Final = 8  # chunks that are read at once for such a peer
 _DRAIN_WAIT_MS: Final = 5  # before checking again whether a peer's queue has drained
 Pieces: TypeAlias = Callable[[PublicKey], SendAllowance | None]
+CountSent: TypeAlias = Callable[[PublicKey, int], None]
 
 
 class ChunkLinks(Protocol):
@@ -38,16 +39,22 @@ def whole_only(_peer: PublicKey) -> None:
     """Return None for every peer, which as a `Pieces` callback means that it accepts only whole chunks."""
 
 
+def uncounted(_peer: PublicKey, _size_bytes: int) -> None:
+    """Do nothing, as a `CountSent` callback for links without a window."""
+
+
 class ChunkServer:
     """Sends peers the chunks that they requested.
 
-    `pieces` returns how many bytes a peer accepts now, or None if it accepts only whole chunks.
+    `pieces` returns how many bytes a peer accepts now, or None if it accepts only whole chunks. `sent` is called with
+    the peer and the size of each answer.
     """
 
-    def __init__(self, store: FileStore, links: ChunkLinks, pieces: Pieces) -> None:
+    def __init__(self, store: FileStore, links: ChunkLinks, pieces: Pieces, sent: CountSent = uncounted) -> None:
         self._store = store
         self._links = links
         self._pieces = pieces
+        self._sent = sent
         self._pending: dict[PublicKey, dict[bytes, int]] = {}  # per peer, in request order: chunk hash -> offset
         self._requested = RepeatingEvent()
         self._last_chunk: tuple[bytes, bytes | None] = b"", None  # the chunk that was served last
@@ -75,7 +82,7 @@ class ChunkServer:
                 pieces = self._pieces(peer)
                 allowance = pieces or self._whole_chunk_allowance(peer)
                 if pieces is not None and allowance.size_bytes >= CHUNK_BYTES_MAX and (batch := self._next_batch(peer)):
-                    await self._serve_whole(peer, batch)
+                    await self._serve_whole(peer, batch[: allowance.size_bytes // CHUNK_BYTES_MAX])
                     wait_ms = 0
                 elif allowance.size_bytes:
                     await self._serve(peer, allowance.size_bytes)
@@ -109,7 +116,7 @@ class ChunkServer:
             if pending.get(chunk_hash) != 0:
                 return  # the link was lost meanwhile
             del pending[chunk_hash]
-            if not self._links.send(peer, encode_message(Chunk(chunk_hash, content))) or not pending:
+            if not self._send(peer, Chunk(chunk_hash, content)) or not pending:
                 del self._pending[peer]
 
     async def _serve(self, peer: PublicKey, size_bytes: int) -> None:
@@ -131,5 +138,13 @@ class ChunkServer:
                 answer = Piece(chunk_hash, start, len(content), part)
             if start + len(part) < len(content):
                 self._pending[peer] = pending = {chunk_hash: start + len(part), **pending}
-        if not self._links.send(peer, encode_message(answer)) or not pending:
+        if not self._send(peer, answer) or not pending:
             del self._pending[peer]
+
+    def _send(self, peer: PublicKey, answer: Chunk | Piece) -> bool:
+        """Queue an answer and count it. Return False if there is no connection."""
+        message = encode_message(answer)
+        if not self._links.send(peer, message):
+            return False
+        self._sent(peer, len(message))
+        return True

@@ -21,7 +21,7 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import Projection
 from node.api.arguments import Request
-from node.daemon.files.chunk_server import ChunkServer, Pieces, whole_only
+from node.daemon.files.chunk_server import ChunkServer, CountSent, Pieces, uncounted, whole_only
 from node.daemon.files.replication import FileCopies
 from node.daemon.support.signal import RepeatingEvent
 from node.engine.events import ChunkAsked, ChunkBrought
@@ -57,16 +57,19 @@ class Links(Protocol):
 class FileTraffic:
     """Transfers one node's files to and from its peers.
 
-    `pieces` returns how much of a chunk a peer accepts now, or None if it accepts only whole chunks.
+    `pieces` returns how much of a chunk a peer accepts now, or None if it accepts only whole chunks. `sent` is
+    told the size of each chunk or piece that is sent.
     """
 
-    def __init__(self, store: FileStore, links: Links, rng: Random, pieces: Pieces = whole_only) -> None:
+    def __init__(
+        self, store: FileStore, links: Links, rng: Random, pieces: Pieces = whole_only, sent: CountSent = uncounted
+    ) -> None:
         self._store = store
         self._links = links
         self.exchange = Exchange(store, self._send_get, links.received_bytes, rng, self._has_pieces)
         self._changed = RepeatingEvent()  # there may be something to ask for
         self._takes_pieces = pieces
-        self._serving = ChunkServer(store, links, pieces)
+        self._serving = ChunkServer(store, links, pieces, sent)
         self.copies = FileCopies(store, lambda: [*filter(self._has_pieces, links.linked())], links.send, rng)
         self._fetched_s = float("-inf")  # when a person last asked for a file
         self._by_settings = False

@@ -206,7 +206,7 @@ def _make_keepalive_cases() -> Iterator[Case]:
     yield scene.at(20).gets("B", "ack", 30, (3, 7), says=1).case()
     scene = Scene("a ping tells the clock within 10 seconds, and then every hour").link("B").keep_alive("B", 3700)
     yield scene.gets("B", "ping", 10).at(11).never("B", "ping", 3500).at(3590).gets("B", "ping", 30).case()
-    scene = Scene("a ping tells the clock every 5 minutes while answers are due").link("B", "")
+    scene = Scene("a ping tells the clock every 5 minutes while answers are due").link("B", "ping")
     scene.sends("B", Want(((_X, 0, 1),)), 200, 2).at(11).never("B", "ping", 288)
     yield scene.at(300).gets("B", "ping", 15).case()
     scene = Scene("a node replies with its own clock to the first, and to one that moved by over an hour").link("B")
@@ -362,7 +362,7 @@ def make_link_vectors() -> tuple[str, list[Case], list[Case]]:
         " From an event `fleet` on, these nodes do not all link with all, and those in `metered` are; routes say"
         " [links, {node: hops}]. From an event `unwell` on, these parts of N need somebody; from `room` on, its"
         " disk has room for what peers send, or none. Each hello also counts as a message `words`, which says those of"
-        " its words that are `crowded` or begin with `unwell-`."
+        " its words that are `crowded` or begin with `unwell-`. A ping whose number is only a count is not counted."
     )
     groups = (
         _make_opening_cases,

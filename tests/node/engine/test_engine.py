@@ -187,7 +187,6 @@ def test_unacknowledged_frames_stay_within_the_window() -> None:
     )
     wire.link()
     wire.pump()
-    assert len(wire.sent(Frame, 0)) == 1  # the next is made when this one is on its way
     wire.wait(1)
     frames = [frame for frame in wire.sent(Frame, 0) if isinstance(frame, Frame)]
     sizes = [len(frame.frame) for frame in frames]
@@ -197,7 +196,7 @@ def test_unacknowledged_frames_stay_within_the_window() -> None:
     wire.hold = lambda _number, _output: False
     wire.queue += wire.held
     wire.pump()
-    wire.wait(1)
+    wire.wait(200)
     assert len(wire.roots()) == 1
 
 
@@ -1021,6 +1020,7 @@ def test_a_body_that_a_relay_keeps_back_is_fetched_from_others(count: int, size_
         wire.ledgers[1].apply(wire.ledgers[1].commit([(bare,)]))
     wire.link(0, 1)
     wire.pump()
+    wire.wait(0)
     assert lacking(wire.ledgers[0]) == lacking(wire.ledgers[1]) == 2 * count
     wire.wait(100_000)
     assert lacking(wire.ledgers[0]) == 2 * count
