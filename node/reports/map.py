@@ -230,6 +230,11 @@ def region_map(
     )
 
 
+def region_outlines() -> list[tuple[Point, ...]]:
+    """Return the outline of each region as (longitude, latitude) pairs. The capital is too small to have one."""
+    return [*_OUTLINES.values()]
+
+
 def bounds_of(most: Decimal) -> tuple[Decimal, ...]:
     """Return the upper bounds of the five colour steps, of which the last is at least `most`; () if there is no mass.
 

@@ -2,13 +2,17 @@
 
 The window has a browser profile of its own, without tabs, bookmarks, extensions or saved passwords. So nothing leads an
 officer back to an old port, where another account could ask for the passphrase.
+
+Left alone, browsers call their makers about forms, updates and what is typed in the address bar. So this one is set
+up to reach nothing but this machine.
 """
 
+import json
 import os
 import re
 import shutil
 import subprocess
-from dataclasses import dataclass
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -18,18 +22,39 @@ from node.app.core.session import Session
 from node.system.accounts import account_folder
 from node.system.subprocesses import python_line
 from node.text.i18n import language
+from node.web.core.gate import LOOPBACK
 from node.web.core.shift import Workplace, named_key
 
 _BROWSERS: Final = ("chromium", "chromium-browser", "google-chrome", "microsoft-edge", "firefox", "firefox-esr")
 _SNAPS: Final = Path("/snap/bin")
+_ERROR_CHARS_MAX: Final = 300
+_FIREFOX_PREFERENCES: Final[dict[str, object]] = {
+    "network.proxy.type": 1,  # use the proxy for everything but this machine
+    "network.proxy.socks5_remote_dns": True,
+    "network.proxy.socks_remote_dns": True,  # the name before Firefox 128
+    "network.proxy.failover_direct": False,
+    "network.proxy.allow_bypass": False,
+    "network.trr.mode": 5,  # no DNS over HTTPS
+    "network.captive-portal-service.enabled": False,
+    "network.connectivity-service.enabled": False,
+    "keyword.enabled": False,  # the address bar searches nothing
+    "browser.search.suggest.enabled": False,
+    "datareporting.policy.dataSubmissionEnabled": False,
+    "browser.preonboarding.enabled": False,
+    "browser.aboutwelcome.enabled": False,
+    "browser.shell.checkDefaultBrowser": False,
+    "signon.rememberSignons": False,
+    "media.autoplay.default": 0,  # an alert rings although nobody has clicked on this screen
+}
 
 
-@dataclass(frozen=True, slots=True)
 class Browser:
     """A browser that is installed on this machine. `folder` holds its profile and the ticket."""
 
-    program: Path
-    folder: Path
+    def __init__(self, program: Path, folder: Path) -> None:
+        self.program = program
+        self.folder = folder
+        self._process: subprocess.Popen[bytes] | None = None
 
     def open(self, address: str) -> None:
         """Open a window at `address`.
@@ -41,19 +66,42 @@ class Browser:
             self.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
             profile.mkdir(exist_ok=True)
             replace_file(ticket, f'<!doctype html><meta http-equiv="refresh" content="0;url={address}">'.encode())
-            subprocess.Popen(
-                [self.program, *self._build_arguments(profile, ticket.as_uri())],
-                start_new_session=True,
-                stdin=subprocess.DEVNULL,
-                stdout=subprocess.DEVNULL,
-                stderr=subprocess.DEVNULL,
-            )
+            if self._is_firefox:
+                replace_file(profile / "user.js", self._build_preferences().encode())
+            with (self.folder / "errors").open("wb") as errors:
+                self._process = subprocess.Popen(
+                    [self.program, *self._build_arguments(profile, ticket.as_uri())],
+                    start_new_session=True,
+                    stdin=subprocess.DEVNULL,
+                    stdout=subprocess.DEVNULL,
+                    stderr=errors,
+                )
         except OSError as error:
             raise LocalError("{program} cannot be started: {why}", program=self.program, why=error) from None
 
+    def check(self, wait_s: float = 0.0) -> None:
+        """Raise LocalError if the browser has failed, or does within `wait_s`, with the last line that it printed.
+
+        A browser that hands the address to its running twin ends at once, but not with an error.
+        """
+        with suppress(subprocess.TimeoutExpired):
+            if self._process is not None and (status := self._process.wait(wait_s)):
+                lines = (self.folder / "errors").read_text(errors="replace").strip().splitlines() or [f"exit {status}"]
+                why = lines[-1][:_ERROR_CHARS_MAX]
+                raise LocalError("{program} cannot be started: {why}", program=self.program, why=why)
+
+    @property
+    def _is_firefox(self) -> bool:
+        return self.program.name.startswith("firefox")
+
+    def _build_preferences(self) -> str:
+        """Return Firefox's user.js. Its proxy is a socket that does not exist, in a folder that only we can write."""
+        preferences = _FIREFOX_PREFERENCES | {"network.proxy.socks": (self.folder / "no-proxy").as_uri()}
+        return "".join(f"user_pref({json.dumps(name)}, {json.dumps(value)});\n" for name, value in preferences.items())
+
     def _build_arguments(self, profile: Path, start: str) -> list[str]:
         """Return the browser's arguments for a private window with this profile that opens the address `start`."""
-        if self.program.name.startswith("firefox"):
+        if self._is_firefox:
             return ["--profile", str(profile), "--private-window", start]
         return [
             f"--app={start}",
@@ -63,6 +111,8 @@ class Browser:
             "--start-maximized",
             "--no-first-run",
             "--disable-extensions",
+            "--no-proxy-server",
+            f"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE {LOOPBACK}",  # this covers numeric addresses too
             "--disable-sync",
             "--disable-background-networking",
             "--disable-component-update",
@@ -82,6 +132,13 @@ def find_browser(folder: Path) -> Browser:
         if program := shutil.which(name):
             return Browser(Path(program), folder / "window")
     raise LocalError("the page needs Chromium or Firefox; install one: sudo apt install chromium")
+
+
+def report_on_desktop(text: str) -> None:
+    """Show an error as a notification of the desktop, if it has a program for that. An icon has no terminal."""
+    if program := shutil.which("notify-send"):
+        with suppress(OSError, subprocess.TimeoutExpired):  # the error is printed in any case
+            subprocess.run([program, "--urgency=critical", "--", "hamkor", text], timeout=5, check=False)
 
 
 def install_icon(session: Session) -> Path:

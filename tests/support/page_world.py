@@ -161,6 +161,10 @@ class Window:
         assert reply.status == 200, reply.text
         return reply.text
 
+    def follow(self, path: str) -> str:
+        """The screen to which an address leads."""
+        return self.get(self.request("GET", path).headers["location"])
+
     def post(self, path: str, fields: dict[str, Any] | None = None) -> Reply:
         return self.request("POST", path, urlencode(fields or {}, doseq=True).encode(), Accept="application/json")
 
@@ -180,6 +184,20 @@ class Window:
 def buttons(html: str) -> dict[str, str]:
     """The words of each answer to a question -> its token."""
     return {unescape(words): token for token, words in re.findall(r'"([0-9a-f]{16}\.\d+)"[^>]*>([^<]*)</button', html)}
+
+
+def form_inputs(html: str) -> dict[str, list[str]]:
+    """The form of a record as a browser would send it untouched."""
+    fields: dict[str, list[str]] = {}
+    form = html.partition('id="writing"')[2].partition("</form>")[0]
+    pattern = "<(?:input|textarea|select)([^>]*)>(?:(?:<option[^<]*)*<option selected>)?([^<]*)"
+    for tag, content in re.findall(pattern, form):
+        attributes = dict(re.findall(r'([\w-]+)(?:="([^"]*)")?', tag))
+        is_box = attributes.get("type") in ("radio", "checkbox")
+        if "name" in attributes and ("checked" in attributes or not is_box):
+            text = "on" if is_box else content
+            fields.setdefault(attributes["name"], []).append(unescape(attributes.get("value", text)))
+    return fields
 
 
 @dataclass

@@ -84,6 +84,17 @@ class Answers:
     unfinished: str = ""  # the question that was being answered
     typed: str = ""  # its last line, while that is not understood yet
     is_for_everybody: bool = False  # the officer has chosen that every agency reads the record
+    open_texts: dict[str, list[str]] = field(default_factory=dict)  # by question, lines that the page left open
+
+    def not_understood(self, name: str = "") -> list[str]:
+        """Return the lines that were typed for a question, or for any, and that have no value yet."""
+        lines = [line for other, texts in self.open_texts.items() if name in ("", other) for line in texts]
+        return [*lines, self.typed] if self.typed and name in ("", self.unfinished) else lines
+
+    def close_question(self, name: str) -> None:
+        """Note that a question is answered, so that none of its lines is left open."""
+        self.unfinished = self.typed = ""
+        self.open_texts.pop(name, None)
 
     def fields(self, questions: Sequence[Question]) -> dict[str, Value]:
         """Return the record's fields: those in `given`, and the answers to these questions."""
@@ -93,7 +104,7 @@ class Answers:
             if question.name == "place" and values and isinstance(values[0], dict):
                 record_fields |= values[0]
             elif values and question.name != "photos":
-                put_field(record_fields, question.name, list(values) if question.many else values[0])
+                put_field(record_fields, question.name, copy.deepcopy(values if question.many else values[0]))
         if self.type == "seizure":
             record_fields |= self._typed_words(record_fields)
         return record_fields
@@ -145,6 +156,16 @@ def first_questions(type_name: str, questions: Sequence[Question]) -> list[Quest
     needed = [question.name for question in questions if question.needed]
     names = [*_ASKED_FIRST[type_name], *needed] if type_name in _ASKED_FIRST else [*needed, "narrative"]
     return [by_name[name] for name in dict.fromkeys(names) if name in by_name]
+
+
+def field_questions(type_name: str, name: str, now_ms: int) -> list[Question]:
+    """Return the optional questions for one field, even if a terminal never asks it. A map has one for each part."""
+    schema = type_schema(type_name)
+    if name.endswith(AS_WRITTEN):
+        return []
+    if (field_schema := resolve(schema["properties"][name])).get("properties"):
+        return [*_derive_questions(type_name, field_schema, f"{name}.", now_ms, needed=False)]
+    return [_derive_question(type_name, schema, name, "", now_ms, needed=False)]
 
 
 def step_questions(type_name: str, step: str) -> list[Question]:

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from typing import Any, Final
 
+from ledger.records.handling import handling_level
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
@@ -31,13 +32,17 @@ def list_drafts(session: Session, type_name: str) -> Iterator[Answers]:
                 unfinished=str(draft.get("unfinished") or ""),
                 typed=str(draft.get("typed") or ""),
                 is_for_everybody=bool(draft.get("is_for_everybody")),
+                open_texts=draft.get("open_texts") or {},
             )
 
 
-def keep(session: Session, answers: Answers, *, readers: Readers = None) -> None:
-    """Save the answers so far as a draft, unless the record is to be sealed. Only the latest 20 drafts are kept."""
-    if not answers.kept or not (answers.lines or answers.typed) or is_sealed(answers.given, readers=readers):
-        return
+def keep(session: Session, answers: Answers, *, readers: Readers = None) -> bool:
+    """Save the answers as a draft, unless the record is to be sealed or marked, and return whether they were saved.
+
+    Only the latest 20 drafts are kept.
+    """
+    if not answers.kept or not (answers.lines or answers.not_understood()) or not may_be_saved(answers, readers):
+        return False
     drafts = read_drafts(session)
     lines: dict[str, Value] = {name: list(lines) for name, lines in answers.lines.items()}
     values: dict[str, Value] = {name: list(values) for name, values in answers.values.items()}
@@ -49,8 +54,15 @@ def keep(session: Session, answers: Answers, *, readers: Readers = None) -> None
         "unfinished": answers.unfinished,
         "typed": answers.typed,
         "is_for_everybody": answers.is_for_everybody,
+        "open_texts": {name: [*texts] for name, texts in answers.open_texts.items()},
     }
     write_own(own_file(session, "drafts"), dict(sorted(drafts.items())[-_DRAFTS_MAX:]))
+    return True
+
+
+def may_be_saved(answers: Answers, readers: Readers) -> bool:
+    """Return whether a draft may be saved on disk. That of a sealed or marked record may not."""
+    return not (is_sealed(answers.given, readers=readers) or handling_level(answers.given.get("handling")))
 
 
 def drop(session: Session, answers: Answers) -> None:

@@ -55,7 +55,7 @@ def ask_all(
     while index < len(questions):
         question = questions[index]
         must_ask = not answers.is_given(question) and (
-            again or question.name == answers.unfinished or question.name not in answers.values
+            again or _is_left_open(question, answers) or question.name not in answers.values
         )
         if must_ask and not _ask_question(session, question, answers, offers.get(question.name, ""), readers=readers):
             again, index = True, max(0, index - 1)
@@ -68,7 +68,7 @@ def fill_in(session: Session, questions: Sequence[Question], answers: Answers, *
     """Ask the first questions of a new record. Implied answers are not asked for, but only shown in the summary."""
     implied_names = implied_answers(session, answers).keys() - {"exhibit_no"}  # that is usually on the bag already
     first = [question for question in first_questions(answers.type, questions) if question.name not in implied_names]
-    left_open = [question for question in questions if question.name == answers.unfinished and question not in first]
+    left_open = [question for question in questions if _is_left_open(question, answers) and question not in first]
     ask_all(session, [*first, *left_open], answers, readers=readers)
     add_implied_answers(session, questions, answers)
     move_plate_words(questions, answers)
@@ -196,14 +196,17 @@ def _ask_question(
         if (once or not question.many) and lines and not rejected_text:
             break
     answers.lines[question.name], answers.values[question.name] = lines, new_values
-    answers.unfinished = answers.typed = ""
+    answers.close_question(question.name)
     return True
 
 
 def _lines_to_review(question: Question, answers: Answers) -> list[str]:
     """Return the earlier lines of a question, followed by the one at which the officer stopped, if any."""
-    lines = answers.lines.get(question.name, [])
-    return [*lines, answers.typed] if question.name == answers.unfinished and answers.typed else [*lines]
+    return [*answers.lines.get(question.name, []), *answers.not_understood(question.name)]
+
+
+def _is_left_open(question: Question, answers: Answers) -> bool:
+    return question.name == answers.unfinished or question.name in answers.open_texts
 
 
 def _split_reply(

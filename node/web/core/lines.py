@@ -6,7 +6,8 @@ from dataclasses import dataclass, field, replace
 from keys.errors import HamkorError
 from node.app.core.interaction import prompting
 from node.app.core.session import Session
-from node.app.forms.questions import Answers, Question
+from node.app.forms.questions import Answers, Question, questions_of
+from node.app.records.correct import current_answers
 from node.app.submission.answers import read_answer, split_line
 from node.text.notices import notice_of
 from node.web.core.dialogue import Dialogue, UnansweredError
@@ -49,24 +50,29 @@ def parse_line(session: Session, before: Answers, question: Question, text: str,
 
 
 def answers_from(before: Answers, lines: Mapping[str, Sequence[FormLine]]) -> Answers:
-    """Return the answers in these lines, with the other fields of `before`. The first open input is kept as typed."""
-    answers = replace(before, lines={}, values={}, given=dict(before.given), kept=True)
+    """Return the answers in these lines, with the other fields of `before`. Open inputs are kept as typed."""
+    answers = replace(before, lines={}, values={}, given=dict(before.given), kept=True, open_texts={})
     for name, inputs in lines.items():
         if parts := [part for line in inputs for part in line.parts]:
             answers.lines[name] = [text for text, _value in parts]
             answers.values[name] = [value for _text, value in parts]
-        if (open_texts := [line.text for line in inputs if line.is_open]) and not answers.typed:
-            answers.unfinished, answers.typed = name, "; ".join(open_texts)
+        if open_texts := [line.text for line in inputs if line.is_open]:
+            answers.open_texts[name] = open_texts
     return answers
 
 
-def draft_texts(session: Session, draft: Answers, question: Question) -> list[str]:
-    """Return a draft's lines for a question. One that would mean something else today, such as "now", is spelt out."""
-    pairs = zip(draft.lines.get(question.name, ()), draft.values.get(question.name, ()), strict=False)
-    texts = [
-        text
-        if parse_line(session, Answers(draft.type), question, text).parts == [(text, value)]
-        else question.show(value)
-        for text, value in pairs
-    ]
-    return [*texts, draft.typed] if draft.typed and question.name == draft.unfinished else texts
+def draft_texts(session: Session, draft: Answers, questions: Sequence[Question]) -> dict[str, list[str]]:
+    """Return a draft's lines by question. One that would mean something else today, such as "now", is spelt out."""
+    saved_fields = draft.fields(questions_of(draft.type, draft.began_ms))
+    spelt_out = current_answers(draft.type, saved_fields, questions).lines
+    texts = {}
+    for question in questions:
+        pairs = zip(draft.lines.get(question.name, ()), draft.values.get(question.name, ()), strict=False)
+        lines = [
+            text
+            if parse_line(session, Answers(draft.type), question, text).parts == [(text, value)]
+            else question.show(value)
+            for text, value in pairs
+        ]
+        texts[question.name] = [*(lines or spelt_out[question.name]), *draft.not_understood(question.name)]
+    return texts

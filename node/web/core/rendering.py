@@ -1,12 +1,13 @@
 """Templates and static files. Whatever a template prints is cleaned and escaped."""
 
+import re
 from functools import cache
 from hashlib import sha256
 from pathlib import Path
 from typing import Any, Final
 
 from jinja2 import Environment, FileSystemLoader
-from markupsafe import Markup
+from markupsafe import Markup, escape
 
 from node.app.core.interaction import notify
 from node.app.records.duplicates import seizure_text
@@ -45,6 +46,8 @@ from protocol.schema import type_names
 
 _HERE: Final = Path(__file__).parents[1]
 _MEDIA: Final = {".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
+# An id is shown with 7, 10 or 12 digits. Without a letter, only the first length is told from a phone number.
+_ID: Final = re.compile(r"(?<![\w+./-])((?=[0-9]*[a-f])(?=[a-f]*[0-9])[0-9a-f]{7,12}|[0-9]{7})(?![\w/-]|[.,][0-9])")
 _COMMON_TYPES: Final = ["seizure", "rfi", "alert", "intel", "person", "vehicle", "phone"]
 
 
@@ -74,11 +77,19 @@ def static_files() -> dict[str, tuple[bytes, str]]:
     return {f"/static/{version}/{path.name}": (content, _MEDIA[path.suffix]) for path, content in files.items()}
 
 
-def question_title(name: str) -> str:
-    """Return the label of a field in a form. The name of a nested field has dots."""
+def question_title(name: str, type_name: str = "") -> str:
+    """Return the label of a field of this type. The name of a nested field has dots."""
     outer, _dot, last = name.rpartition(".")
-    ends = {"from": _("begins"), "to": _("ends")}
-    return ends[last] if outer and last in ends else label(last)
+    titles = {"from": _("begins"), "to": _("ends")} if outer or type_name == "roster" else {}
+    titles |= {"point": label("place"), "record": type_label("seizure")}
+    return titles.get(last) or label(last)
+
+
+def link_ids(sentence: object) -> Markup:
+    """Return one of the program's sentences as HTML, in which each id of an entry is a link to it."""
+    parts = _ID.split(cleaned(sentence))
+    link = Markup('<a href="/r/{0}">{0}</a>')
+    return Markup().join(link.format(part) if index % 2 else escape(part) for index, part in enumerate(parts))
 
 
 class _Unindented(FileSystemLoader):
@@ -147,6 +158,7 @@ def _environment() -> Environment:
         common_types=_COMMON_TYPES,
         other_types=[name for name in type_names() if name not in (*_COMMON_TYPES, "inject", "retention")],
     )
+    environment.filters["linked"] = link_ids
     icons = environment.get_template("icons.html").module
     environment.globals.update({name: getattr(icons, name) for name in ("icon", "type_icon", "entity_icon")})
     return environment

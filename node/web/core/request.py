@@ -23,12 +23,15 @@ from node.app.network.overview import unreachable_units
 from node.app.reading.delivery import delivery_notice
 from node.app.reading.reader import ReadingNode
 from node.app.reading.status import status_notice, trouble_notices
+from node.app.teamwork.news import certificate_notices
 from node.client import Node
 from node.client.delivery import unsent_notice
 from node.requests.status.facts import requires_attention
+from node.system.clock import wall_ms
 from node.text.coverage import coverage_warning
 from node.text.i18n import _, translate
 from node.text.notices import notice_of
+from node.text.record_state import clock_time
 from node.web.core.dialogue import Dialogue, UnansweredError
 from node.web.core.gate import framed
 from node.web.core.rendering import render
@@ -37,6 +40,7 @@ from node.web.core.signing import NoPassphraseError, PageSession
 from protocol.codec import Value
 
 STATUS_S: Final = 5.0
+_KEY_WARNING_MS: Final = 15 * 60_000
 _OWN_ADDRESS: Final = re.compile(r"/([a-z][a-z0-9/?=&]*)?")
 
 
@@ -144,11 +148,15 @@ class PageCall:
         rows = [row for op, answer in self._answers for row in content_rows(op, answer) if row["marked"]]
         counts = [answer.get("marked_left_out") for _op, answer in self._answers if isinstance(answer, dict)]
         left_out = [count for count in counts if isinstance(count, int)]
+        hidden = len({row.get("id") for row in rows if row.get("masked")})
         return self.bare(
             name,
             200,
             strictest(*(str(row["marked"]) for row in rows if not row.get("masked"))),
-            masked=max([len({row.get("id") for row in rows if row.get("masked")}), *left_out]),
+            masked=hidden,
+            marked_left_out=max([0, *left_out]),
+            typed={} if values.get("asks_purpose") else self.shift.typed.small_forms(self.path),
+            key_warnings=self._warn_of_key(),
             renews=renews and not purpose,
             purpose=purpose,
             notices=notices,
@@ -158,6 +166,20 @@ class PageCall:
             unreachable=unreachable_units(self.status),
             **values,
         )
+
+    def _warn_of_key(self) -> list[str]:
+        """Warn if the officer's key has no certificate yet, or if it will close soon."""
+        shift, warnings = self.shift, []
+        if not shift.is_certified:
+            with self.session.node() as node:
+                warnings = [notice.text for notice in certificate_notices(self.session, node)]
+            shift.is_certified = not warnings
+        if warnings:
+            warnings[0] += " " + _("Your agency's admin must certify it first.")
+        if shift.ends_ms - wall_ms() < _KEY_WARNING_MS:
+            text = _("Your key closes at {time}. What you have typed will be here when you sign in again.")
+            warnings.append(text.format(time=clock_time(shift.ends_ms, wall_ms())))
+        return warnings
 
     def _node_state(self) -> list[tuple[str, bool]]:
         """Return the lines on the node's state for the foot of a screen, each with whether it is an alarm."""
@@ -184,11 +206,11 @@ class PageCall:
 
     def go(self, address: str) -> Response:
         """Return a response that sends the browser to another screen."""
-        return JSONResponse({"go": address}) if self._wants_json else RedirectResponse(address, 303)
+        return JSONResponse({"go": address}) if self.wants_json else RedirectResponse(address, 303)
 
     def problem(self, text: str, status: int, lines: Sequence[str] = ()) -> Response:
         """Return a response that says why the request failed, in the form that the browser expects."""
-        if self._wants_json:
+        if self.wants_json:
             return JSONResponse({"dialog": render("dialog", problem=text, lines=lines)}, status)
         if self.request.headers.get("sec-fetch-dest") == "iframe":
             return PlainTextResponse(text, status, framed("default-src 'none'"))
@@ -234,7 +256,8 @@ class PageCall:
         return JSONResponse({}) if self.dialogue.declined else self.refusal(stop)
 
     @property
-    def _wants_json(self) -> bool:
+    def wants_json(self) -> bool:
+        """Whether one of the page's scripts has sent the request."""
         return self.request.headers.get("accept") == "application/json"
 
 

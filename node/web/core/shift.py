@@ -12,9 +12,7 @@ import subprocess
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final, Generic, TypeVar
 
-from keys.entropy import system_entropy
 from keys.errors import KeyFileError
 from keys.keyfile import COSTS, KeyOwner, read_cost, read_owner
 from keys.locked_memory import seconds_since_boot
@@ -24,34 +22,13 @@ from node.api.calls.status import StatusAnswer
 from node.app.core.key_files import no_key_error
 from node.app.core.officer_keys import SHIFT_S, officer_keys, other_officer
 from node.app.core.session import Session
-from node.app.records.write import Target
 from node.system.clock import wall_ms
 from node.system.subprocesses import python
 from node.text.i18n import language
 from node.web.core.key_process import open_privately
 from node.web.core.links import Entity
-
-_REMEMBERED_MAX: Final = 200  # of each kind
-_Item = TypeVar("_Item")
-
-
-class Tokens(Generic[_Item]):
-    """The most recent items, each under a random token. Browsers store addresses, so no plate may appear in one."""
-
-    def __init__(self) -> None:
-        self._items: dict[str, _Item] = {}
-
-    def add(self, item: _Item, token: str = "") -> str:
-        """Remember an item under `token` or a new random one, and return the token. The oldest item may be dropped."""
-        token = token or str(int.from_bytes(system_entropy(6)))
-        self._items[token] = item
-        if len(self._items) > _REMEMBERED_MAX:
-            del self._items[next(iter(self._items))]
-        return token
-
-    def get(self, token: str) -> _Item | None:
-        """Return the item that has this token, or None if it was dropped or never existed."""
-        return self._items.get(token)
+from node.web.core.tokens import Tokens
+from node.web.core.unsent import UnsentInput
 
 
 @dataclass(slots=True)
@@ -66,15 +43,16 @@ class Shift:
     ends_ms: int = 0  # when the key closes, by the wall clock; it is known once `key` has been called
     searches: Tokens[str] = field(default_factory=Tokens)
     charts: Tokens[list[Entity]] = field(default_factory=Tokens)  # the entities that were expanded in each chart
-    uploads: dict[str, tuple[str, bytearray]] = field(default_factory=dict)  # token -> name and content
+    typed: UnsentInput = field(default_factory=UnsentInput)  # see `Workplace.key`
     file_names: Tokens[str] = field(default_factory=Tokens)
-    corrections: Tokens[Target] = field(default_factory=Tokens)  # records as their forms showed them
     last_draft_ms: int = 0
     sent_forms: Tokens[str] = field(default_factory=Tokens)  # where each led, so that a repeated form is signed once
     notices: list[tuple[str, bool]] = field(default_factory=list)  # for the next screen: sentence, is it an alarm
     purpose: str = ""
     purpose_address: str = ""  # the screen for which the purpose was given
     waiting: list[str] = field(default_factory=list)  # ids of what needs an answer
+    alerts_seen: set[str] = field(default_factory=set)  # ids of the alerts that the screen "Now" has shown
+    is_certified: bool = False  # the key is known to have a certificate
     hit_views: dict[str, HitsAnswer] = field(default_factory=dict)  # see `read_hit_news`
     status: StatusAnswer | None = None  # these three: see `PageCall.status`
     unsent: str = ""
@@ -96,6 +74,7 @@ class Workplace:
     def __init__(self, session: Session) -> None:
         self.home = session.home
         self.shift: Shift | None = None
+        self.unsent: dict[bytes, UnsentInput] = {}  # by the officer's public key
         self._session = session
         self._started_keeper = False
 
@@ -138,15 +117,22 @@ class Workplace:
         self.shift, self._started_keeper = Shift(path, owner), True
 
     def key(self) -> OpenedKey | None:
-        """Return the key of the officer who is logged in, or None. If their key has been locked, log them out."""
+        """Return the key of the officer who is logged in, or None. If their key has been locked, log them out.
+
+        An officer who has logged in again gets back what they had typed.
+        """
         key = self.shift.key() if self.shift is not None else None
         if key is None and self.shift is not None:
             self.lock()
+        elif self.shift is not None:
+            self.shift.typed = self.unsent.setdefault(self.shift.owner.public, self.shift.typed)
         return key
 
     def lock(self) -> None:
-        """Lock the key, and forget everything about the login."""
+        """Lock the key, and forget everything about the login except what was typed and not sent."""
         shift, self.shift, self._started_keeper = self.shift, None, False
+        if shift is not None:
+            shift.typed.forget_untyped()
         if shift is not None and (key := shift.private_key or shift.key()) is not None:
             with suppress(KeyFileError):  # its process has ended already
                 key.forget()

@@ -1,191 +1,201 @@
-"""The form that writes a record of any type or corrects one. It shares its questions and drafts with `hamkor new`."""
+"""The form that writes a record of any type. It shares its questions and drafts with `hamkor new`.
 
-from collections.abc import Mapping, Sequence
-from dataclasses import replace
-from itertools import zip_longest
-from typing import Final
+Each form has an address of its own, which ends in the time when it was begun. What is typed is held in memory
+(`node/web/core/unsent.py`). Unless it is sealed or marked, it is also saved as a draft, which outlasts the page.
+"""
+
+import re
+from collections.abc import Sequence
+from typing import Final, NamedTuple
 
 from starlette.responses import JSONResponse, Response
 
 from keys.errors import UsageError
 from keys.translatable import TranslatableMessage
-from node.api.calls.members import UnitsRequest
-from node.api.request import send
-from node.app.core.input_errors import parse_id_prefix
-from node.app.core.plain_text_rules import Readers, is_sealed
+from node.api.calls.search import SearchMatch
+from node.app.cases.membership import add_to_case
+from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
+from node.app.forms.all_fields import POINT_FIELDS, all_questions, as_draft
 from node.app.forms.defaults import answer_menu, implied_answers
-from node.app.forms.questions import Answers, Question, questions_of, summarize_answers
+from node.app.forms.points import describe_point
+from node.app.forms.questions import Answers, Question, summarize_answers
 from node.app.reading.prior_records import known_as
 from node.app.records.addressees import ADDRESSED
-from node.app.records.correct import changed_fields, correct_record, current_answers
+from node.app.records.correct import current_answers
 from node.app.records.drafts import drop, keep, list_drafts
-from node.app.records.write import target_of
-from node.app.submission.answers import add_implied_answers, describe_plate_words, move_plate_words
+from node.app.records.show import load_entry
+from node.app.subjects.alerts import find_alerts_about
+from node.app.submission.answers import add_implied_answers, describe_plate_words
+from node.app.submission.next_steps import FormStart, is_sealed_record, link_to_source, start_from_record
 from node.app.submission.readers import EVERY_AGENCY, must_choose_readers, reader_choices
 from node.app.submission.submit import submit_form
 from node.system.clock import wall_ms
 from node.text.formatting import shorten_ids
 from node.text.i18n import _, noted
-from node.web.core.lines import FormLine, answers_from, draft_texts, parse_line
+from node.web.core.form_view import FormLines, parse_lines, refuse_open_line, render_form
+from node.web.core.lines import answers_from, draft_texts, parse_line
 from node.web.core.rendering import render
-from node.web.core.request import PageCall
-from node.web.screens.files import open_uploads
+from node.web.core.request import PageCall, Responder
+from node.web.core.unsent import TypedForm
+from node.web.screens.files import listed_uploads, open_uploads
 from protocol.schema import resolve, type_schema
 
-_UNFOLDED_FIELDS: Final = {  # what a long form shows at once; the other fields are folded away
-    "alert": ("to", "instruction", "targets", "valid_until"),
-    "rfi": ("to", "question", "urgency"),
-    "intel": ("narrative", "report_no", "source_grade", "info_grade", "vehicles", "phones", "persons"),
-}
-_Lines = Mapping[str, Sequence[FormLine]]
+
+class _KnownSubject(NamedTuple):
+    """What a line of the form says about the plate, phone or person in it."""
+
+    records: str  # a summary; "" if there are none
+    address: str
+    alerts: Sequence[SearchMatch]
 
 
 def new(call: PageCall) -> Response:
-    """Show an empty form, or the draft that the address names."""
-    type_name = call.part("type")
-    questions = _list_questions(type_name)
-    drafts = {str(draft.began_ms): draft for draft in list_drafts(call.session, type_name)}
-    draft = drafts.pop(call.part("draft"), None)
-    if draft is None:
-        # an exercise's clock may be stopped
-        began_ms = call.shift.last_draft_ms = max(wall_ms(), call.shift.last_draft_ms + 1)
-        draft = Answers(type_name, began_ms=began_ms)
-        texts = _default_texts(call, draft)
+    """Show an empty form, or the one that the address names as it was left."""
+    type_name, began = call.part("type"), call.part("draft")
+    questions, unsent = _list_questions(call, type_name), call.shift.typed
+    is_begun = re.fullmatch("[0-9]{1,15}", began) and not call.shift.sent_forms.get(began)
+    began_ms = int(began) if is_begun else _begin(call)
+    drafts = {draft.began_ms: draft for draft in list_drafts(call.session, type_name)}
+    draft, key = drafts.pop(began_ms, None), _address(type_name, began_ms)
+    if key in unsent.forms:
+        texts = unsent.forms[key].texts()
+    elif draft is not None:
+        texts = _saved_texts(call, draft, questions)
     else:
-        command_line_texts = current_answers(type_name, draft.given, questions).lines  # on a command line
-        texts = {
-            question.name: draft_texts(call.session, draft, question) or command_line_texts[question.name]
-            for question in questions
-        }
-    return _render_form(
+        texts = _default_texts(call, Answers(type_name, began_ms=began_ms))
+    others = {
+        other_ms: summarize_answers(other, questions) or "; ".join(other.not_understood())
+        for other_ms, other in drafts.items()
+    }
+    record_menu = [question for question in questions if question.name == "record"]
+    return render_form(
         call,
         type_name,
+        questions,
         texts,
-        draft=draft,
-        drafts=[(other.began_ms, summarize_answers(other, questions) or other.typed) for other in drafts.values()],
+        key=key,
+        began_ms=began_ms,
+        drafts=sorted((_list_unsaved(call, type_name, key) | others).items(), reverse=True),
         marks=resolve(type_schema(type_name)["properties"]["handling"])["properties"]["tlp"]["enum"],
         reader_choices=reader_choices(call.session) if must_choose_readers(Answers(type_name), None) else {},
-        chosen_readers=EVERY_AGENCY if draft.is_for_everybody else "",
-        menus={
-            question.name: answer_menu(call.session, question, draft)
-            for question in questions
-            if question.name == "record"
-        },
+        menus={question.name: answer_menu(call.session, question, Answers(type_name)) for question in record_menu},
+        files=listed_uploads(call, texts.get(":file", ())),
     )
+
+
+def new_from_record(call: PageCall) -> Response:
+    """Lead to a form that starts with what a record says, or that adds the new record to a case."""
+    with call.reading() as node:
+        record = load_entry(call.session, node, call.part("id"), asks_purpose=False).entry
+    if record is None or record.get("masked") or "summary" not in record:
+        return call.go(f"/r/{call.part('id')}")  # that screen says why
+    return open_form(call, call.part("type"), start_from_record(record, call.part("type"), call.shift.owner.unit))
+
+
+def open_form(call: PageCall, type_name: str, start: FormStart) -> Response:
+    """Lead to a new form that is filled in as `start` says."""
+    began_ms, owner = _begin(call), call.shift.owner
+    texts = _default_texts(call, Answers(type_name, began_ms=began_ms)) | {
+        name.replace("handling.tlp", ":tlp"): [*lines] for name, lines in start.texts.items()
+    }
+    texts |= {":case": [start.case], ":source": [start.source], ":link": ["1"]}
+    texts[":origin"] = ["sealed" if start.is_sealed else "marked" if start.is_marked else ""]
+    if start.is_sealed and type_name in ADDRESSED:
+        texts[":sealed"] = ["on"]
+    elif start.is_sealed and "record" not in texts:  # an exhibit gets the readers of its seizure
+        texts[":readers"] = [owner.unit or owner.agency]
+    address = _address(type_name, began_ms)
+    fields = [(name, text) for name, lines in texts.items() for text in lines]
+    call.shift.typed.keep(address, TypedForm(address, fields, wall_ms(), is_touched=False))
+    return call.go(address)
 
 
 def read_line(call: PageCall) -> Response:
     """Answer with what one line means, and with the earlier records of the plate, phone or person in it."""
-    type_name = call.part("type")
-    question = next(
-        (candidate for candidate in _list_questions(type_name) if candidate.name == call.field("name")), None
-    )
-    if question is None:
+    type_name, session = call.part("type"), call.session
+    questions = {question.name: question for question in _list_questions(call, type_name)}
+    if (question := questions.get(call.field("name"))) is None:
         return call.not_found()
-    line = parse_line(call.session, Answers(type_name), question, call.field("text"), call.field("chosen"))
+    line = parse_line(session, Answers(type_name), question, call.field("text"), call.field("chosen"))
     if line.is_open and not call.field("finished"):
         return JSONResponse({"html": ""})
-    meanings = [shorten_ids(question.describe(value)) for _text, value in line.parts]
-    prior_records = {text: known_as(call.session, question.about, text) for text in meanings if question.about}
+    describe = describe_point if question.name in POINT_FIELDS else question.describe
+    meanings = [shorten_ids(describe(value)) for _text, value in line.parts]
+    known = {text: _look_up(call, question.about, text) for text in meanings if question.about}
+    drugs = []
+    if question.name == "record" and line.parts:
+        drugs = answer_menu(session, questions["object"], Answers(type_name, values={"record": [line.parts[0][1]]}))
     remarks = [remark for text, _value in line.parts if (remark := describe_plate_words(type_name, question, text))]
-    html = render("reading", line=line, meaning="; ".join(meanings), known=prior_records)
+    html = render("reading", line=line, meaning="; ".join(meanings), known=known, drugs=drugs)
     return JSONResponse({"html": html, "remarks": remarks})
 
 
 def keep_draft(call: PageCall) -> Response:
-    """Save what was typed beside the officer's key. A record that is or may be sealed leaves no draft."""
-    answers, _lines = _parse_form(call)
-    readers = _named_readers(call)
-    is_secret = call.field(":sealed") or is_sealed(answers.given, readers=readers)
-    if is_secret or must_choose_readers(answers, readers) or call.shift.sent_forms.get(str(answers.began_ms)):
+    """Save what was typed beside the officer's key. A record that is or may be sealed or marked leaves no draft."""
+    questions = _list_questions(call, call.part("type"))
+    answers, _lines = _parse_form(call, questions)
+    readers, seizures = _named_readers(call), answers.values.get("record", ())
+    is_secret = call.field(":sealed") or call.field(":origin") or must_choose_readers(answers, readers)
+    is_secret = is_secret or any(is_sealed_record(call.session, str(seizure)) for seizure in seizures)
+    if names := [file.name for file in listed_uploads(call, call.fields(":file"))]:
+        answers.open_texts["photos"] = names  # the files themselves are held only in memory
+    is_sent = call.shift.sent_forms.get(str(answers.began_ms))
+    if is_secret or is_sent or not keep(call.session, as_draft(answers, questions), readers=readers):
         drop(call.session, answers)
-    else:
-        keep(call.session, answers)
     return Response(status_code=204)
 
 
 def drop_draft(call: PageCall) -> Response:
     """Delete a draft."""
-    drop(call.session, Answers(call.part("type"), began_ms=call.number(":began")))
+    type_name, began_ms = call.part("type"), call.number(":began")
+    drop(call.session, Answers(type_name, began_ms=began_ms))
+    call.shift.typed.forms.pop(_address(type_name, began_ms), None)
     return call.go(call.back())
 
 
 def write(call: PageCall) -> Response:
-    """Sign a new record with its files, and go to its screen."""
-    session, (answers, lines) = call.session, _parse_form(call)
-    questions, record = _list_questions(answers.type), ""
+    """Sign a new record with its files, and go to its screen or to its case."""
+    session, questions, record = call.session, _list_questions(call, call.part("type")), ""
+    answers, lines = _parse_form(call, questions)
+    case, source = (call.field(name) if call.field(":link") else "" for name in (":case", ":source"))
     session.hit = "auto"  # as the terminal's form does without an option
     add_implied_answers(session, questions, answers)  # so that a question which they answer is not reported as open
 
     def sign() -> WriteResult:
         nonlocal record
+        readers = _require_readers(call, answers)
+        if source:
+            link_to_source(session, answers, source, readers)
         with open_uploads(call) as files:
-            written = submit_form(
-                session, questions, answers, readers=_require_readers(call, answers), files=files
-            ).written
-        record = written.ids[0].hex()
+            written = submit_form(session, questions, answers, readers=readers, files=files).written
+        record, session.has_written = written.ids[0].hex(), True
         call.shift.sent_forms.add(record, str(answers.began_ms))  # a draft that is still under way is not kept
-        return written
+        call.shift.typed.forms.pop(_address(answers.type, answers.began_ms), None)
+        return written.with_notices(*add_to_case(session, record, case).notices) if case else written
 
-    return _refuse_open_line(answers, lines) or call.run(sign, lambda: f"/r/{record}")
-
-
-def show_correction_form(call: PageCall) -> Response:
-    """Show the form filled with a record's fields."""
-    id_ = parse_id_prefix(call.part("id"))
-    target = target_of(call.session, id_, content=bool(call.session.why))
-    if target.marked and not call.session.why:
-        return call.go(f"/r/{id_}")
-    return _render_form(
-        call,
-        target.type,
-        current_answers(target.type, target.values, _list_questions(target.type)).lines,
-        target=target,
-        token=call.shift.corrections.add(replace(target, mine=None)),
-    )
+    return refuse_open_line(answers, questions, lines) or call.run(sign, lambda: f"/r/{case or record}")
 
 
-def correct(call: PageCall) -> Response:
-    """Sign what differs from the record as the form showed it, so that a colleague's later change is not undone."""
-    original = call.shift.corrections.get(call.field(":seen"))
-    if original is None:
-        raise UsageError("The record has changed meanwhile. Open it again.")
-    questions = _list_questions(original.type)
-    before = current_answers(original.type, original.values, questions)
-    lines = _parse_lines(call, before)
-    after = answers_from(before, lines)
-
-    def sign() -> WriteResult:
-        move_plate_words(questions, after)
-        changed = changed_fields(before.fields(questions), after.fields(questions))
-        target = replace(target_of(call.session, original.record.hex()), live=original.live, values=original.values)
-        return correct_record(call.session, target, changed)
-
-    return _refuse_open_line(after, lines) or call.run(sign, lambda: f"/r/{parse_id_prefix(call.part('id'))}")
+def _begin(call: PageCall) -> int:
+    """Return the time that names a new form. No two are the same, even while an exercise's clock is stopped."""
+    call.shift.last_draft_ms = max(wall_ms(), call.shift.last_draft_ms + 1)
+    return call.shift.last_draft_ms
 
 
-def _render_form(call: PageCall, type_name: str, texts: Mapping[str, Sequence[str]], **values: object) -> Response:
-    """Render a form whose inputs hold `texts`. `values` are passed on to the template."""
-    questions = {question.name: question for question in _list_questions(type_name)}
-    first = [questions.pop(name) for name in _UNFOLDED_FIELDS.get(type_name, [*questions])]
-    rows = send(call.session, UnitsRequest()) if type_name in ADDRESSED else []
-    units = {row["unit"]: row["title"] for row in sorted(rows, key=lambda row: row["unit"] == call.shift.owner.unit)}
-    return call.screen(
-        "form",
-        renews=False,
-        type=type_name,
-        first=first,
-        folded=[*questions.values()],
-        texts=texts,
-        units=units and dict.fromkeys(texts.get("to", ()), "") | units,
-        **values,
-    )
+def _address(type_name: str, began_ms: int) -> str:
+    return f"/new/{type_name}?draft={began_ms}"
 
 
-def _list_questions(type_name: str) -> list[Question]:
-    """Return a type's questions, except that for photos: the page has a file picker instead."""
-    return [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]
+def _list_questions(call: PageCall, type_name: str) -> list[Question]:
+    return all_questions(call.session, type_name, wall_ms())
+
+
+def _list_unsaved(call: PageCall, type_name: str, own_key: str) -> dict[int, str]:
+    """Return the other forms of this type that are held in memory, without their texts, which may be sealed."""
+    keys = [key for key, form in call.shift.typed.forms.items() if form.is_touched and key != own_key]
+    begun = (re.fullmatch(rf"/new/{type_name}\?draft=([0-9]{{1,15}})", key) for key in keys)
+    return {int(match[1]): _("not saved; it is lost when hamkor ends") for match in begun if match}
 
 
 def _default_texts(call: PageCall, empty: Answers) -> dict[str, list[str]]:
@@ -194,37 +204,41 @@ def _default_texts(call: PageCall, empty: Answers) -> dict[str, list[str]]:
         "seizure": {"seized_at": _("now")},
         "rfi": {"urgency": "normal"},
         "alert": {"kind": "alert", "status": "exercise" if call.workplace.home.exercise else "actual"},
+        "case": {"status": "open"},
     }.get(empty.type, {})
     return {name: [text] for name, text in (implied_answers(call.session, empty) | defaults).items()}
 
 
-def _parse_form(call: PageCall) -> tuple[Answers, _Lines]:
+def _saved_texts(call: PageCall, draft: Answers, questions: Sequence[Question]) -> dict[str, list[str]]:
+    """Return the texts of a saved draft. ":lost" names the files that were chosen for it."""
+    handling = draft.given.get("handling")
+    return draft_texts(call.session, draft, questions) | {
+        ":tlp": [str(handling.get("tlp", ""))] if isinstance(handling, dict) else [],
+        ":choice": [EVERY_AGENCY] if draft.is_for_everybody else [],
+        ":lost": [*(path.name for path in draft.photos()), *draft.not_understood("photos")],
+    }
+
+
+def _look_up(call: PageCall, about: str, text: str) -> _KnownSubject | None:
+    """Return what is on record about a plate, phone or person, or None if the text is too short to look for."""
+    records = known_as(call.session, about, text)
+    if not records:
+        return None if records is None else _KnownSubject("", "", ())
+    with call.reading() as node:
+        alerts = find_alerts_about(call.session, node, about, text)
+    return _KnownSubject(records, f"/found/{call.shift.searches.add(text)}", alerts)
+
+
+def _parse_form(call: PageCall, questions: Sequence[Question]) -> tuple[Answers, FormLines]:
     """Parse the posted form of a new record. Fields of its draft that no question covers are kept."""
     type_name, began_ms = call.part("type"), call.number(":began")
-    other_fields = next(
-        (draft.given for draft in list_drafts(call.session, type_name) if draft.began_ms == began_ms), {}
-    )
-    other_fields = current_answers(type_name, other_fields, _list_questions(type_name)).given
-    draft_handling = other_fields.pop("handling", None)
-    handling = {**(draft_handling if isinstance(draft_handling, dict) else {}), "tlp": call.field(":tlp")}
-    if handling := {name: value for name, value in handling.items() if value}:
-        other_fields["handling"] = {**handling}
-    empty = Answers(
-        type_name, given=other_fields, began_ms=began_ms, is_for_everybody=call.field(":choice") == EVERY_AGENCY
-    )
-    lines = _parse_lines(call, empty)
+    given = next((draft.given for draft in list_drafts(call.session, type_name) if draft.began_ms == began_ms), {})
+    given = current_answers(type_name, given, questions).given
+    if tlp := call.field(":tlp"):
+        given["handling"] = {"tlp": tlp}
+    empty = Answers(type_name, given=given, began_ms=began_ms, is_for_everybody=call.field(":choice") == EVERY_AGENCY)
+    lines = parse_lines(call, empty, questions)
     return answers_from(empty, lines), lines
-
-
-def _parse_lines(call: PageCall, before: Answers) -> _Lines:
-    """Parse every input of the posted form, by question. A text that is in `before` keeps its value."""
-    return {
-        question.name: [
-            parse_line(call.session, before, question, text, chosen)
-            for text, chosen in zip_longest(call.fields(question.name), call.fields(f":{question.name}"), fillvalue="")
-        ]
-        for question in _list_questions(before.type)
-    }
 
 
 def _named_readers(call: PageCall) -> list[str]:
@@ -243,12 +257,11 @@ def _require_readers(call: PageCall, answers: Answers) -> Readers:
     return readers or None
 
 
-def _refuse_open_line(answers: Answers, lines: _Lines) -> Response | None:
-    """Return a response that points to the first line which prevents signing, or None if there is none."""
-    for question in _list_questions(answers.type):
-        open_lines = [(index, line) for index, line in enumerate(lines[question.name]) if line.is_open]
-        if question.needed and question.name not in answers.values:
-            open_lines.append((0, FormLine("", problem=_("this is needed"))))
-        for index, line in open_lines:
-            return JSONResponse({"line": [question.name, index], "html": render("reading", line=line, known={})}, 422)
-    return None
+ADDRESSES: Final[dict[str, Responder]] = {
+    "GET /new/{type}": new,
+    "POST /new/{type}": write,
+    "POST /new/{type}/line": read_line,
+    "POST /new/{type}/draft": keep_draft,
+    "POST /new/{type}/drop": drop_draft,
+    "GET /r/{id}/new/{type}": new_from_record,
+}

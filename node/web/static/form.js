@@ -1,5 +1,8 @@
 // The form for a record: shows under each line what was understood, moves on with Enter, and has the draft kept.
-import { post, textsOf } from "./send.js";
+import "./photos.js";
+import "./point.js";
+import { post } from "./send.js";
+import { remember, textsOf } from "./typed.js";
 
 const READ_AFTER_MS = 250;
 const KEEP_AFTER_MS = 1000;
@@ -39,7 +42,7 @@ async function finish(field) {
 }
 
 function addEmptyLine(line) {
-  if (!line.closest("[data-many]") || line.nextElementSibling) return;
+  if (!line.closest("[data-many]") || line.nextElementSibling?.matches(".line")) return;
   const empty = line.cloneNode(true);
   for (const input of empty.querySelectorAll("input")) input.value = input.placeholder = "";
   empty.firstElementChild.ariaRequired = null;
@@ -57,9 +60,14 @@ function keepSoon() {
   if (form.elements[":began"]) keepTimer ??= setTimeout(keep, KEEP_AFTER_MS);
 }
 
+function fill(field, text) {
+  field.value = text;
+  field.dispatchEvent(new Event("input", { bubbles: true }));
+  field.focus();
+}
+
 form.addEventListener("input", ({ target }) => {
   keepSoon();
-  if (target.files) form.querySelector("output").value = [...target.files].map(file => file.name).join(", ");
   if (!target.matches(TEXTS)) return target.closest(".line") && show(target, "");
   choicesOf(target).value = "";
   addEmptyLine(target.parentElement);
@@ -70,10 +78,12 @@ form.addEventListener("input", ({ target }) => {
 form.addEventListener("change", ({ target }) => target.matches(TEXTS) && read(target, true));
 
 form.addEventListener("click", ({ target }) => {
+  if (target.dataset.object) return fill(form.elements.object, target.dataset.object);
   if (!target.dataset.choice) return;
   const field = target.closest(".line").firstElementChild;
   choicesOf(field).value += ` ${target.dataset.choice}`;
   keepSoon();
+  remember(form);
   finish(field);
 });
 
@@ -94,6 +104,8 @@ form.addEventListener("refused", ({ detail: { line: [name, index], html } }) => 
   (show(field, html).querySelector("[data-first]") ?? field).focus();
 });
 
+form.addEventListener("fileschange", keepSoon);
 form.addEventListener("submit", keep);
 addEventListener("pagehide", keep);
+if (form.elements[":began"]) history.replaceState(null, "", form.dataset.key); // Back and reload return to this very form
 for (const field of form.elements[":began"] ? form.querySelectorAll(TEXTS) : []) if (field.value) read(field, true);

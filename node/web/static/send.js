@@ -1,12 +1,12 @@
 // Sends the forms that run a command. Its questions and refusals appear in a dialog, so the typed text stays.
+import { forget, textsOf } from "./typed.js";
+
 const dialog = document.querySelector("dialog");
-const tokens = new WeakMap(); // of forms and of uploaded files
+const tokens = new WeakMap(); // by which a form that is sent twice is signed once
 
 export async function post(address, body, headers = {}) {
   return (await fetch(address, { method: "POST", body, headers: { Accept: "application/json", ...headers } })).json();
 }
-
-export const textsOf = (form, button) => [...new FormData(form, button)].filter(([, value]) => typeof value === "string");
 
 // Shows a question; gives the fields of its answer, or null.
 function ask(html) {
@@ -24,21 +24,34 @@ function ask(html) {
   });
 }
 
+// Hands a file to the page's process. Gives the reply with its token, or null once the officer has seen why not.
+export async function upload(file) {
+  const unanswered = () => ({ dialog: document.querySelector("#unanswered").innerHTML });
+  const reply = await post("/upload", file, { "X-Name": encodeURIComponent(file.name) }).catch(unanswered);
+  if (reply.go) location.assign(reply.go);
+  else if (reply.dialog) await ask(reply.dialog);
+  return reply.token ? reply : null;
+}
+
+async function leave(form, address) {
+  await forget(form);
+  if (!("stay" in form.dataset)) return location.assign(address);
+  document.activeElement.blur(); // or the form would count as in use, and stay
+}
+
 async function send(form, button) {
+  await form.uploading;
   if (!tokens.has(form)) tokens.set(form, crypto.randomUUID());
   const fields = [...textsOf(form, button), [":once", tokens.get(form)]];
-  for (const file of form.querySelector("[type=file]")?.files ?? []) {
-    if (!tokens.has(file)) {
-      const reply = await post("/upload", file, { "X-Name": encodeURIComponent(file.name) });
-      if (!reply.token) return reply.go ? location.assign(reply.go) : ask(reply.dialog);
-      tokens.set(file, reply.token);
-    }
-    fields.push([":file", tokens.get(file)]);
+  for (const file of form.querySelector("[data-at-once]")?.files ?? []) {
+    const reply = await upload(file);
+    if (!reply) return;
+    fields.push([":file", reply.token]);
   }
   for (let answer = []; answer; ) {
     fields.push(...answer);
     const reply = await post(form.getAttribute("action"), new URLSearchParams(fields));
-    if (reply.go) return location.assign(reply.go);
+    if (reply.go) return reply.locked ? location.assign(reply.go) : leave(form, reply.go);
     if (reply.line) return form.dispatchEvent(new CustomEvent("refused", { detail: reply }));
     answer = reply.dialog && (await ask(reply.dialog));
   }

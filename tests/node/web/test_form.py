@@ -2,11 +2,16 @@
 
 import re
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.support.page_world import Units, Window, buttons, running_units, serving
+from keys.keyfile import COSTS, KeyOwner, create_key_file
+from node.text.labels import is_bookkeeping
+from protocol.schema import type_names, type_schema
+from tests.support.cluster import seeded
+from tests.support.page_world import Units, Window, buttons, form_inputs, running_units, serving
 
 pytestmark = pytest.mark.live
 SEIZURE = {"seized_at": "14.03.2025 22:40", "place": "Termiz", "items": "geroin 2 kg kukun"}
@@ -81,7 +86,10 @@ def test_operation_is_checked_and_told_which_other_it_overlaps(units: Units, win
     assert "ends before it begins" in window.post("/new/operation", backwards).json["dialog"]
     options = ("--kind=surveillance", "--from=now", "--to=+8h", "--at=38.41,67.96", "--radius=500")
     other_id = units.write("karimov", "op", "add", *options)
-    assert re.search(f"overlaps {other_id[:7]}\\w* of oct", window.get(window.send("/new/operation", OPERATION)))
+    assert re.search(
+        f'overlaps <a href="/r/{other_id[:7]}">{other_id[:7]}</a> of oct',
+        window.get(window.send("/new/operation", OPERATION)),
+    )
 
 
 def test_unit_that_does_not_exist_is_refused_at_its_line(window: Window) -> None:
@@ -93,3 +101,121 @@ def test_unit_that_does_not_exist_is_refused_at_its_line(window: Window) -> None
 def test_no_record_is_signed_if_one_of_its_files_is_lost(units: Units, window: Window) -> None:
     assert "add fewer" in window.post("/new/case", {"title": "Burgut", ":file": "0123"}).json["dialog"]
     assert units.run("tosheva", "find", "Burgut")["hits"] == []
+
+
+def type_into(window: Window, screen: str, key: str, fields: dict[str, Any]) -> None:
+    """Report a form's fields as the page's script does. `screen` is the HTML on which they were typed."""
+    owner = re.search('data-owner="([^"]*)"', screen)[1]
+    assert window.post("/typed", fields | {":owner": owner, ":key": key, ":back": key.split()[0]}).status == 204
+
+
+def test_every_field_of_every_type_has_an_input(window: Window) -> None:
+    for name in type_names():
+        offered = {field.partition(".")[0] for field in re.findall(r' name="([a-z_.]+)"', window.get(f"/new/{name}"))}
+        fields = {field for field in type_schema(name)["properties"] if not is_bookkeeping(field)}
+        assert fields - offered - {"links"} == ({"region"} if name == "seizure" else set()), name
+
+
+def test_rare_fields_of_a_seizure_are_set_and_corrected(units: Units, window: Window) -> None:
+    rare = {"concealment": "fuel tank", "departure_country": "Tajikistan", "position": "Denov", "tags": "north"}
+    rare |= {"items": "geroin 2 kg kukun 81,5%", "handling.review_at": "2090"}
+    address = window.send("/new/seizure", SEIZURE | rare)
+    before = show(units, address)
+    assert (before["fields"]["departure_country"], before["tags"]) == ("TJ", ["north"])
+    assert before["fields"]["items"][0]["purity_pct"] == "81.5"
+    form = form_inputs(window.get(f"{address}/correct"))
+    window.send(f"{address}/correct", form | {"concealment": "spare wheel", "position.accuracy_m": "50"})
+    position = {"latitude": "38.27", "longitude": "67.90", "accuracy_m": 50}
+    assert show(units, address)["fields"] == before["fields"] | {"concealment": "spare wheel", "position": position}
+
+
+@pytest.mark.parametrize(
+    ("typed", "meaning"),
+    [
+        ("38.2701, 67.9", "38.2701, 67.9: the centre of Denov"), ("38,41 67,96", "38.41, 67.96: 16 km from Denov"),
+        ("38.41°N 67.96°E", "38.41, 67.96"), ("Денау", "38.27, 67.90"), ("termiz", "37.22, 67.28"),
+        ("38,41", "write both coordinates"), ("138.41, 67.96", "-90 to 90"), ("Denov tumani", "pick the place"),
+    ],
+)  # fmt: skip
+def test_place_of_an_operation_is_a_pair_or_a_name(window: Window, typed: str, meaning: str) -> None:
+    line = {"name": "area.point", "text": typed, "finished": "1"}
+    assert meaning in window.post("/new/operation/line", line).json["html"]
+
+
+def test_location_on_record_names_the_place_of_an_operation(units: Units, window: Window) -> None:
+    window.send("/new/location", {"address": "Old mill, Uzun", "position": "38.37 68.01"})
+    form = {name: text for name, text in OPERATION.items() if "point" not in name} | {"area.point": "old mill"}
+    point = show(units, window.send("/new/operation", form))["fields"]["area"]["point"]
+    assert point == {"latitude": "38.37", "longitude": "68.01"}
+
+
+def test_saved_draft_keeps_every_line_and_names_its_files(units: Units, window: Window) -> None:
+    token = window.request("POST", "/upload", b"a picture", X_Name="tank.png").json["token"]
+    typed = {"vehicles": "a white Nexia", "phones": "90 12", "route": "via Denov", "position": "nowhere"}
+    window.post("/new/seizure/draft", typed | {":began": 8, ":file": token})
+    screen = window.get("/new/seizure?draft=8")
+    assert {name: form_inputs(screen)[name][0] for name in typed} == typed
+    assert "Add them again: tank.png" in screen
+    for mark in ({":tlp": "AMBER"}, {"handling.codes": "H1"}, {":origin": "marked"}):
+        window.post("/new/seizure/draft", typed | {":began": 8})
+        window.post("/new/seizure/draft", typed | {":began": 8} | mark)
+        assert not units.key("tosheva").with_suffix(".key.drafts").exists()
+
+
+def test_typed_text_and_photos_outlast_the_key_in_memory_only(units: Units, window: Window) -> None:
+    record = window.send("/new/case", {"title": "Unfinished"})[:23]
+    token = window.request("POST", "/upload", b"a picture", X_Name="source.png").json["token"]
+    screen = window.get(f"{record}/correct")
+    type_into(window, screen, "/new/intel?draft=9", {"narrative": "Qirg‘iy says", ":readers": "oct", ":file": token})
+    type_into(window, screen, f"{record}/correct", form_inputs(screen) | {"title": "Half correc"})
+    window.send("/lock")
+    type_into(window, screen, f"{record} {record}/step/comment", {"text": "last words"})  # as the key closes
+    assert "says" not in window.get("/new/intel?draft=9")
+    window.enter()
+    form = form_inputs(window.get("/new/intel?draft=9"))
+    assert (form["narrative"], form[":readers"], form[":file"]) == (["Qirg‘iy says"], ["oct"], [token])
+    assert window.request("GET", f"/upload/{token}").content == b"a picture"
+    assert "last words" in window.get(record)
+    assert "last words" not in window.get("/")
+    window.send(f"{record}/correct", form_inputs(window.get(f"{record}/correct")))
+    assert show(units, record)["fields"]["title"] == "Half correc"
+    assert not any(b"says" in path.read_bytes() for path in units.key("tosheva").parent.iterdir())
+
+
+def test_next_steps_carry_a_seizure_along(units: Units, window: Window) -> None:
+    seizure = window.send("/new/seizure", SEIZURE | {"vehicles": "30K923EN", "suspects": "Kim Oleg"})
+    exhibit = show(units, window.send("/new/evidence", form_inputs(window.follow(f"{seizure}/new/evidence"))))["fields"]
+    assert (exhibit["record"], exhibit["object"], exhibit["net_mass_g"]) == (seizure[3:], "heroin 2 kg powder", "2000")
+    form = form_inputs(window.follow(f"{seizure}/new/alert")) | {"to": "oct", "instruction": "The driver is armed"}
+    alert = show(units, window.send("/new/alert", form))
+    assert (alert["fields"]["targets"], alert["links"][0]["to"]) == (["Kim Oleg", "30K923EN"], seizure[3:])
+    reading = window.post("/new/seizure/line", {"name": "vehicles", "text": "30 k 923 en"}).json["html"]
+    assert re.search(f'href="/r/{alert["id"][:20]}".*The driver is armed', reading)
+
+
+def test_exhibit_form_offers_the_drugs_of_the_seizure_that_a_plate_names(window: Window) -> None:
+    window.send("/new/seizure", SEIZURE | {"vehicles": "40B404BB", "items": ["opiy 5 g kukun", "geroin 3 g kukun"]})
+    reading = window.post("/new/evidence/line", {"name": "record", "text": "40 B 404 BB", "finished": "1"}).json["html"]
+    assert re.findall('data-object="([^"]*)"', reading) == ["opium 5 g powder", "heroin 3 g powder"]
+
+
+def test_next_step_from_a_sealed_seizure_is_sealed_and_leaves_no_draft(units: Units, window: Window) -> None:
+    seizure = window.send("/new/seizure", SEIZURE | {"vehicles": "50C505CC", ":readers": "oct"}, press=["Yes"])
+    form = form_inputs(window.follow(f"{seizure}/new/rfi")) | {"to": "oct"}
+    unsealed = {name: texts for name, texts in form.items() if name != ":sealed"}
+    window.post("/new/rfi/draft", unsealed)
+    assert not units.key("tosheva").with_suffix(".key.drafts").exists()
+    assert "would reveal it" in window.post("/new/rfi", unsealed).json["dialog"]
+    question = show(units, window.send("/new/rfi", form, press=["Yes"]))
+    assert question["sealed"]
+    assert "50C505CC" in question["fields"]["question"]
+
+
+def test_uncertified_key_is_told_before_it_fills_in_a_form(units: Units, tmp_path: Path) -> None:
+    key = tmp_path / "new.key"
+    create_key_file(
+        key, seeded("new"), b"", KeyOwner(seeded("new").public, "officer", "New", "scc", ""), cost=COSTS["none"]
+    )
+    with serving(units, key) as served:
+        served.workplace.welcome()
+        assert all("NOT CERTIFIED" in served.window.get(address) for address in ("/", "/new/seizure"))

@@ -5,7 +5,7 @@ import re
 import shutil
 import stat
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import closing, nullcontext
 from http.client import HTTPConnection
 from pathlib import Path
 from types import SimpleNamespace
@@ -14,6 +14,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from keys import keyfile
+from keys.errors import LocalError
 from keys.unlocked_key import find_unlocked_key
 from node.cli import main
 from node.web import server, window
@@ -102,6 +103,17 @@ def test_window_has_its_own_profile_and_no_secret_in_its_arguments(
     assert stat.S_IMODE(ticket.stat().st_mode) == 0o600
     assert re.search(f"(--user-data-dir=|--profile ){browser.folder}/profile (--incognito|--private-window)", words)
     assert browser.folder.is_relative_to(tmp_path / ("snap/chromium/common" if is_snap else "run"))
+
+
+def test_browser_that_fails_is_reported_with_its_last_words(tmp_path: Path) -> None:
+    program = tmp_path / "chromium"
+    for ending, failure in (("exit 0", nullcontext()), ("exit 1", pytest.raises(LocalError, match="Missing X server"))):
+        program.write_text(f"#!/bin/sh\necho noise >&2; echo Missing X server >&2; {ending}\n")
+        program.chmod(0o700)
+        browser = window.Browser(program, tmp_path / "window")
+        browser.open("about:blank")
+        with failure:
+            browser.check(HANGS_S)
 
 
 def test_text_of_others_stays_text(units: Units, entered: Served) -> None:

@@ -3,7 +3,6 @@
 import re
 from collections.abc import Iterator
 from functools import partial
-from html import unescape
 from itertools import cycle
 from typing import Any
 
@@ -12,6 +11,7 @@ import pytest
 from ledger.search.language.gazetteer import region_codes, region_name
 from node.app.core.session import Session
 from node.app.forms.normalize import fill_record
+from node.app.forms.points import list_towns
 from node.app.forms.questions import Answers, questions_of
 from node.cli.views import questionnaire
 from node.client import connection, open_node
@@ -24,7 +24,17 @@ from node.web.core.rendering import static_files
 from protocol.body import encode_record
 from protocol.schema import type_names, type_schema
 from tests.support.cluster import seeded, until
-from tests.support.page_world import OFFICERS, PASSPHRASE, PLATE, Units, Window, buttons, running_units, serving
+from tests.support.page_world import (
+    OFFICERS,
+    PASSPHRASE,
+    PLATE,
+    Units,
+    Window,
+    buttons,
+    form_inputs,
+    running_units,
+    serving,
+)
 
 pytestmark = pytest.mark.live
 SEIZURE = {"seized_at": "14.03.2025 22:40", "place": "Termiz", "items": "geroin 2 kg kukun"}
@@ -49,23 +59,12 @@ def shown(units: Units, address: str) -> Any:
     return units.run("tosheva", "show", address.removeprefix("/r/"))
 
 
-def inputs(html: str) -> dict[str, list[str]]:
-    """The form of a record as a browser would send it untouched."""
-    fields: dict[str, list[str]] = {}
-    pattern = (
-        r'<input type="(?:text|hidden)" name="([^"]*)"[^>]*? value="([^"]*)"|<textarea name="([^"]*)"[^>]*>([^<]*)'
-    )
-    for name, value, long_name, text in re.findall(pattern, html.partition('id="writing"')[2]):
-        fields.setdefault(name or long_name, []).append(unescape(value or text))
-    return fields
-
-
 def test_screens_keep_to_their_requests_and_bytes(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     record = units.run("tosheva", "find", "type:seizure")["hits"][0]["id"]
     requests_max = {
-        "/": 8, "/frame": 3, "/board": 5, "/picture": 6, "/handover": 5, "/custody": 3, "/review": 3, f"/r/{record}": 4,
+        "/": 9, "/frame": 3, "/board": 5, "/picture": 6, "/handover": 5, "/custody": 3, "/review": 3, f"/r/{record}": 4,
         "/new/seizure": 2, "/new/alert": 3, window.send("/find", {"words": "type:seizure"}): 4,
         window.send("/links", {"entity": f"Vehicle:{PLATE}"}): 3, "/network": 7, "/cases": 3,
     }  # fmt: skip
@@ -79,7 +78,7 @@ def test_screens_keep_to_their_requests_and_bytes(
         html = window.get(address)
         assert 0 < len(asked) <= most, (address, asked)
         assert len(html.encode()) <= 28 * 1024, address
-        assert sum(len(static_files()[file][0]) for file in set(re.findall('/static/[^"]*', html))) <= 48 * 1024
+        assert sum(len(static_files()[file][0]) for file in set(re.findall('/static/[^"]*', html))) <= 56 * 1024
 
 
 @pytest.mark.parametrize("code", ["uz", "ru"])
@@ -93,6 +92,7 @@ def test_no_english_is_left_in_any_form(window: Window, code: str) -> None:
     window.send("/language", {"language": code})
     names = {"English", "O‘zbekcha", "Z. Tosheva", "Ctrl+Enter", "imt-4", "oct", "model", "operator", "radius, m"}
     names |= {region_name(region, code).split()[0] for region in region_codes()}
+    names |= {town.names[0] for town in list_towns()}
     assert {text for text in english & phrases() if text.strip("◆ 12") not in names} == set()
 
 
@@ -138,7 +138,7 @@ def test_draft_is_offered_again_until_it_is_sent_or_secret(units: Units, window:
     form, drafts = SEIZURE | {":began": 7, "seized_at": "now"}, units.key("tosheva").with_suffix(".key.drafts")
     window.post("/new/seizure/draft", form | {"items": "geroin 24,"})
     assert "?draft=7" in window.get("/new/seizure")
-    assert inputs(window.get("/new/seizure?draft=7"))["items"] == ["geroin 24,", ""]
+    assert form_inputs(window.get("/new/seizure?draft=7"))["items"] == ["geroin 24,", ""]
     for secret in ({":readers": "oct"}, {":tlp": "RED"}):
         window.post("/new/seizure/draft", form)
         assert drafts.exists()
@@ -151,7 +151,7 @@ def test_draft_is_offered_again_until_it_is_sent_or_secret(units: Units, window:
 
 def test_correction_changes_only_what_was_changed(units: Units, window: Window) -> None:
     address = window.send("/new/seizure", SEIZURE | {"narrative": "one\r\ntwo\u00a0", "suspects": "Kim Oleg"})
-    form = inputs(window.get(f"{address}/correct"))
+    form = form_inputs(window.get(f"{address}/correct"))
     assert "nothing was changed" in window.post(f"{address}/correct", form).json["dialog"]
     units.write("tosheva", "amend", address[3:], "narrative=meanwhile", "suspects=Kim Igor")
     window.send(f"{address}/correct", form | {"items": "geroin 3 kg kukun", "suspects": "Kim Olga"})
@@ -279,7 +279,7 @@ def test_every_type_can_be_written_and_opened(window: Window, name: str) -> None
     }  # fmt: skip
     address = window.send(f"/new/{name}", form, press=["every agency"] if name == "intel" else [])
     assert 'id="history"' in window.get(address)
-    assert inputs(window.get(f"{address}/correct"))[":seen"]
+    assert form_inputs(window.get(f"{address}/correct"))[":seen"]
 
 
 def test_steps_on_a_sealed_marked_record(units: Units, window: Window) -> None:

@@ -14,7 +14,7 @@ from node.app.core.session import Session
 from node.app.forms.fields import parse_fields
 from node.app.forms.normalize import fill_record
 from node.app.forms.questions import Answers, Question, photo_of, questions_of, summarize_answers
-from node.app.records.drafts import drop, keep, list_drafts
+from node.app.records.drafts import drop, keep, list_drafts, may_be_saved
 from node.app.records.write import check_named_fields
 from node.app.submission.readers import choose_readers, complete_readers, describe_readers
 from node.app.submission.submit import FormFile, SubmittedRecord, check_form, submit_fields, submit_form
@@ -118,12 +118,13 @@ def write_form(session: Session, answers: Answers, *, readers: Readers = None) -
     readers = choose_readers(session, answers, readers)
     answers.given = {name: value for name, value in answers.given.items() if name != "counting_agency"}
     is_secret = is_sealed(answers.given, readers=readers)
+    is_saved = may_be_saved(answers, readers)
     who_reads = describe_readers(session, type_, answers.given, readers)  # a wrong name shows before anything is typed
     hint = _("For some only: Ctrl-C, then hamkor {command} --to WHO").format(command=_resume_command(session, answers))
     note(who_reads if is_secret or type_ == "intel" else f"{who_reads}\n{hint}")
     _print_wrapped(
         _("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; a sealed one is not kept.")
-        if is_secret
+        if not is_saved
         else _("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; it is kept.")
     )
     try:
@@ -136,8 +137,7 @@ def write_form(session: Session, answers: Answers, *, readers: Readers = None) -
         return _to_outcome(session, _submit_with_retries(session, questions, answers, readers))
     except (KeyboardInterrupt, EOFError):
         note("")
-        keep(session, answers, readers=readers)
-        if answers.kept and (answers.lines or answers.typed) and not is_secret:
+        if keep(session, answers, readers=readers):
             note(_("Kept; to go on: hamkor {command}").format(command=_resume_command(session, answers)))
         return 130
 

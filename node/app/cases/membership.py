@@ -1,0 +1,43 @@
+"""Adds a record to a case, or takes it out.
+
+Usually the record is linked to the case as `part_of`. That would tell everybody what a sealed or marked case is about,
+so such a case is linked to the record instead, as `includes`, and the link is as protected as the case.
+"""
+
+from typing import Final
+
+from keys.errors import UsageError
+from ledger.records.document import LINK
+from node.api.calls.records import ShowAnswer
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.records.links import write_link
+from node.app.records.write import target_of
+from node.text.i18n import _
+from node.text.notices import Notice
+
+PART_OF: Final = "part_of"
+INCLUDES: Final = "includes"
+
+
+def member_ids(case: ShowAnswer) -> list[str]:
+    """Return the ids of the records in a case. Marked ones that are linked to it are known only with a purpose."""
+    parts = [link["from"] for link in case.get("linked_from") or () if link["relation"] == PART_OF]
+    return [*dict.fromkeys([*parts, *(link["to"] for link in case.get("links") or () if link["relation"] == INCLUDES)])]
+
+
+def add_to_case(session: Session, record_id: str, case_id: str, *, remove: bool = False) -> WriteResult:
+    """Put a record into a case, or with `remove` take it out. Raises UsageError."""
+    case, record = target_of(session, case_id, "case"), target_of(session, record_id)
+    if case.record == record.record:
+        raise UsageError("a record cannot be linked to itself")
+    case_id, record_id = case.record.hex(), record.record.hex()
+    is_on_case = case.mine is not None or (bool(case.marked) and record.mine is None)
+    if remove:  # the case may have been marked since
+        is_on_case = f"{LINK}{INCLUDES}:{record_id}" in target_of(session, case_id, content=True).live
+    if is_on_case:
+        written = write_link(session, case_id, record_id, INCLUDES, remove=remove)
+    else:
+        written = write_link(session, record_id, case_id, PART_OF, remove=remove)
+    text = _("{id} was taken out of the case {case}.") if remove else _("{id} is now in the case {case}.")
+    return written.with_notices(Notice(text.format(id=record_id[:7], case=case_id[:7])))

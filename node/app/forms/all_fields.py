@@ -1,0 +1,88 @@
+"""A question for every field of a type, for a form that shows them all at once.
+
+`questions.py` has the questions that a terminal asks in turn. Drafts are saved in terms of those, so that either front
+end can continue them.
+"""
+
+import re
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Final
+
+from keys.errors import UsageError
+from node.app.core.session import Session
+from node.app.forms.fields import put_field
+from node.app.forms.points import parse_point, point_text
+from node.app.forms.questions import Answers, Question, field_questions, questions_of
+from node.text.labels import amount_text, describe_item, label
+from protocol.codec import Value
+from protocol.schema import type_schema
+
+POINT_FIELDS: Final = ("area.point", "position")
+_COUNT: Final = re.compile(r"\s*(\S.*?)[\s:=]+([0-9]{1,9})\s*")
+_RARE_FIELDS: Final = ("position", "counting_agency", "participating_agencies", "counts", "tags", "handling")
+
+
+def all_questions(session: Session, type_name: str, now_ms: int, *, is_correction: bool = False) -> list[Question]:
+    """Return the type's usual questions, followed by one for each remaining field. A point is one question.
+
+    Photos and links are not typed. Tags are changed by a step of their own, so a correction lacks them; a new record
+    lacks the TLP level, which is chosen together with its readers.
+    """
+    questions = [question for question in questions_of(type_name, now_ms) if question.name != "photos"]
+    covered = {question.name.partition(".")[0] for question in questions} | {"links", "import_id", "import_file"}
+    covered |= {"region"} if type_name == "seizure" else set()
+    names = [name for name in type_schema(type_name)["properties"] if name not in covered]
+    for name in sorted(names, key=lambda name: _RARE_FIELDS.index(name) if name in _RARE_FIELDS else -1):
+        questions += field_questions(type_name, name, now_ms)
+    left_out = "tags" if is_correction else "handling.tlp"
+    return [
+        _adapt(session, question)
+        for question in questions
+        if question.name != left_out and not question.name.endswith(".longitude")
+    ]
+
+
+def as_draft(answers: Answers, questions: Sequence[Question]) -> Answers:
+    """Return the answers to `all_questions` in terms of the terminal's questions. The others become given fields."""
+    asked = {question.name for question in questions_of(answers.type, answers.began_ms)}
+    draft = replace(answers, lines=dict(answers.lines), values=dict(answers.values), given=dict(answers.given))
+    for question in questions:
+        if question.name in asked or question.name not in draft.values:
+            continue
+        del draft.lines[question.name]
+        values = draft.values.pop(question.name)
+        if f"{question.name}.latitude" in asked and isinstance(values[0], dict):
+            for part, number in values[0].items():
+                draft.lines[f"{question.name}.{part}"] = [str(number)]
+                draft.values[f"{question.name}.{part}"] = [number]
+        else:
+            put_field(draft.given, question.name, list(values) if question.many else values[0])
+    return draft
+
+
+def _adapt(session: Session, question: Question) -> Question:
+    """Replace the question for a latitude by one for its point, and complete those that the schema cannot describe."""
+    name, _dot, last = question.name.rpartition(".")
+    if last == "latitude":
+        return Question(name, label("place"), partial(parse_point, session), point_text, needed=question.needed)
+    if question.name == "counts":
+        return replace(question, read=_parse_counts, show=_counts_text)
+    return replace(question, show=_item_with_purity) if question.name == "items" else question
+
+
+def _parse_counts(text: str) -> Value:
+    parts = [_COUNT.fullmatch(part) for part in text.split(";") if part.strip()]
+    if not all(parts):
+        raise UsageError("write a word and a number for each, such as: vehicles 40; arrests 2")
+    return {part[1]: int(part[2]) for part in parts if part}
+
+
+def _counts_text(counts: Value) -> str:
+    return "; ".join(f"{name} {count}" for name, count in counts.items()) if isinstance(counts, dict) else str(counts)
+
+
+def _item_with_purity(item: Value) -> str:
+    purity = item.get("purity_pct") if isinstance(item, dict) else None
+    return f"{describe_item(item)} {amount_text(str(purity))}%" if purity else describe_item(item)

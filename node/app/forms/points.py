@@ -1,0 +1,100 @@
+"""Reads a point on the map from a pair of coordinates, the name of a town, or a location that is on record.
+
+`towns.json` has the centres of about a hundred towns, each within 3 km of where GeoNames (geonames.org) has it.
+A town's first name is Uzbek and its second Russian.
+"""
+
+import json
+import re
+from functools import cache
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from keys.errors import UsageError
+from ledger.records.workflow import distance_m, position
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.gazetteer import region_name
+from node.api.calls.search import FindRequest
+from node.api.request import send
+from node.app.core.interaction import Unranked, choose
+from node.app.core.session import Session
+from node.text.i18n import _, language
+from protocol.codec import Value
+
+_DEGREES: Final = r"(-?[0-9]{1,3}(?:[.,][0-9]{1,20})?)\s*°?"
+_PAIR: Final = re.compile(rf"{_DEGREES}\s*N?(?:\s*[,;]\s*|\s+){_DEGREES}\s*E?")
+_DECIMALS_MAX: Final = 9  # that the schema allows
+_LOCATIONS_MAX: Final = 8  # that are offered for one name
+
+
+class TownCentre(NamedTuple):
+    region: str
+    latitude: str
+    longitude: str
+    names: list[str]
+
+    @property
+    def name(self) -> str:
+        """The town's name in the reader's language."""
+        return self.names[1 if language() == "ru" else 0]
+
+
+@cache
+def list_towns() -> list[TownCentre]:
+    return [TownCentre(**row) for row in json.loads(Path(__file__).with_name("towns.json").read_text("utf-8"))]
+
+
+def parse_point(session: Session, text: str) -> Value:
+    """Return the latitude and longitude that a text gives or names, asking if it may be several. Raises UsageError."""
+    if pair := _PAIR.fullmatch(text.strip()):
+        if not all(re.search("[.,]", number) for number in pair.groups()):  # "38,41" is one number, and not two
+            raise UsageError("write both coordinates with decimals, such as 38.41, 67.96")
+        parts = (re.split("[.,]", number) for number in pair.groups())
+        latitude, longitude = (f"{whole}.{decimals[:_DECIMALS_MAX]}" for whole, decimals in parts)
+        return {"latitude": latitude, "longitude": longitude}
+    places = _find_towns(text) | _find_locations(session, text)
+    if not places:
+        raise UsageError("no town or location of this name is known; pick the place on the map, or paste coordinates")
+    labels = Unranked(places)
+    return places[labels[choose(_("Which place?"), labels) if len(labels) > 1 else 0]]
+
+
+def point_text(point: Value) -> str:
+    """Return a point as it is typed."""
+    return f"{point.get('latitude')}, {point.get('longitude')}" if isinstance(point, dict) else str(point)
+
+
+def describe_point(point: Value) -> str:
+    """Return a point with its distance from the nearest town, by which a person notices a wrong digit."""
+    if (place := position(point)) is None:
+        return point_text(point)
+    metres, town = min((distance_m(*place, float(town.latitude), float(town.longitude)), town) for town in list_towns())
+    template = _("{km} km from {town}") if metres >= 500 else _("the centre of {town}")
+    return f"{point_text(point)}: {template.format(km=round(metres / 1000), town=_town_label(town))}"
+
+
+def _town_label(town: TownCentre) -> str:
+    return f"{town.name} ({region_name(town.region, language())})"
+
+
+def _find_towns(text: str) -> dict[str, Value]:
+    words = words_of(fold(text))
+    return {
+        _town_label(town): {"latitude": town.latitude, "longitude": town.longitude}
+        for town in list_towns()
+        if any(words_of(fold(name)) == words for name in town.names)
+    }
+
+
+def _find_locations(session: Session, text: str) -> dict[str, Value]:
+    """Return the points of the locations whose address has these words. Sealed ones stay out: the form may be plain."""
+    words = words_of(fold(text))
+    request = FindRequest(words=f"type:location {' '.join(words)}", limit=_LOCATIONS_MAX)
+    points: dict[str, Value] = {}
+    for match in send(session, request)["hits"] if words else ():
+        point = match["fields"].get("position")
+        name = ", ".join(str(match["fields"][part]) for part in ("address", "place") if part in match["fields"])
+        is_usable = position(point) is not None and not (match.get("sealed") or match.get("retracted"))
+        if is_usable and isinstance(point, dict) and set(words) <= set(words_of(fold(name))):
+            points[f"{name} ({match['short']})"] = {part: point[part] for part in ("latitude", "longitude")}
+    return points

@@ -1,0 +1,1 @@
+"""Everything that is on record about one plate, phone or person."""

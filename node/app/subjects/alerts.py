@@ -1,0 +1,24 @@
+"""Finds the alerts in force about a plate, phone or person."""
+
+import re
+from typing import Final
+
+from node.api.calls.search import FindRequest, SearchMatch
+from node.api.request import send
+from node.app.core.session import Session
+from node.client import Node
+from node.text.record_state import is_alert_in_force
+
+_ALERTS_MAX: Final = 50  # the latest that name one subject
+
+
+def find_alerts_about(session: Session, node: Node, about: str, text: str) -> list[SearchMatch]:
+    """Return the alerts in force that name a subject, newest first. `about` is "plate", "phone" or "name".
+
+    A name is searched without its year of birth, which an alert may not state.
+    """
+    words = re.sub(r'[\d":@,.]', " ", text).strip() if about == "name" else f"{about}:{text}"
+    if not words:
+        return []
+    matches = send(node, FindRequest(words=f"type:alert {words}", limit=_ALERTS_MAX, **session.purpose()))["hits"]
+    return [match for match in matches if is_alert_in_force(match) and not match.get("alike")]

@@ -1,0 +1,95 @@
+"""The first answers of a record that follows from another record, or that is about a plate, phone or person.
+
+What comes from a sealed or marked record must not reach every agency by default, so its protection is carried along.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from keys.errors import UsageError
+from ledger.records.field_values import names
+from node.api.calls.records import RecordRequest, ShowAnswer
+from node.api.calls.rows import Fields
+from node.api.request import send
+from node.app.core.plain_text_rules import Readers, is_sealed
+from node.app.core.session import Session
+from node.app.forms.questions import Answers
+from node.text.entities import entities_in
+from node.text.i18n import _
+from node.text.labels import amount_text, describe_item
+from node.text.record_state import sender_name
+
+_SEIZURE_FIELDS: Final = {"Vehicle": "vehicles", "Phone": "phones", "Person": "suspects"}
+
+
+@dataclass(frozen=True, slots=True)
+class FormStart:
+    """What a form holds before the officer types."""
+
+    texts: Mapping[str, Sequence[str]] = field(default_factory=dict)  # by question
+    is_sealed: bool = False  # it comes from a sealed record
+    is_marked: bool = False
+    case: str = ""  # the id of the case to add it to
+    source: str = ""  # the id of the record to link it to
+
+
+def start_from_subjects(type_name: str, subjects: Sequence[tuple[str, str]]) -> FormStart:
+    """Return the start of a seizure, alert or question about these (kind of entity, its text)."""
+    texts: dict[str, list[str]] = {}
+    subject_texts = [*dict.fromkeys(text for _kind, text in subjects)]
+    if type_name == "seizure":
+        for kind, text in subjects:
+            texts.setdefault(_SEIZURE_FIELDS[kind], []).append(text)
+    elif type_name == "alert":
+        texts["targets"] = subject_texts
+    elif type_name == "rfi" and subjects:
+        texts["question"] = [_("What is known about {subjects}?").format(subjects="; ".join(subject_texts))]
+    return FormStart(texts)
+
+
+def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> FormStart:
+    """Return the start of a record of this type that follows from a readable record, or that belongs to a case."""
+    fields = record["fields"]
+    subjects = [(kind, text) for _field, kind, _tie, text in entities_in(fields) if kind in _SEIZURE_FIELDS]
+    texts = dict(start_from_subjects(type_name, subjects).texts) | _handling_texts(fields)
+    is_exhibit = (record["type"], type_name) == ("seizure", "evidence")
+    if is_exhibit:
+        texts |= {"record": [record["short"]], **_exhibit_texts(fields)}
+    if (record["type"], type_name) == ("operation", "rfi") and sender_name(record) != own_unit:
+        question = _("Our operation overlaps your operation {id}. Can we agree on place and time?")
+        texts |= {"to": [sender_name(record)], "urgency": ["urgent"], "question": [question.format(id=record["short"])]}
+    start = FormStart(texts, is_sealed=bool(record.get("sealed")), is_marked=bool(record["marked"]))
+    if record["type"] == "case":
+        return replace(start, case=record["id"])
+    return start if is_exhibit else replace(start, source=record["id"])
+
+
+def link_to_source(session: Session, answers: Answers, source: str, readers: Readers) -> None:
+    """Add to a new record's fields the link to the record that it follows from. Raises UsageError."""
+    if not is_sealed(answers.given, readers=readers) and is_sealed_record(session, source):
+        raise UsageError("{id} is sealed, and this link would reveal it in plain", id=source[:7])
+    answers.given["links"] = [{"to": source, "relation": "mentions"}]
+
+
+def is_sealed_record(session: Session, record_id: str) -> bool:
+    answer = send(session, RecordRequest(prefix=record_id))
+    return answer is not None and "record" not in answer
+
+
+def _handling_texts(fields: Fields) -> dict[str, Sequence[str]]:
+    handling = fields.get("handling")
+    if not isinstance(handling, dict):
+        return {}
+    return {f"handling.{part}": names(handling[part]) for part in ("tlp", "codes", "recipients") if part in handling}
+
+
+def _exhibit_texts(seizure: Fields) -> dict[str, Sequence[str]]:
+    """Return the object and mass of the exhibit if one drug was seized. Among several, the officer must choose."""
+    match seizure.get("items"):
+        case [{"mass_g": str() as mass_g} as drug]:
+            return {"object": [describe_item(drug)], "net_mass_g": [amount_text(mass_g, "g")]}
+        case [dict() as drug]:
+            return {"object": [describe_item(drug)]}
+        case _:
+            return {}

@@ -1,0 +1,79 @@
+"""Renders the form of a whole record, new or corrected, and parses what it posts."""
+
+from collections.abc import Mapping, Sequence
+from itertools import zip_longest
+from typing import Final
+
+from starlette.responses import JSONResponse, Response
+
+from node.api.calls.members import UnitsRequest
+from node.api.request import send
+from node.app.forms.all_fields import POINT_FIELDS
+from node.app.forms.prompts import code_explained
+from node.app.forms.questions import Answers, Question, questions_of
+from node.app.records.addressees import ADDRESSED
+from node.text.i18n import _
+from node.web.core.lines import FormLine, parse_line
+from node.web.core.point_map import draw_point_map
+from node.web.core.rendering import render
+from node.web.core.request import PageCall
+
+_UNFOLDED_FIELDS: Final = {  # what a long form shows at once; the other fields are folded away
+    "alert": ("to", "instruction", "targets", "valid_until"),
+    "rfi": ("to", "question", "urgency"),
+    "intel": ("narrative", "report_no", "source_grade", "info_grade", "vehicles", "phones", "persons"),
+    "evidence": ("record", "object", "exhibit_no", "seal_no", "net_mass_g", "place", "narrative"),
+}
+FormLines = Mapping[str, Sequence[FormLine]]
+
+
+def render_form(
+    call: PageCall, type_name: str, questions: Sequence[Question], texts: Mapping[str, Sequence[str]], **values: object
+) -> Response:
+    """Render a form whose inputs hold `texts`. `values` are passed on to the template."""
+    folded = {question.name: question for question in questions}
+    usual = [question.name.removesuffix(".latitude") for question in questions_of(type_name, 0)]
+    first = [folded.pop(name) for name in _UNFOLDED_FIELDS.get(type_name, usual) if name in folded]
+    rows = send(call.session, UnitsRequest()) if type_name in ADDRESSED else []
+    units = {row["unit"]: row["title"] for row in sorted(rows, key=lambda row: row["unit"] == call.shift.owner.unit)}
+    return call.screen(
+        "form",
+        renews=False,
+        type=type_name,
+        first=first,
+        folded=[*folded.values()],
+        texts={name: lines for name, lines in texts.items() if any(lines)},
+        units=units and dict.fromkeys(texts.get("to", ()), "") | units,
+        point_map=draw_point_map() if any(question.name in POINT_FIELDS for question in first) else None,
+        point_fields=POINT_FIELDS,
+        code_explained=code_explained,
+        **values,
+    )
+
+
+def parse_lines(call: PageCall, before: Answers, questions: Sequence[Question]) -> FormLines:
+    """Parse every input of the posted form, by question. A text that is in `before` keeps its value."""
+    return {
+        question.name: [
+            parse_line(call.session, before, question, text, chosen)
+            for text, chosen in zip_longest(_posted(call, question), call.fields(f":{question.name}"), fillvalue="")
+        ]
+        for question in questions
+    }
+
+
+def refuse_open_line(answers: Answers, questions: Sequence[Question], lines: FormLines) -> Response | None:
+    """Return a response that points to the first line which prevents signing, or None if there is none."""
+    for question in questions:
+        open_lines = [(index, line) for index, line in enumerate(lines[question.name]) if line.is_open]
+        if question.needed and question.name not in answers.values:
+            open_lines.append((0, FormLine("", problem=_("this is needed"))))
+        for index, line in open_lines:
+            return JSONResponse({"line": [question.name, index], "html": render("reading", line=line, known={})}, 422)
+    return None
+
+
+def _posted(call: PageCall, question: Question) -> list[str]:
+    """Return a question's inputs. A point may also be posted as its two coordinates."""
+    coordinates = [*filter(None, (call.field(f"{question.name}.{part}") for part in ("latitude", "longitude")))]
+    return call.fields(question.name) or ([", ".join(coordinates)] if coordinates else [])

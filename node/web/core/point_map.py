@@ -1,0 +1,29 @@
+"""The drawing of the map on which a form's point is picked. `static/point.js` turns a click back into degrees."""
+
+from math import cos, radians
+from typing import Final, NamedTuple
+
+from node.app.forms.points import list_towns
+from node.reports.map import region_outlines
+
+_NARROWING: Final = cos(radians(41.3))  # a degree of longitude in the middle of the country, in degrees of latitude
+
+
+class PointMap(NamedTuple):
+    """Shapes in hundredths of a degree of latitude. `x` grows to the east and `y` to the south."""
+
+    box: str
+    narrowing: float
+    regions: list[str]
+    towns: list[tuple[str, float, float]]  # name, x, y
+
+
+def draw_point_map() -> PointMap:
+    regions = [" ".join("{:g},{:g}".format(*_project(*point)) for point in outline) for outline in region_outlines()]
+    towns = [(town.name, *_project(float(town.longitude), float(town.latitude))) for town in list_towns()]
+    (left, top), (right, bottom) = _project(55.7, 45.8), _project(73.5, 36.9)
+    return PointMap(f"{left:g} {top:g} {right - left:g} {bottom - top:g}", _NARROWING, regions, towns)
+
+
+def _project(longitude: float, latitude: float) -> tuple[float, float]:
+    return round(longitude * _NARROWING * 100, 1), round(-latitude * 100, 1)

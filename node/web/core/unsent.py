@@ -1,0 +1,61 @@
+"""What an officer has typed or chosen and not yet signed. It is held in memory only, as it may be sealed or marked.
+
+It outlasts the login, so a key that closes loses nothing, and it is shown only to the officer who typed it.
+`static/typed.js` reports each change of a form.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+from keys.entropy import system_entropy
+from node.app.records.write import Target
+from node.web.core.tokens import Tokens
+
+_FORMS_MAX: Final = 50
+
+
+@dataclass(frozen=True, slots=True)
+class TypedForm:
+    """The inputs of one form, in their order."""
+
+    screen: str  # the address of the screen that has it
+    fields: Sequence[tuple[str, str]]
+    time_ms: int
+    is_touched: bool = True  # False while it holds only what was filled in for the officer
+
+    def texts(self) -> dict[str, list[str]]:
+        """Return the texts of the inputs by their names."""
+        texts: dict[str, list[str]] = {}
+        for name, text in self.fields:
+            texts.setdefault(name, []).append(text)
+        return texts
+
+
+@dataclass(slots=True)
+class UnsentInput:
+    """One officer's unsent forms, with the files and the records that they refer to."""
+
+    token: str = field(default_factory=lambda: system_entropy(16).hex())  # names it in a request after the login ended
+    forms: dict[str, TypedForm] = field(default_factory=dict)  # the latest last
+    uploads: dict[str, tuple[str, bytearray]] = field(default_factory=dict)  # token -> name and content
+    corrections: Tokens[Target] = field(default_factory=Tokens)  # records as their forms showed them
+
+    def keep(self, key: str, form: TypedForm) -> None:
+        """Remember a form, or forget it if it has no fields. The oldest gives way, an untouched one first."""
+        self.forms.pop(key, None)
+        if len(self.forms) >= _FORMS_MAX:
+            del self.forms[min(self.forms, key=lambda other: self.forms[other].is_touched)]
+        if form.fields:
+            self.forms[key] = form
+
+    def small_forms(self, path: str) -> dict[str, Sequence[tuple[str, str]]]:
+        """Return the fields of the forms that the browser fills in again on a screen, by their actions."""
+        return {key.partition(" ")[2]: form.fields for key, form in self.forms.items() if key.startswith(f"{path} ")}
+
+    def forget_untyped(self) -> None:
+        """Forget all that the officer has not typed, and that no typed form refers to."""
+        self.forms = {key: form for key, form in self.forms.items() if form.is_touched}
+        tokens = {text for form in self.forms.values() for name, text in form.fields if name in (":file", ":seen")}
+        self.uploads = {token: upload for token, upload in self.uploads.items() if token in tokens}
+        self.corrections.keep_only(tokens)

@@ -1,0 +1,47 @@
+// Reports each change of a form to the page's process, which holds it in memory, and fills small forms in again.
+// The form of a whole record has a `data-key`, and comes back filled in.
+const TEXTS = "[type=text], textarea, select";
+const { owner, typed } = document.body.dataset;
+const changed = new Map(); // by key, the latest state that is not reported yet
+let reporting = Promise.resolve();
+
+// The fields of a form that are text. A passphrase is among them only when the form is sent.
+export const textsOf = (form, button) => [...new FormData(form, button)].filter(([, value]) => typeof value === "string");
+
+function reportChanges() {
+  const bodies = [...changed.values()];
+  changed.clear();
+  const report = body => fetch("/typed", { method: "POST", body, keepalive: `${body}`.length < 30_000 });
+  return Promise.allSettled(bodies.map(report)); // if the process has ended, live.js says so
+}
+
+function report(form, fields) {
+  const key = form.dataset.key ?? `${location.pathname} ${form.getAttribute("action")}`;
+  const screen = form.dataset.key ?? location.pathname;
+  changed.set(key, new URLSearchParams([...fields, [":owner", owner], [":key", key], [":back", screen]]));
+  return (reporting = reporting.then(reportChanges));
+}
+
+export function remember(form) {
+  const secrets = [...form.querySelectorAll("[type=password]")].map(field => field.name);
+  const isEmpty = !form.dataset.key && ![...form.querySelectorAll(TEXTS)].some(field => field.value);
+  report(form, isEmpty ? [] : textsOf(form).filter(([name]) => !secrets.includes(name)));
+}
+
+export const forget = form => (form.querySelector(TEXTS) ? report(form, []) : null);
+
+function restore(form, fields) {
+  for (const field of form.querySelectorAll(TEXTS)) {
+    const text = fields.find(([name]) => name === field.name)?.[1];
+    if (!text) continue;
+    field.value = text;
+    field.closest("details")?.setAttribute("open", "");
+  }
+}
+
+addEventListener("input", ({ target }) => target.form && "command" in target.form.dataset && remember(target.form));
+addEventListener("pagehide", reportChanges);
+for (const [action, fields] of Object.entries(JSON.parse(typed ?? "{}"))) {
+  const form = [...document.forms].find(one => one.getAttribute("action") === action);
+  if (form) restore(form, fields);
+}
