@@ -11,7 +11,7 @@ from node.api.calls.checkpoints import CheckpointRequest, NoteRequest, ReceiptsR
 from node.api.calls.news import NewsRequest
 from node.api.calls.sealed import ActsRequest, SealedRequest
 from node.api.calls.seizures import SameRequest
-from node.api.calls.teamwork import MovesRequest, OperationsRequest, RecordsRequest, RfisRequest
+from node.api.calls.teamwork import CustodyRequest, MovesRequest, OperationsRequest, RecordsRequest, RfisRequest
 from node.api.calls.upkeep import ReviewRequest
 from node.requests.handlers.router import RequestRouter
 from node.requests.views.boards import Boards
@@ -70,7 +70,7 @@ def procedures(self: Boards, _: Request) -> Any:
 
 
 def custody(self: Boards, _: Request) -> Any:
-    return self.list_exhibits()
+    return self.list_exhibits(CustodyRequest())
 
 
 def moves(self: Boards, request: Request) -> Any:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
-from node.text.i18n import _
+from node.text.i18n import _, noted
 from node.text.labels import (
     code_label,
     describe_item,
@@ -17,10 +17,16 @@ from protocol.codec import Value
 
 if TYPE_CHECKING:
     from node.api.calls.news import NewsStep
-    from node.api.calls.rows import EntryView, Fields, RecordRow
+    from node.api.calls.rows import EntryView, Fields, RecordRow, StepCaveat
     from node.api.calls.teamwork import CustodyStep
 
 _DERIVED: Final = frozenset({"mass_g", "mass_from"})  # these fields are computed from the amount
+_CAVEATS: Final = {
+    "changed_since": noted("the text has CHANGED SINCE"),
+    "completes_nothing": noted("does not complete the handover"),
+    "given_twice": noted("GIVEN TWICE: this unit gave it away more often than it received it"),
+    "not_held": noted("GIVEN BY A UNIT THAT NEVER HELD IT"),
+}
 
 
 def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Iterator[str]:
@@ -101,7 +107,17 @@ def describe_step(step: "EntryView", record: "RecordRow") -> str:
     agencies = {entry["author"]["agency"] for entry in (step, record)}
     if step["type"] in ("amend", "retract") and len(agencies) > 1:
         return f"[{_('proposed')}] {describe_set_fields(step['fields']) or step_sentence(step['type'], step['fields'])}"
-    return step_sentence(step["type"], step["fields"])
+    return with_caveat(step, step_sentence(step["type"], step["fields"]))
+
+
+def with_caveat(step: "StepCaveat", text: str) -> str:
+    """Return the text of a step, preceded by the reason why it must not be taken at face value, if there is one."""
+    return f"[{caveat_text(caveat)}] {text}" if (caveat := step.get("caveat")) else text
+
+
+def caveat_text(caveat: str) -> str:
+    """Translate a value of "caveat". One that only a newer node knows stays as it is."""
+    return _(_CAVEATS[caveat]) if caveat in _CAVEATS else caveat
 
 
 def describe_take_differences(step: "EntryView | NewsStep") -> list[str]:
@@ -116,7 +132,7 @@ def describe_take_differences(step: "EntryView | NewsStep") -> list[str]:
 
 def describe_handover_differences(given: "Fields | CustodyStep", taken: "Fields | CustodyStep") -> list[str]:
     """Say how an exhibit's seal and mass differed between the step that gave it and the step that took it."""
-    from ledger.records.workflow import compare_handover  # imported late: `find` has to start fast
+    from ledger.records.exhibits import compare_handover  # imported late: `find` has to start fast
 
     grams, seal_differs = compare_handover(given, taken)
     lines = []

@@ -1,7 +1,7 @@
 """A record in one line, as every list shows it at a terminal and on the page."""
 
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Final, cast
 
 from node.text.entities import people_in
 from node.text.formatting import masked_text
@@ -11,14 +11,28 @@ from node.text.record_state import message_text
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
-    from node.api.calls.rows import EntryView, Fields
+    from node.api.calls.records import ShowAnswer
+    from node.api.calls.rows import Author, EntryView, Fields, OverlappingOperation
+    from node.api.calls.teamwork import OperationRow
 
 _PEOPLE_MAX: Final = 6
 
 
 def row_text(row: "AnyRecordRow") -> str:
-    """Return the whole text of an alert or a question, and the summary of any other record."""
-    return masked_text(row) or message_text(row) or summary_text(row)
+    """Return the whole text of an alert or a question, and the summary of any other record.
+
+    The row of a board begins with the units for which the text has changed since they responded.
+    """
+    text = masked_text(row) or message_text(row) or summary_text(row)
+    progress = cast("Mapping[str, Any]", row).get("units") or ()
+    if units := [unit["unit"] for unit in progress if isinstance(unit, dict) and unit.get("changed_since")]:
+        warning = (
+            _("CHANGED SINCE {units} acknowledged it")
+            if row["type"] == "alert"
+            else _("CHANGED SINCE {units} responded")
+        )
+        return f"[{warning.format(units=', '.join(units))}] {text}"
+    return text
 
 
 def row_marks(row: "AnyRecordRow", *, with_ended: bool = False) -> list[str]:
@@ -64,3 +78,22 @@ def printable_fields(entry: "EntryView") -> "Fields":
     from protocol.sealed_file import without_file_key  # imported late: it loads the ciphers
 
     return without_file_key(fields)
+
+
+def overlap_sentences(operation: "OperationRow | ShowAnswer") -> list[str]:
+    """Return a warning for each other operation that overlaps this one."""
+    warning = _("overlaps {id} of {unit} in place and time")
+    return [warning.format(id=other["short"], unit=lead_text(other)) for other in operation.get("meets", ())]
+
+
+def lead_text(operation: "OperationRow | OverlappingOperation") -> str:
+    """Return the unit that leads an operation, and its author's unit if that is another."""
+    lead_unit, author = str(operation["lead_unit"]), operation.get("author")
+    if author is None or lead_unit in (author["unit"], author["agency"]):
+        return lead_unit
+    return stated_by_text(lead_unit, author)
+
+
+def stated_by_text(text: str, author: "Author") -> str:
+    """Return the value of a field, followed by the unit or agency that has written it."""
+    return _("{value} (according to {unit})").format(value=text, unit=author["unit"] or author["agency"] or "?")

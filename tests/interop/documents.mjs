@@ -19,7 +19,7 @@ function operationsOf({ counting, judgement }) {
     const written = isInt(body.time_ms) ? Math.min(body.time_ms, time) : time;
     const author = { key: hex(key), ...judgement.standing.get(hex(key)) };
     const [type, step, record] = kind === "record" ? [body.type, "", id] : [undefined, body.step, body.record];
-    return [{ id: hex(id), author, written, saw: refs.map(hex), fields: body.fields, type, step, record: hex(record) }];
+    return [{ id: hex(id), author, written, saw: refs.map(hex), acts: listOf(body.acts).map(hex), fields: body.fields, type, step, record: hex(record) }];
   }, () => [])).sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 

@@ -5,6 +5,10 @@ import { listOf } from "./documents.mjs";
 
 const HOURS = { urgent: 8, normal: 72, routine: 168 };
 const RELATIONS = { cancel: "cancels", update: "updates" };
+const CONTENT = {
+  alert: ["kind", "status", "headline", "instruction", "targets", "region", "precedence", "valid_until"],
+  rfi: ["question", "purpose"],
+};
 
 const unitOf = ({ unit, rank, name }) => unit || (rank === "node" ? name : "");
 const timeOf = (text) => (/^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : null);
@@ -23,21 +27,38 @@ function earliest(steps, ...names) {
   return times.length ? Math.min(...times) : null;
 }
 
+/** The steps whose values are in a record's content now. */
+function amendmentsOf(document) {
+  const ops = CONTENT[document.type].flatMap((name) => document.values("field", name)).map(({ op }) => op);
+  return document.steps.filter((step) => ops.includes(step)).slice(0, 31);
+}
+
+/** Whether a step responds to other content than the record has now. */
+function isOutdated({ step, saw, acts }, document) {
+  const isKnown = (id) => id === document.id || acts.includes(id) || document.steps.some((one) => one.id === id);
+  return ["ack", "reply", "refuse"].includes(step) && !(amendmentsOf(document).every(({ id }) => saw.includes(id)) && saw.every(isKnown));
+}
+
 /** For each unit that a request asks: its state, when its clock started, when its answer is due. */
 export const requestStates = (request, agencies, teams) => wordsOf(request, agencies, teams).map((steps) => {
   const started = earliest(steps, "receipt", "read", "ack", "delay", "reply", "refuse");
   const named = timeOf(request.field("due_at"));
   if (started === null) return ["undelivered", null, named];
-  const due = named ?? started + (HOURS[request.field("urgency")] ?? HOURS.routine) * 3_600_000;
+  const isReopened = steps.some((one) => one.step !== "ack" && isOutdated(one, request));
+  const begun = Math.max(started, ...(isReopened ? amendmentsOf(request).map(({ written }) => written) : []));
+  const due = named ?? begun + (HOURS[request.field("urgency")] ?? HOURS.routine) * 3_600_000;
   const delays = steps.filter(({ step }) => step === "delay").flatMap(({ fields }) => timeOf(fields.until) ?? []);
-  const has = (name) => steps.some(({ step }) => step === name);
+  const has = (name) => steps.some((one) => one.step === name && !isOutdated(one, request));
   const states = { replied: has("reply"), refused: has("refuse"), delayed: delays.length > 0, acknowledged: has("ack") };
   return [Object.keys(states).find((state) => states[state]) ?? "open", started, Math.max(due, ...delays)];
 });
 
 /** For each unit that an alert is for: when it was delivered, read and acknowledged. */
-export const alertStates = (alert, agencies, teams) => wordsOf(alert, agencies, teams).map((steps) =>
-  [earliest(steps, "receipt", "read", "ack"), earliest(steps, "read", "ack"), earliest(steps, "ack")]);
+export const alertStates = (alert, agencies, teams) => wordsOf(alert, agencies, teams).map((steps) => {
+  const acknowledged = earliest(steps.filter((one) => !isOutdated(one, alert)), "ack");
+  const waitsAgain = acknowledged === null && earliest(steps, "ack") !== null;
+  return [earliest(steps, "receipt", "read", "ack"), waitsAgain ? null : earliest(steps, "read", "ack"), acknowledged];
+});
 
 /** The records for which a node has yet to write a receipt. */
 export const receiptsOwed = (documents, key, standing) => documents.filter((one) =>

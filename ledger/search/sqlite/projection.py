@@ -55,9 +55,11 @@ from ledger.compartments.teams import KIND as TEAM
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import StoredEntry
 from ledger.records.document import Document, Operation
+from ledger.records.exhibits import Receivers
 from ledger.records.handling import document_mark
 from ledger.records.workflow import WORKFLOWS, outline
 from ledger.search.index import STEPS_MAX
+from ledger.search.language.folding import fold
 from ledger.search.operations import operation, step_operations, undisputed
 from ledger.search.reviews import review_ms, terms_of
 from ledger.search.sqlite.comparison import SCHEMA as COMPARISON_SCHEMA
@@ -283,7 +285,7 @@ class Projection(Search):
                 changed_logs.append((key, min(ends)))
         self._voices, old_voices_hash = self.voices(ledger), _read_counter(db, "voices")
         voices_hash = _hash_voices(self._voices)
-        workflow_sql = "SELECT record FROM docs WHERE type IN ('rfi', 'alert') AND counts"
+        workflow_sql = "SELECT record FROM docs WHERE type IN ('rfi', 'alert', 'evidence') AND counts"
         affected_records = (
             {bytes(row[0]) for row in db.execute(workflow_sql)} if voices_hash != old_voices_hash else set()
         )
@@ -579,7 +581,9 @@ def _store(
         sql = "SELECT id FROM steps WHERE record = ? ORDER BY arrival LIMIT ?"
         ids = [EntryId(row[0]) for row in db.execute(sql, (document.record, STEPS_MAX))]
         steps = step_operations(ledger, ids)
-    status_words, due_ms = outline(type_name, fields, steps, voices, document.agency)
+    status_words, due_ms = outline(
+        type_name, fields, steps, voices, document.agency, receivers=Receivers(ledger, voices, fold)
+    )
     conflicts = len(document.conflicts())
     flags = {
         "retracted": document.retracted is not None,

@@ -11,8 +11,10 @@ from node.api.calls.rows import (
     FieldValue,
     FieldVersion,
     LinkRow,
+    OverlappingOperation,
     ProposedChange,
     SentenceParts,
+    StepCaveat,
     Validity,
 )
 from node.api.request import NodeRequest
@@ -92,10 +94,9 @@ class FieldChange(TypedDict):
     removed: NotRequired[bool]
 
 
-class HistoryRow(TypedDict):
+class HistoryRow(StepCaveat):
     """One operation on a record."""
 
-    id: str
     short: str
     step: str  # "created" for the record itself
     time_ms: int
@@ -134,6 +135,8 @@ class ShowAnswer(EntryView, ReviewState):
     files: NotRequired[list[FileRow]]
     left_out: NotRequired[int | None]  # operations without effect, because their agency had no room left
     history: NotRequired[list[HistoryRow]]  # only if it was asked for
+    amendments: NotRequired[list[str]]  # of an alert, a question or a procedure: see `RecordAnswer`
+    meets: NotRequired[list[OverlappingOperation]]  # added by the client: the operations that overlap this one
 
 
 class ShowRequest(NodeRequest[ShowAnswer | None]):
@@ -195,6 +198,7 @@ class RecordAnswer(Validity):
     live: dict[str, list[str]]  # for each slot, the operations that hold its current values
     conflicting: dict[str, list[list[FieldValue]]]  # for each field with several values, [operation, value] pairs
     proposals: dict[str, OpenProposal]  # by operation
+    amendments: NotRequired[list[str]]  # that an acknowledgement or an answer must name (SPEC.md 11.2)
 
 
 class RecordRequest(NodeRequest[RecordAnswer | UnopenedRecord | None]):

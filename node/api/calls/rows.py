@@ -111,7 +111,17 @@ class SummaryRow(RecordRow):
     summary: str
 
 
-class EntryView(RecordRow):
+class StepCaveat(TypedDict):
+    """Why a step must not be taken at face value. Only the steps that are listed with their record say so."""
+
+    id: str
+    # "changed_since": it acknowledges or answers other content than the record has now.
+    # "completes_nothing": it takes an exhibit, but is not the addressee's first take.
+    # "given_twice", "not_held": it gives an exhibit that its unit has also given to another, or has never held.
+    caveat: NotRequired[str]
+
+
+class EntryView(RecordRow, StepCaveat):
     """One entry of a log."""
 
     kind: str
@@ -149,6 +159,15 @@ class LinkRow(TypedDict):
     to: str
     by: list[str]  # the agencies that added it
     sealed: NotRequired[bool]
+
+
+class OverlappingOperation(TypedDict):
+    """Another unit's operation in the same place at the same time."""
+
+    id: str
+    short: str
+    lead_unit: str
+    author: NotRequired[Author]  # a node of an older release leaves it out
 
 
 class KeysAwaited(TypedDict):

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Annotated, NotRequired, TypedDict, final
 
 from node.api.arguments import AnyText
-from node.api.calls.rows import Author, Fields, FieldValue, SealedCoverage, SilentNode, SummaryRow
+from node.api.calls.rows import Author, Fields, FieldValue, OverlappingOperation, SealedCoverage, SilentNode, SummaryRow
 from node.api.request import NodeRequest
 from protocol.codec import Value
 
@@ -42,6 +42,7 @@ class RfiUnit(TypedDict):
     due_ms: int | None  # None: the clock has not started
     overdue: bool
     answer: str | None  # the id of the reply or refusal
+    changed_since: NotRequired[bool]  # it waits again: the unit has responded only to an earlier text
     others: list[UnauthorisedStep]
 
 
@@ -52,6 +53,7 @@ class RfiRow(BoardRow):
     question: FieldValue
     urgency: FieldValue
     units: list[RfiUnit]
+    amendments: list[str]  # that an answer to this text must name
     open: bool  # some unit has not answered
     due_ms: int | None  # the earliest deadline of those units; 2**53 if no clock has started
     late: list[str]  # the units that are overdue
@@ -76,12 +78,14 @@ class AlertUnit(TypedDict):
     delivered_ms: int | None
     read_ms: int | None
     acknowledged_ms: int | None
+    changed_since: NotRequired[bool]  # it waits again: the unit has acknowledged only an earlier text
     others: list[UnauthorisedStep]
 
 
 @final
 class AlertRow(BoardRow):
     units: list[AlertUnit]
+    amendments: list[str]  # that an acknowledgement of this text must name
     message: str  # its whole text
     kind: FieldValue
     status: FieldValue
@@ -111,6 +115,7 @@ class ProcedureRow(BoardRow):
     units: list[str]  # empty if it is for everybody
     acknowledged: list[Acknowledger]
     missing: list[Author]  # the officers who have not acknowledged it
+    changed_since: NotRequired[list[Author]]  # the officers who have acknowledged only an earlier text
 
 
 class ProceduresAnswer(BoardAnswer):
@@ -145,6 +150,11 @@ class CustodyMove(TypedDict):
     take: CustodyStep | None  # None while it is pending
     difference_g: str | None  # between the two masses, as a decimal number
     seal_differs: bool
+    # A node of an older release leaves out the following keys.
+    others: NotRequired[list[UnauthorisedStep]]  # further steps that take it, which complete nothing
+    doubt: NotRequired[str]  # "given_twice", "not_held" or "": see `StepCaveat`
+    taker_holds: NotRequired[bool | None]  # the unit that took it holds it now
+    may_take: NotRequired[bool | None]  # the key `by` of the request may complete it; only while it is pending
 
 
 @final
@@ -164,6 +174,7 @@ class CustodyRequest(NodeRequest[CustodyAnswer]):
     """List the exhibits. If not all fit, those with a pending handover come first."""
 
     op = "custody"
+    by: bytes | None = None  # say which handovers this key may complete
 
 
 class MoveRow(CustodyMove):
@@ -180,12 +191,7 @@ class MovesRequest(NodeRequest[list[MoveRow]]):
 
     op = "moves"
     record: bytes
-
-
-class OverlappingOperation(TypedDict):
-    id: str
-    short: str
-    lead_unit: str
+    by: bytes | None = None  # say which handovers this key may complete
 
 
 class OperationRow(BoardRow):
@@ -213,6 +219,9 @@ class OperationsRequest(NodeRequest[OperationsAnswer]):
 class InventoryRow(BoardRow):
     fields: Fields  # including what a later move, service or score has changed
     latest: str  # the latest such step and its unit; "" if there is none
+    stated_by: NotRequired[
+        dict[str, Author]
+    ]  # for each field that names a unit or agency: who wrote it, if an outsider
 
 
 class RecordsAnswer(BoardAnswer):

@@ -1,6 +1,5 @@
-"""Work out from an exhibit's handovers who holds it."""
+"""Refuses handovers that would not count. `ledger/records/exhibits.py` has the rule, which the node applies."""
 
-from collections import Counter
 from collections.abc import Sequence
 
 from keys.errors import UsageError
@@ -8,35 +7,29 @@ from keys.keyfile import KeyOwner
 from keys.translatable import translatable
 from node.api.calls.records import ShowRequest
 from node.api.calls.rows import Author
-from node.api.calls.teamwork import CustodyMove, MoveRow, MovesRequest
+from node.api.calls.teamwork import MoveRow, MovesRequest
 from node.api.errors import not_understood
 from node.api.request import send
+from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
 from node.app.records.write import Target
+from node.requests.handlers.waiting import holders
 
 
 def load_moves(session: Session, target: Target) -> list[MoveRow]:
     """Return the handovers of an exhibit, oldest first. For a marked one, this is logged as a reading."""
-    request = MovesRequest(record=target.record)
+    request = MovesRequest(record=target.record, by=own_public_key(session))
     if target.mine is not None:
         return request.answer_from(target.mine.desk.look_up(request.as_map()))
     with session.node() as node:
         return send_signed(session, node, request.with_purpose(to_write(session)))
 
 
-def holders(registrar: Author, moves: Sequence[CustodyMove]) -> list[Author]:
-    """Return the people whose unit has received an exhibit more often than it has handed it on.
-
-    `registrar` wrote the exhibit's record. Counting needs no clocks. A pending handover leaves the exhibit with the
-    giver.
-    """
-    receivers = [registrar, *(move["take"]["author"] for move in moves if move["take"] is not None)]
-    balances = Counter(map(_unit_or_agency, receivers))
-    balances.subtract(_unit_or_agency(move["give"]["author"]) for move in moves if move["take"] is not None)
-    if min(balances.values()) < 0:  # an older version let somebody give what they did not hold
-        return receivers[-1:]
-    return [author for author in receivers if balances[_unit_or_agency(author)] > 0]
+def own_public_key(session: Session) -> bytes | None:
+    """Return the officer's public key, or None if no officer is known."""
+    officer = officer_of(session)
+    return officer[1].public if officer else None
 
 
 def is_holder(owner: KeyOwner, current_holders: Sequence[Author]) -> bool:
@@ -45,12 +38,13 @@ def is_holder(owner: KeyOwner, current_holders: Sequence[Author]) -> bool:
     return any(holder["key"] == key or _unit_or_agency(holder) == unit for holder in current_holders)
 
 
-def check_holder(session: Session, target: Target) -> None:
-    """Raise UsageError unless the officer's unit holds the exhibit."""
+def check_holder(session: Session, target: Target) -> list[MoveRow]:
+    """Raise UsageError unless the officer's unit holds the exhibit. Return its handovers."""
     record = send(session, ShowRequest(prefix=target.record.hex()))
     if record is None:
         raise not_understood()
-    current_holders = holders(record["author"], load_moves(session, target))
+    moves = load_moves(session, target)
+    current_holders = holders(record["author"], moves)
     if not is_holder(session.key[1], current_holders):
         raise UsageError(
             "{unit} ({name}) holds this exhibit.",
@@ -60,6 +54,22 @@ def check_holder(session: Session, target: Target) -> None:
                 "To pass it on, first take it over: hamkor evidence take {id}", id=target.record.hex()[:7]
             ),
         )
+    return moves
+
+
+def check_taker(session: Session, target: Target, give_ids: Sequence[str]) -> None:
+    """Raise UsageError if one of these `give` steps is pending, and the officer is not its addressee."""
+    for move in load_moves(session, target):
+        if move["give"]["id"] in give_ids and not move.get("may_take", True):
+            raise not_addressee_error(move)
+
+
+def not_addressee_error(move: MoveRow) -> UsageError:
+    return UsageError(
+        "{unit} gave this exhibit to {taker}. Only the receiver can take it over.",
+        unit=_unit_or_agency(move["give"]["author"]),
+        taker=str(move["give"].get("to", "-")),
+    )
 
 
 def _unit_or_agency(author: Author) -> str:

@@ -11,7 +11,7 @@ from node.app.core.session import Session
 from node.app.reading.gaps import not_found_notices
 from node.app.reading.purpose import read_one
 from node.client import Node
-from node.text.changes import change_lines, describe_handover_differences
+from node.text.changes import change_lines, describe_handover_differences, with_caveat
 from node.text.i18n import _
 from node.text.labels import GIST, code_label, describe_tag_or_link, gist, label, step_sentence, value_text
 from node.text.notices import Notice
@@ -45,7 +45,7 @@ def load_history(session: Session, node: Node, id_prefix: str) -> HistoryResult:
 def history_sentences(row: HistoryRow) -> list[str]:
     """Say what one operation wrote or changed. If it does not simply apply, its state comes first."""
     first, *rest = [_describe_creation(row)] if row["step"] == "created" else _describe_changes(row)
-    return [f"[{_(row['state'])}] {first}" if row["state"] else first, *rest]
+    return [f"[{_(row['state'])}] {first}" if row["state"] else with_caveat(row, first), *rest]
 
 
 def missing_entry_sentences(row: HistoryRow) -> list[str]:

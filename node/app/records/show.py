@@ -19,6 +19,7 @@ from node.text.i18n import _
 from node.text.labels import is_bookkeeping
 from node.text.notices import Notice
 from node.text.record_state import clock_notices, exposure_notices, fault_notices, review_notices
+from node.text.summaries import overlap_sentences
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,8 +51,12 @@ def load_entry(
     if "gone" in entry and home.past is not None:
         entry["gone"] = _load_later_erasure(home.past, entry["id"])
     _note_stored_files(home, entry)
+    if entry["kind"] == "record" and entry["type"] == "operation":
+        from node.app.reading.overlaps import load_overlaps_of  # imported late: few records are operations
+
+        entry["meets"] = load_overlaps_of(node, entry["id"])
     notices = [*clock_notices(entry), *exposure_notices(entry), *review_notices(entry), *fault_notices(entry)]
-    return ShowResult(entry, notices)
+    return ShowResult(entry, [*(Notice(text, is_alarm=True) for text in overlap_sentences(entry)), *notices])
 
 
 def displayed_fields(record: ShowAnswer, *, with_bookkeeping: bool = False) -> Fields:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import LocalError, UsageError
 from keys.translatable import translatable
+from ledger.records.amendments import RESPONSE_STEPS
 from ledger.records.document import FIELD
 from ledger.records.field_values import names
 from node.api.calls.records import OpenProposal, RecordAnswer, RecordRequest
@@ -61,6 +62,7 @@ class Target:
     unit: str = ""  # of its author
     to: Sequence[str] = ()  # the units that it is for
     state: str = ""  # such as CANCELLED, in the reader's language
+    amendments: Sequence[str] = ()  # that an acknowledgement or an answer names, to show which text it is about
 
     @property
     def is_secret(self) -> bool:
@@ -224,7 +226,12 @@ def step_draft(target: Target, step: str, fields: Mapping[str, Value], refs: tup
     check(step_problems(target.type, step, filled), f"{target.type} {step}")
     with as_usage_error():
         body = encode_step(target.record, step, filled)
-    return "step", body, refs or (target.record,)
+    return "step", body, refs or step_refs(target, step)
+
+
+def step_refs(target: Target, step: str) -> tuple[EntryId, ...]:
+    """Return the refs of a step that changes no slot: the record, and for a response the amendments that it saw."""
+    return target.refs((), *(target.amendments if step in RESPONSE_STEPS else ()))
 
 
 def target_of(session: Session, prefix: str, *types: str, sealed: str = "", content: bool = False) -> Target:
@@ -296,6 +303,7 @@ def _to_target(answer: RecordAnswer) -> Target:
         unit=answer.get("author", {}).get("unit", ""),  # a node of an older release leaves it out
         to=names(as_value(answer.get("to"))),
         state=state_word(answer),
+        amendments=answer.get("amendments", ()),
     )
 
 

@@ -66,6 +66,9 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
             audience: [access for access in records.values() if _may_add_reader(access, audience)]
             for audience in audiences
         }
+        for audience, unshared in pending.items():
+            for access in unshared:
+                _check_tlp(decrypted, access.record, audience)
         if not any(pending.values()):
             return ShareResult(notices=(Notice(_("they read it already; nothing was written")),), readers=readers)
         for audience, name in zip(audiences, readers, strict=True):
@@ -110,15 +113,45 @@ def _check_shareable(decrypted: DecryptedView, entry_id: EntryId) -> Audiences:
         hint = translatable("one of its readers can hand it on: hamkor show {id}", id=short_id)
         raise LocalError("you no longer read {id}", id=short_id, hint=hint)
     if decrypted.courier.restricted_to(record) not in (None, people.agency(key)):
-        author = author_row(people.authority, records.items[record].entry.key)
-        raise LocalError(
-            "{id} is marked {mark}: only {agency} may hand it on.",
-            hint=translatable("Ask {name}: hamkor comment {id}", name=who_of({"author": author}), id=short_id),
-            id=short_id,
-            mark=decrypted.opened.mark(record),
-            agency=author["agency"],
-        )
+        raise _refusal(decrypted, record)
     return access
+
+
+def _check_tlp(decrypted: DecryptedView, record: EntryId, audience: Definition) -> None:
+    """Raise LocalError if the TLP level of another agency's record forbids sharing it with `audience`.
+
+    RED goes to nobody. AMBER+STRICT goes only to readers of the officer's own agency, and to no list, because a list
+    can gain other readers later. The alerts that update or cancel an alert go with it, so their levels count too.
+    """
+    records, people = decrypted.opened.records, decrypted.sealed.held.people
+    agency = people.agency(decrypted.ring.public)
+    stays_in_agency = audience.owner is None and all(reader.agency == agency for reader in audience.readers)
+    for shared in sorted(records.with_sequels(record), key=lambda shared: shared != record):
+        if people.agency(records.items[shared].entry.key) == agency:
+            continue
+        mark = decrypted.opened.mark(shared).split()
+        if "RED" in mark:
+            raise _refusal(decrypted, shared)
+        if "AMBER+STRICT" in mark and not stays_in_agency:
+            raise _refusal(decrypted, shared, within_agency=True)
+
+
+def _refusal(decrypted: DecryptedView, record: EntryId, *, within_agency: bool = False) -> LocalError:
+    """Return the error that only a record's own agency may share it; with `within_agency`, beyond the officer's."""
+    author = author_row(decrypted.sealed.held.people.authority, decrypted.opened.records.items[record].entry.key)
+    short_id, mark, agency = record.hex()[:7], decrypted.opened.mark(record), author["agency"]
+    hint = translatable("Ask {name}: hamkor comment {id}", name=who_of({"author": author}), id=short_id)
+    if within_agency:
+        return LocalError(
+            "{id} is marked {mark}: only {agency} may hand it on to a list, or outside your agency.",
+            hint=hint,
+            id=short_id,
+            mark=mark,
+            agency=agency,
+        )
+    return LocalError(
+        "{id} is marked {mark}: only {agency} may hand it on.", hint=hint, id=short_id, mark=mark, agency=agency
+    )
 
 
 def _may_add_reader(access: Audiences, audience: Definition) -> bool:
@@ -163,6 +196,7 @@ def _sign_grants(
     drafts = [draft for pen in pens.values() for draft in pen.drafts]
     for access in records:
         _check_shareable(decrypted, access.record)
+        _check_tlp(decrypted, access.record, audience)
         step = encode_step(access.record, "tell", {"readers": compartment_text(catalogue, audience)})
         drafts.append(pens[access.home].seal(contents("step", (access.record,), step)))
         keys = courier.keys(courier.entries(access.record, decrypted.ring.public))

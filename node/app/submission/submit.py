@@ -23,6 +23,7 @@ from node.app.teamwork.operations import check_window, describe_overlaps
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
+from node.text.summaries import overlap_sentences
 from protocol.codec import Value
 
 
@@ -121,10 +122,9 @@ def _overlap_notices(session: Session, operation_id: str) -> list[Notice]:
     except HamkorError as error:  # the operation is written: whoever tried again would announce it twice
         unknown = Notice(_("UNKNOWN whether others meet these: not all could be compared"), is_alarm=True)
         return [unknown, notice_of(error)]
-    template = _("overlaps {id} of {unit} in place and time")
-    overlaps = [other for row in answer["rows"] if row["id"] == operation_id for other in row["meets"]]
+    overlaps = [text for row in answer["rows"] if row["id"] == operation_id for text in overlap_sentences(row)]
     return [
-        *(Notice(template.format(id=other["short"], unit=other["lead_unit"]), is_alarm=True) for other in overlaps),
+        *(Notice(text, is_alarm=True) for text in overlaps),
         Notice(describe_overlaps(session, answer)),
         *unheard_notices(answer.get("not_heard") or ()),
     ]

@@ -9,19 +9,20 @@ from dataclasses import dataclass
 from typing import NewType
 
 from keys.errors import UsageError
-from node.api.calls.teamwork import CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
+from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
 from node.api.request import send
 from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.forms.defaults import other_units
 from node.app.forms.normalize import fill_step
 from node.app.reading.reader import open_reading
-from node.app.records.custody import check_holder, holders, is_holder, load_moves
+from node.app.records.custody import check_holder, is_holder, load_moves, not_addressee_error, own_public_key
 from node.app.records.write import Target, target_of, warn_of_plain_step, write_step
 from node.app.teamwork.sending import NO_FIELDS, declined, stated_fields
+from node.requests.handlers.waiting import holders
 from node.system.clock import wall_ms
-from node.text.changes import describe_handover_differences
+from node.text.changes import caveat_text, describe_handover_differences
+from node.text.formatting import who_of
 from node.text.i18n import _
 from node.text.labels import amount_text
 from node.text.notices import Notice
@@ -47,9 +48,15 @@ class ExhibitCondition:
 
 
 def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
-    """Return the exhibit with this id. Raises UsageError unless the officer's unit holds it."""
+    """Return the exhibit with this id. Raises UsageError unless the officer's unit holds it.
+
+    It warns if the exhibit was given already: a handover cannot be withdrawn, so both would stay on record.
+    """
     exhibit = target_of(session, id_, "evidence")
-    check_holder(session, exhibit)
+    for move in check_holder(session, exhibit):
+        if move["take"] is None:
+            warning = _("It was already given to {taker}, who has not taken it yet. It will be marked as given twice.")
+            notify(Notice(warning.format(taker=move["give"].get("to", "-")), is_alarm=True))
     return HeldExhibit(exhibit)
 
 
@@ -86,15 +93,19 @@ def begin_taking(session: Session, id_: str) -> PendingHandover:
     `id_` is that of the exhibit, or of the giving step if several are pending. Raises UsageError.
     """
     exhibit = target_of(session, id_, "evidence")
-    gives = [move["give"] for move in load_moves(session, exhibit) if move["take"] is None]
-    if not gives:
+    pending = [move for move in load_moves(session, exhibit) if move["take"] is None]
+    if not pending:
         raise UsageError("no handover is pending")
-    if len(gives) > 1:
-        gives = [give for give in gives if give["id"] == exhibit.named]
-    if not gives:
+    pending = [move for move in pending if move["give"]["id"] == exhibit.named] or pending
+    takeable = [move for move in pending if move.get("may_take", True)]
+    if not takeable:
+        raise not_addressee_error(pending[-1])
+    if len(takeable) > 1:
         raise UsageError("several handovers are pending; name one by its id")
+    if doubt := takeable[0].get("doubt"):
+        notify(Notice(caveat_text(doubt), is_alarm=True))
     warn_of_plain_step(session, exhibit)
-    return PendingHandover(exhibit, gives[0])
+    return PendingHandover(exhibit, takeable[0]["give"])
 
 
 def take_exhibit(
@@ -118,7 +129,7 @@ def take_exhibit(
 def list_exhibits(session: Session, seizure: Target | None = None) -> list[ExhibitRow]:
     """Return all exhibits, or those of one seizure, newest first."""
     with open_reading(session) as node:
-        exhibits = send(node, CustodyRequest(**session.purpose()))["rows"]
+        exhibits = send(node, CustodyRequest(by=own_public_key(session), **session.purpose()))["rows"]
         if seizure is None:
             return exhibits
         records = send(node, RecordsRequest(type="evidence", **session.purpose()))["rows"]
@@ -131,15 +142,23 @@ def can_give(session: Session, exhibit: ExhibitRow) -> bool:
     return is_holder(session.key[1], holders(exhibit["author"], exhibit.get("moves") or ()))
 
 
-def takeable_gives(session: Session, exhibits: Collection[ExhibitRow]) -> dict[str, CustodyStep]:
-    """Return, by exhibit id, the latest pending giving step that may be meant for this officer.
-
-    That is any step that does not name another unit, because its receiver may be a person's name in any spelling.
-    """
-    other_names = {unit for unit, _title in other_units(session)}
+def takeable_gives(exhibits: Collection[ExhibitRow]) -> dict[str, CustodyStep]:
+    """Return, by exhibit id, the latest pending `give` step that the officer who asked for the rows may complete."""
     return {
         exhibit["id"]: move["give"]
         for exhibit in exhibits
         for move in exhibit.get("moves") or ()
-        if move["take"] is None and str(move["give"].get("to")) not in other_names
+        if move["take"] is None and move.get("may_take", True)
     }
+
+
+def move_warnings(move: CustodyMove) -> list[str]:
+    """Say what is wrong with a handover: it is pending or in doubt, its sides differ, or others have signed for it."""
+    take = move["take"]
+    warnings = [_("pending: not taken yet")] if take is None else describe_handover_differences(move["give"], take)
+    if doubt := move.get("doubt"):
+        warnings.append(caveat_text(doubt))
+    return warnings + [
+        f"{step['short']}  {_('taken')}  {who_of(step)}: {caveat_text('completes_nothing')}"
+        for step in move.get("others", ())
+    ]

@@ -20,7 +20,7 @@ from node.app.teamwork.alerts import is_in_force
 from node.app.teamwork.inbox import InboxRow, inbox_row, period_start_ms
 from node.app.teamwork.waiting import load_waiting, own_unit, receiver_names, unlisted_count
 from node.client import Node
-from node.requests.handlers.waiting import holder, pending_gives_to, units_owing
+from node.requests.handlers.waiting import is_held_by, pending_gives_to, units_owing
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,11 +54,11 @@ def load_shift_summary(session: Session, node: Node, status: StatusAnswer, since
         alerts=[row for row in waiting["rows"] if "instruction" in row and units_owing(row)],
         questions=[row for row in waiting["rows"] if "question" in row and units_owing(row)],
         operations=operations["rows"],
-        exhibits=[row for row in exhibits if holder(row) == unit],
+        exhibits=[row for row in exhibits if is_held_by(row, unit)],
         to_take=[
             inbox_row(row, gives=gives)
             for row in exhibits
-            if (gives := pending_gives_to(row, receivers)) and holder(row) != unit
+            if (gives := pending_gives_to(row, receivers)) and not is_held_by(row, unit)
         ],
         changed=[row for row in news["rows"] if row["ours"] or row["for_us"] or row["new"]],
         unlisted=unlisted_count(news),

@@ -17,7 +17,16 @@ from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.calls.seizures import SeizureBrief, SeizureQuestionsRequest
 from node.api.calls.status import StatusAnswer
-from node.api.calls.teamwork import AlertRow, AlertUnit, CustodyMove, CustodyStep, RfiRow, RfiUnit, WaitingRequest
+from node.api.calls.teamwork import (
+    AlertRow,
+    AlertUnit,
+    CustodyMove,
+    CustodyStep,
+    OperationRow,
+    RfiRow,
+    RfiUnit,
+    WaitingRequest,
+)
 from node.api.request import send
 from node.app.core.officer_files import (
     keep_unopened,
@@ -28,6 +37,7 @@ from node.app.core.officer_files import (
     unopened_at_last_look,
 )
 from node.app.core.session import Session
+from node.app.reading.overlaps import load_overlaps
 from node.app.reading.reader import ReadingNode
 from node.app.teamwork.waiting import is_duty, load_waiting, own_unit, receiver_names, unlisted_count
 from node.client import Node
@@ -65,6 +75,7 @@ class InboxRow(SummaryRow, total=False):
     import_file: FieldValue
     # Of a waiting alert or question:
     units: list[AlertUnit] | list[RfiUnit]
+    amendments: list[str]
     # Of a waiting exhibit:
     moves: list[CustodyMove]
     exhibit_no: FieldValue
@@ -95,6 +106,7 @@ class OfficerInbox:
     units: list[str] = field(default_factory=list)  # the other units that wrote, the latest first
     awaited: list[AlertRow | RfiRow] = field(default_factory=list)  # from this unit, and waiting for other units
     exhibits: list[InboxRow] = field(default_factory=list)  # given to this unit and not taken
+    overlaps: list[OperationRow] = field(default_factory=list)  # this unit's operations that overlap another
     same: list[list[SeizureBrief]] = field(default_factory=list)  # [ours, theirs], which they call one seizure
     lost: list[LostStepsRow] = field(default_factory=list)  # others' erased records that had steps by the officer
     unlisted: int = 0  # rows beyond those that the node lists
@@ -104,8 +116,9 @@ class OfficerInbox:
     sealed_facts: UnreadForAnswer | None = None  # if the node had to be asked for them
 
     def duties(self) -> list[InboxRow]:
-        """Return the alerts, questions and exhibits on which the unit must act."""
-        return [*(alert for alert in self.alerts if alert.get("waits")), *self.questions, *self.exhibits]
+        """Return the alerts, questions, exhibits and overlapping operations on which the unit must act."""
+        alerts = [alert for alert in self.alerts if alert.get("waits")]
+        return [*alerts, *self.questions, *self.exhibits, *map(inbox_row, self.overlaps)]
 
 
 def load_inbox(
@@ -125,6 +138,7 @@ def load_inbox(
         news_rows = [row for row in news_rows if row["type"] != "inject"]
     unsorted = {row["id"]: inbox_row(row, steps=[*filter(_is_worth_reading, row["steps"] or ())]) for row in news_rows}
     _add_waiting(inbox, node, request, unsorted)
+    inbox.overlaps = load_overlaps(node, unit, officer_key)
     inbox.own_entries = node.own_entries or set()
     search_names = _match_saved_searches(session, node, inbox.answer.get("start", cursor))
     for row in unsorted.values():
@@ -203,6 +217,8 @@ def describe_lost_steps(row: LostStepsRow) -> str:
 
 def _describe_delivery(unit: AlertUnit, now_ms: int) -> str:
     """Return a unit's name, with the time when it read an alert or the remark that it has not received it."""
+    if unit.get("changed_since"):
+        return f"{unit['unit']} ({_('changed since')})"
     if unit["read_ms"]:
         return f"{unit['unit']} ({_('read')} {clock_time(unit['read_ms'], now_ms)})"
     return unit["unit"] if unit["delivered_ms"] else f"{unit['unit']} ({_('not received yet')})"

@@ -1,6 +1,7 @@
 """Requests for information: ask other units, and reply to, delay or refuse their questions.
 
-A question, answer or reason that is None is asked for. `fields` are further fields of the record or step.
+A question, answer or reason that is None is asked for. `fields` are further fields of the record or step. `seen` is
+as for `check_unchanged`.
 """
 
 from collections.abc import Mapping, Sequence
@@ -13,6 +14,7 @@ from node.app.teamwork.sending import (
     NO_FIELDS,
     Audience,
     check_addressees,
+    check_unchanged,
     declined,
     is_from_own_unit,
     message_text,
@@ -43,10 +45,17 @@ def ask_units(
 
 
 def reply_to(
-    session: Session, id_: str, answer: str | None, *, is_sealed: bool = False, fields: Mapping[str, Value] = NO_FIELDS
+    session: Session,
+    id_: str,
+    answer: str | None,
+    *,
+    is_sealed: bool = False,
+    fields: Mapping[str, Value] = NO_FIELDS,
+    seen: str | None = None,
 ) -> WriteResult:
     """Answer a question. With `is_sealed`, only the officer's unit and the other side can read the answer."""
     target = target_of(session, id_, "rfi")
+    check_unchanged(target, seen)
     quote_answered(session, target)
     is_plain_question = target.mine is None
     if is_plain_question and not is_sealed:
@@ -58,9 +67,11 @@ def reply_to(
         return write_step(session, target, "reply", stated_fields(answer=text) | dict(fields))
 
 
-def refuse(session: Session, id_: str, reason: str | None, fields: Mapping[str, Value] = NO_FIELDS) -> WriteResult:
+def refuse(
+    session: Session, id_: str, reason: str | None, fields: Mapping[str, Value] = NO_FIELDS, *, seen: str | None = None
+) -> WriteResult:
     """Tell the asker that their question will not be answered."""
-    return _write_with_reason(session, id_, "refuse", reason, fields)
+    return _write_with_reason(session, id_, "refuse", reason, fields, seen=seen)
 
 
 def delay(
@@ -71,9 +82,10 @@ def delay(
 
 
 def _write_with_reason(
-    session: Session, id_: str, step: str, reason: str | None, fields: Mapping[str, Value]
+    session: Session, id_: str, step: str, reason: str | None, fields: Mapping[str, Value], *, seen: str | None = None
 ) -> WriteResult:
     target = target_of(session, id_, "rfi")
+    check_unchanged(target, seen)
     quote_answered(session, target)
     with message_text(session, reason, _("Why?"), target.record.hex(), is_secret=target.is_secret) as text:
         return write_step(session, target, step, stated_fields(reason=text) | dict(fields))

@@ -6,6 +6,7 @@ from enum import Enum, auto
 from types import MappingProxyType
 from typing import Final
 
+from keys.errors import UsageError
 from ledger.records.field_values import extract_message
 from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.results import DECLINED, WriteResult
@@ -93,6 +94,15 @@ def settle_audience(
         if agreed(_("Send it sealed, for these units only?"), default=False):
             return Audience.ADDRESSEES
     return None
+
+
+def check_unchanged(target: Target, seen: str | None) -> None:
+    """Raise UsageError if a record was amended after a form showed it, so that nobody responds to an unseen text.
+
+    `seen` has the "amendments" of the row that was shown, joined by spaces. None means that no form showed it.
+    """
+    if seen is not None and seen.split() != list(target.amendments):
+        raise UsageError("The record has changed meanwhile. Open it again.")
 
 
 def quote_answered(session: Session, target: Target) -> None:

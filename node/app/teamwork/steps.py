@@ -9,7 +9,7 @@ from node.api.calls.teamwork import AlertRow, RfiRow
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.records.write import target_of, write_step
-from node.app.teamwork.sending import NO_FIELDS, quote_answered
+from node.app.teamwork.sending import NO_FIELDS, check_unchanged, quote_answered
 from node.text.i18n import _
 from node.text.labels import step_label
 from node.text.record_state import has_ended, sender_name
@@ -26,7 +26,9 @@ def available_steps(record: ShowAnswer, *, unit: str, agency: str) -> list[str]:
     """
     is_alert, is_sealed = record["type"] == "alert", bool(record.get("sealed"))
     addressees = names(record["fields"].get("to"))
-    is_acknowledged = is_alert and any(step["type"] == "ack" and sender_name(step) == unit for step in record["steps"])
+    is_acknowledged = is_alert and any(
+        step["type"] == "ack" and sender_name(step) == unit and not step.get("caveat") for step in record["steps"]
+    )
     steps: list[str] = []
     if (not addressees or unit in addressees) and not is_acknowledged:
         steps += _FOR_ADDRESSEES.get(record["type"], ())
@@ -42,9 +44,15 @@ def available_steps(record: ShowAnswer, *, unit: str, agency: str) -> list[str]:
     return steps
 
 
-def acknowledge(session: Session, id_: str, *types: str, fields: Mapping[str, Value] = NO_FIELDS) -> WriteResult:
-    """Acknowledge an alert, a question or a procedure. If `types` are given, the record must be of one of them."""
+def acknowledge(
+    session: Session, id_: str, *types: str, fields: Mapping[str, Value] = NO_FIELDS, seen: str | None = None
+) -> WriteResult:
+    """Acknowledge an alert, a question or a procedure. If `types` are given, the record must be of one of them.
+
+    `seen` is as for `check_unchanged`.
+    """
     target = target_of(session, id_, *types)
+    check_unchanged(target, seen)
     if target.type == "alert":
         quote_answered(session, target)
     return write_step(session, target, "ack", fields)

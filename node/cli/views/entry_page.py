@@ -35,7 +35,7 @@ from node.text.record_state import (
     state_sentences,
     state_word,
 )
-from node.text.summaries import printable_fields
+from node.text.summaries import overlap_sentences, printable_fields
 
 
 def entry_line(entry: EntryView) -> None:
@@ -126,7 +126,9 @@ def _print_warning(indent: str, text: str) -> None:
 
 
 def entry_ties(entry: ShowAnswer, indent: str = "") -> None:
-    """Print a record's conflicts, proposals, links, tags and files."""
+    """Print a record's overlaps, conflicts, proposals, links, tags and files."""
+    for sentence in overlap_sentences(entry):
+        _print_warning(indent, sentence)
     _print_conflicts(entry, indent)
     for link in entry.get("links") or ():
         say_row(f"{indent}  → {relation_label(link['relation'])} {link['to'][:12]} ({', '.join(link['by'])})")

@@ -9,16 +9,19 @@ from node.api.calls.news import LostStepsRow
 from node.api.calls.rows import EntryView, SummaryRow
 from node.api.calls.search import SearchMatch
 from node.api.calls.seizures import SeizureBrief
-from node.api.calls.teamwork import AlertRow, CustodyStep, ExhibitRow, RfiRow
+from node.api.calls.teamwork import AlertRow, CustodyStep, ExhibitRow, OperationRow, RfiRow
 from node.app.teamwork.inbox import InboxRow, OfficerInbox, clock_of, describe_lost_steps, describe_owing_units
+from node.app.teamwork.operations import operation_text
 from node.cli.terminal.output import bold, hanging_lines, red, say, say_lines, terminal_width
-from node.cli.terminal.row_lines import report_text, row_lines, step_lines
+from node.cli.terminal.row_lines import report_text, row_lines, step_lines, warning_lines
 from node.requests.handlers.waiting import pending_gives
 from node.text import summaries
+from node.text.changes import caveat_text
 from node.text.formatting import fit, masked_text, moment, when
 from node.text.i18n import _
 from node.text.labels import format_amount_for_reader, step_sentence, type_label
 from node.text.record_state import clock_time, event_and_writing_days, has_ended, sender_name, state_word
+from node.text.summaries import lead_text, overlap_sentences
 
 _EDGE_CHARS: Final = 118  # on a wide terminal, a command at the right edge ends at this column
 _FIRST_LINES: Final = 20
@@ -76,7 +79,15 @@ def exhibit_lines(row: InboxRow, now_ms: int) -> list[str]:
         lines += hanging_lines(" " * 6, text.format(time=time, unit=sender_name(give), taker=give.get("to")), 8)
         if give in row.get("gives", ()):
             lines.append(" " * 6 + bold(f"hamkor evidence take {(row if len(pending) == 1 else give)['short']}"))
-    return lines
+    doubts = dict.fromkeys(move.get("doubt", "") for move in row.get("moves") or ())
+    return lines + warning_lines([caveat_text(doubt) for doubt in doubts if doubt], 6)
+
+
+def operation_lines(operation: OperationRow, now_ms: int, indent: int = 0) -> list[str]:
+    """Lay out an operation, with a red line for each other operation that overlaps it."""
+    description = masked_text(operation) or operation_text(operation)
+    lines = row_lines(operation, f"{lead_text(operation)}  {description}", now_ms, indent)
+    return lines + warning_lines(overlap_sentences(operation), indent + 4)
 
 
 def news_line(row: InboxRow, now_ms: int, *, clock: bool = False, named: bool = True) -> str:
@@ -140,6 +151,7 @@ def pressing_sections(inbox: OfficerInbox) -> list[tuple[str, list[list[str]]]]:
     sections = [
         (_("it happens"), [inject_lines(row, now_ms) for row in inbox.happens]),
         (_("alerts to you"), [news_lines(row, now_ms, named=False) for row in inbox.alerts]),
+        (_("operations overlap"), [operation_lines(row, now_ms, 2) for row in inbox.overlaps]),
         (_("answers"), [news_lines(row, now_ms, named=False) for row in inbox.answers]),
         (_("questions to you"), [news_lines(row, now_ms, named=False) for row in inbox.questions]),
         (_("exhibits to take"), [exhibit_lines(row, now_ms) for row in inbox.exhibits]),

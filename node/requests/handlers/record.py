@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, cast
 
 from keys.errors import IndexBehindError, UsageError
+from ledger.records.amendments import CONTENT_FIELDS
 from ledger.records.document import FIELD
 from ledger.records.field_values import names
 from ledger.records.handling import document_mark, handling_level
@@ -13,6 +14,8 @@ from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
 from ledger.search.operations import operation, step_operations
 from node.requests.views.alert_chain import validity
+from node.requests.views.boards import amendment_ids
+from node.requests.views.caveats import add_caveats
 from node.requests.views.erasures import check_there, erasure_view, gone_view
 from node.requests.views.rows import author_row, document_state, entry_row, history_rows
 from protocol.body import parse_record
@@ -49,6 +52,9 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
             **validity(ledger, sources.index, row["type"], document, sources.clock()),
             "steps": steps,
         }
+        add_caveats(ledger, sources.index, row["type"], document, steps)
+        if row["type"] in CONTENT_FIELDS:
+            answer["amendments"] = _amendments_of(sources, row["type"], document)
     if "record" in answer and ledger.entry(bytes.fromhex(answer["record"])) is None:
         answer["waits_for"] = answer["record"]
     if (erased_state := gone_view(ledger, entry)) is not None:
@@ -107,7 +113,13 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         },
         "proposals": {op.hex(): _open_proposal(changes) for op, changes in document.proposals.items()},
     }
+    if type_name in CONTENT_FIELDS:
+        answer["amendments"] = _amendments_of(sources, type_name, document)
     return answer
+
+
+def _amendments_of(sources: Sources, type_name: str, document: Document) -> list[str]:
+    return amendment_ids(type_name, document, step_operations(sources.ledger, sources.index.steps_of(document.record)))
 
 
 def _open_proposal(changes: Sequence[SlotValue]) -> records.OpenProposal:
@@ -155,6 +167,8 @@ def _history_of(sources: Sources, entry: Entry) -> list[records.HistoryRow]:
     rows = history_rows(ledger, operation(ledger, entry), steps)
     if (status := ledger.status(entry)) != "ok":
         rows[0]["state"] = status
+    for type_name, _entry, document in list(sources.index.documents(ledger, [entry.id])):
+        add_caveats(ledger, sources.index, type_name, document, rows)
     counted_ids = {step.id for step in steps}
     for step_id in step_ids:
         if step_id not in counted_ids and (uncounted := ledger.entry(step_id)) is not None:

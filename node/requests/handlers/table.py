@@ -112,7 +112,7 @@ def _teamwork() -> _Table:
         calls.RfisRequest.answered_by(lambda sources, request: sources.boards.list_rfis(request)),
         calls.AlertsRequest.answered_by(lambda sources, _: sources.boards.list_alerts()),
         calls.ProceduresRequest.answered_by(lambda sources, _: sources.boards.list_procedures()),
-        calls.CustodyRequest.answered_by(lambda sources, _: sources.boards.list_exhibits()),
+        calls.CustodyRequest.answered_by(lambda sources, request: sources.boards.list_exhibits(request)),
         calls.MovesRequest.answered_by(lambda sources, request: sources.boards.list_moves(request)),
         calls.OperationsRequest.answered_by(lambda sources, request: sources.boards.list_operations(request)),
         calls.RecordsRequest.answered_by(lambda sources, request: sources.boards.list_records(request)),

@@ -3,14 +3,16 @@
 The index knows which records are open, so the oldest of them is found behind any number of newer ones.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from functools import partial
 from typing import Final, cast
 
 from ledger.records.field_values import names
 from ledger.search.language.folding import fold
-from node.api.calls.rows import RecordRow
+from node.api.calls.rows import Author, RecordRow
 from node.api.calls.teamwork import (
     AlertRow,
+    CustodyMove,
     CustodyStep,
     ExhibitRow,
     ProgressAnswer,
@@ -43,11 +45,12 @@ def waiting(sources: Sources, request: WaitingRequest) -> WaitingAnswer:
                 incoming.append(row)
             elif owing and document.author in own_keys:
                 outgoing.append(row)
+    exhibit_row = partial(boards.exhibit_row, receivers=boards.receivers(), caller=request.by)
     if request.exhibits:
-        exhibits = map(boards.exhibit_row, boards.documents(boards.ids("evidence")))
-        outgoing += [exhibit for exhibit in exhibits if exhibit["marked"] or holder(exhibit) == unit]
+        exhibits = map(exhibit_row, boards.documents(boards.ids("evidence")))
+        outgoing += [exhibit for exhibit in exhibits if exhibit["marked"] or is_held_by(exhibit, unit)]
     if request.given:
-        for exhibit in map(boards.exhibit_row, boards.documents(boards.ids("evidence", "pending"))):
+        for exhibit in map(exhibit_row, boards.documents(boards.ids("evidence", "pending"))):
             may_be_listed = request.why or not exhibit["marked"]  # to whom it was given is part of its content
             if may_be_listed and pending_gives_to(exhibit, request.given) and exhibit not in outgoing:
                 incoming.append(exhibit)
@@ -88,12 +91,30 @@ def pending_gives(row: ExhibitRow) -> list[CustodyStep]:
 
 
 def pending_gives_to(row: ExhibitRow, takers: Iterable[str]) -> list[CustodyStep]:
-    """Return the pending steps by which an exhibit was given to one of these units or officers."""
+    """Return the pending steps that gave an exhibit to one of these names, except those that the caller cannot take."""
     folded_takers = {fold(name) for name in takers if name}
-    return [give for give in pending_gives(row) if fold(str(give.get("to"))) in folded_takers]
+    gives = (move["give"] for move in row.get("moves") or () if move["take"] is None and move.get("may_take", True))
+    return [give for give in gives if fold(str(give.get("to"))) in folded_takers]
+
+
+def holders(registrar: Author, moves: Sequence[CustodyMove]) -> list[Author]:
+    """Return the people through whom a unit holds an exhibit now. `ledger/records/exhibits.py` has decided that.
+
+    A node of an older release does not say it, and the last taker is assumed.
+    """
+    takes = [(take, move) for move in moves if (take := move["take"]) is not None]
+    return [take["author"] for take, move in takes if move.get("taker_holds", move is takes[-1][1])] or [registrar]
+
+
+def holding_units(row: ExhibitRow) -> list[str]:
+    """Return the unit that holds an exhibit, or the agency of an officer without one; several if it was given twice."""
+    return [*dict.fromkeys(author["unit"] or author["agency"] for author in holders(row["author"], row["moves"]))]
+
+
+def is_held_by(row: ExhibitRow, unit: str) -> bool:
+    return unit in holding_units(row)
 
 
 def holder(row: ExhibitRow) -> str:
-    """Return the unit that has an exhibit, according to the last handover that both sides recorded."""
-    completed = [move for move in row["moves"] if move["take"] is not None]
-    return str(completed[-1]["give"].get("to") if completed else row["author"]["unit"])
+    """Return `holding_units` as text."""
+    return ", ".join(holding_units(row))

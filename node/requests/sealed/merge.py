@@ -15,14 +15,13 @@ from decimal import Decimal
 from heapq import merge
 from typing import TYPE_CHECKING, Any, Final, TypedDict, TypeVar, cast
 
-from ledger.records.workflow import area
 from node.api.arguments import Request, ids_in
 from node.api.calls.rows import EntryView, KeysAwaited, LinkRow, RecordRow, RelatedAlert, SealedAccess, SealedCoverage
 from node.api.masking import content_rows
 from node.api.request import as_value
 from node.api.row_state import update_state
 from node.requests.views.alert_chain import decisive_alerts_first
-from node.requests.views.boards import note_overlap
+from node.requests.views.boards import note_overlap, plan_of
 from protocol.codec import Value
 from protocol.ids import EntryId
 
@@ -397,12 +396,11 @@ def _merge_operations(_request: Request, plain: OperationsAnswer, sealed: Sealed
 
 def _note_overlaps(plain_rows: list[OperationRow], sealed_rows: list[OperationRow]) -> None:
     """Note the overlaps between plain and sealed operations. Those within each list are already noted."""
-    sealed_areas = [(row, area(_as_map(row))) for row in sealed_rows]
+    sealed_plans = [(row, plan_of(row)) for row in sealed_rows]
     for plain_row in plain_rows:
-        plain_area = area(_as_map(plain_row))
-        for sealed_row, sealed_area in sealed_areas:
-            is_other_unit = sealed_row["lead_unit"] != plain_row["lead_unit"]
-            if plain_area and sealed_area and is_other_unit and plain_area.meets(sealed_area):
+        plain_plan = plan_of(plain_row)
+        for sealed_row, sealed_plan in sealed_plans:
+            if plain_plan and sealed_plan and plain_plan.overlaps(sealed_plan):
                 note_overlap(plain_row, sealed_row)
 
 

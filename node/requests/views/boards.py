@@ -8,11 +8,21 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.moved import keep_moved_members
+from ledger.records.amendments import current_amendments
+from ledger.records.document import FIELD
+from ledger.records.exhibits import Receivers, compute_possession, custody
 from ledger.records.field_values import extract_message, names
 from ledger.records.handling import document_mark
 from ledger.records.view import plain, short_id, summary
-from ledger.records.workflow import area, compute_alert_progress, compute_request_progress, custody, in_name_of
-from ledger.search.marked_records import record_marks
+from ledger.records.workflow import (
+    Plan,
+    area,
+    compute_alert_progress,
+    compute_procedure_progress,
+    compute_request_progress,
+    in_name_of,
+)
+from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
 from node.requests.views.alert_chain import validity
 from node.requests.views.rows import author_row
@@ -20,16 +30,17 @@ from node.system.clock import wall_ms
 from protocol.limits import SEQ_MAX
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Sequence
+    from collections.abc import Callable, Iterator, Mapping, Sequence
 
     from keys.signing import PublicKey
     from ledger.authority.units import Voices
     from ledger.entries.ledger import Ledger
     from ledger.records.document import Document, Operation
-    from ledger.records.workflow import Area
+    from ledger.records.exhibits import Handover
     from ledger.search.index import Index
     from node.api.calls import teamwork
-    from node.api.calls.rows import Fields, SilentNode
+    from node.api.calls.rows import Author, Fields, OverlappingOperation, SilentNode
+    from protocol.codec import Value
     from protocol.entry import EntryId
 
 ROWS_MAX: Final = 1000  # in one answer; its "total" says how many there are
@@ -39,6 +50,7 @@ _NEVER_MS: Final = 2**53
 _OVERLAPS_MAX: Final = 64  # that are listed for one operation
 _UPDATING_STEPS: Final = frozenset({"move", "service", "score"})
 _UPDATED_FIELDS: Final = frozenset({"holder_unit", "condition", "next_service", "score"})  # by those steps
+_NAMING_FIELDS: Final = ("holder_unit", "unit", "agency")  # of assets, rosters and situation reports
 
 
 class Boards:
@@ -71,6 +83,7 @@ class Boards:
                 "due_ms": progress.due_ms,
                 "overdue": progress.overdue(now_ms),
                 "answer": None if progress.answer is None else progress.answer.hex(),
+                "changed_since": progress.changed_since,
                 "others": self._unauthorised_steps(progress.unit, document, steps, voices),
             }
             for progress in compute_request_progress(fields, steps, voices, document.agency)
@@ -85,6 +98,7 @@ class Boards:
             "question": fields.get("question"),
             "urgency": fields.get("urgency"),
             "units": units,
+            "amendments": amendment_ids("rfi", document, steps),
             "open": bool(deadlines),
             "due_ms": min(deadlines, default=None),
             "late": [unit["unit"] for unit in units if unit["overdue"]],
@@ -104,6 +118,7 @@ class Boards:
                 "delivered_ms": progress.delivered_ms,
                 "read_ms": progress.read_ms,
                 "acknowledged_ms": progress.acknowledged_ms,
+                "changed_since": progress.changed_since,
                 "others": self._unauthorised_steps(progress.unit, document, steps, voices),
             }
             for progress in compute_alert_progress(fields, steps, voices, document.agency)
@@ -111,6 +126,7 @@ class Boards:
         return {
             **self._common_keys("alert", document),
             "units": units,
+            "amendments": amendment_ids("alert", document, steps),
             "message": extract_message("alert", fields),
             "kind": fields.get("kind"),
             "status": fields.get("status"),
@@ -130,9 +146,8 @@ class Boards:
         """Return the row of a procedure, with who has acknowledged it and which of `officers` still have to."""
         authority, fields = self._ledger.authority, document.fields()
         units = names(fields.get("to"))
-        first_ack_ms = {
-            step.author: step.time_ms for step in reversed(self._load_steps(document)) if step.step == "ack"
-        }
+        progress = compute_procedure_progress(self._load_steps(document), document.agency)
+        first_ack_ms = {ack.officer: ack.acknowledged_ms for ack in progress if ack.acknowledged_ms is not None}
         addressed = {key for key in officers if not units or authority.unit_of(key) in units}
         return {
             **self._common_keys("sop", document),
@@ -141,19 +156,24 @@ class Boards:
             "units": units,
             "in_force_from": fields.get("in_force_from"),
             "acknowledged": [
-                {**author_row(authority, key), "time_ms": time_ms} for key, time_ms in sorted(first_ack_ms.items())
+                {**author_row(authority, key), "time_ms": time_ms} for key, time_ms in first_ack_ms.items()
             ],
             "missing": [author_row(authority, key) for key in sorted(addressed - set(first_ack_ms))],
+            "changed_since": [author_row(authority, ack.officer) for ack in progress if ack.acknowledged_ms is None],
         }
 
-    def list_exhibits(self) -> teamwork.CustodyAnswer:
-        ids = self.ids("evidence")
+    def list_exhibits(self, request: teamwork.CustodyRequest) -> teamwork.CustodyAnswer:
+        ids, receivers = self.ids("evidence"), self.receivers()
         if len(ids) > ROWS_MAX:
             ids = list(dict.fromkeys([*self.ids("evidence", "pending"), *ids]))
-        rows = [self.exhibit_row(document) for document in self.documents(ids[:ROWS_MAX])]
+        rows = [self.exhibit_row(document, receivers, request.by) for document in self.documents(ids[:ROWS_MAX])]
         return {"rows": rows, "total": len(ids), "not_heard": self._absent()}
 
-    def exhibit_row(self, document: Document) -> teamwork.ExhibitRow:
+    def receivers(self) -> Receivers:
+        """Return what finds the addressees of handovers. One is enough for a whole answer."""
+        return Receivers(self._ledger, self._projection.voices(self._ledger), fold)
+
+    def exhibit_row(self, document: Document, receivers: Receivers, caller: bytes | None = None) -> teamwork.ExhibitRow:
         """Return the row of an exhibit, with every handover as both sides recorded it."""
         fields = document.fields()
         return {
@@ -162,28 +182,39 @@ class Boards:
             "object": plain(fields.get("object")),
             "seal_no": plain(fields.get("seal_no")),
             "net_mass_g": plain(fields.get("net_mass_g")),
-            "moves": self._handovers(self._load_steps(document)),
+            "moves": self._moves(document, receivers, caller),
         }
 
     def list_moves(self, request: teamwork.MovesRequest) -> list[teamwork.MoveRow]:
-        record = request.record
-        if not record:
-            return []
-        marked = record_marks(self._ledger, self._projection, [record])[record]
-        moves = self._handovers(step_operations(self._ledger, self._projection.steps_of(record)))
-        return [{**move, "record": record.hex(), "marked": marked} for move in moves]
-
-    def _handovers(self, steps: list[Operation]) -> list[teamwork.CustodyMove]:
-        """Pair each step that gives an exhibit with the step that takes it."""
         return [
-            {
-                "give": self._custody_step(move.give),
-                "take": None if move.take is None else self._custody_step(move.take),
-                "difference_g": None if move.difference_g is None else f"{move.difference_g:f}",
-                "seal_differs": move.seal_differs,
-            }
-            for move in custody(steps)
+            {**move, "record": document.record.hex(), "marked": document_mark(document)}
+            for document in self.documents([request.record] if request.record else [])
+            for move in self._moves(document, self.receivers(), request.by)
         ]
+
+    def _moves(self, document: Document, receivers: Receivers, caller: bytes | None) -> list[teamwork.CustodyMove]:
+        """Return an exhibit's handovers, with who holds it and which of them `caller` may complete."""
+        handovers = custody(self._load_steps(document), receivers)
+        possession = compute_possession(document.author, handovers, receivers)
+        moves = []
+        for handover in handovers:
+            move = self._move(handover)
+            move["doubt"] = possession.doubts.get(handover.give.id, "")
+            if handover.take is not None:
+                move["taker_holds"] = receivers.workplace(handover.take.author) in possession.holders
+            elif caller is not None:
+                move["may_take"] = receivers.may_take(handover.give, caller)
+            moves.append(move)
+        return moves
+
+    def _move(self, handover: Handover) -> teamwork.CustodyMove:
+        return {
+            "give": self._custody_step(handover.give),
+            "take": None if handover.take is None else self._custody_step(handover.take),
+            "difference_g": None if handover.difference_g is None else f"{handover.difference_g:f}",
+            "seal_differs": handover.seal_differs,
+            "others": [self._unauthorised_step(take) for take in handover.other_takes],
+        }
 
     def _custody_step(self, step: Operation) -> teamwork.CustodyStep:
         """Return a give or a take with its fields. No field can overwrite the entry's id, author or time."""
@@ -200,13 +231,12 @@ class Boards:
 
     def list_operations(self, request: teamwork.OperationsRequest) -> teamwork.OperationsAnswer:
         now_ms = wall_ms()
-        planned: list[tuple[teamwork.OperationRow, Area | None]] = []
+        rows: list[teamwork.OperationRow] = []
         for document in self.documents(self.ids("operation")):
             place = area(document.fields())
             if place is None or place.to_ms >= now_ms or request.all:
-                planned.append((self._operation_row(document), place))
-        _note_overlaps([(row, place) for row, place in planned if place is not None])
-        rows = [row for row, _ in planned]
+                rows.append(self._operation_row(document))
+        _note_overlaps(rows)
         if len(rows) > ROWS_MAX:
             rows.sort(key=lambda row: not row["meets"])
         silent_nodes = self._absent()
@@ -240,14 +270,28 @@ class Boards:
         return {"rows": rows, "total": len(ids), "not_heard": self._absent()}
 
     def _inventory_row(self, type_name: str, document: Document) -> teamwork.InventoryRow:
-        """Return a record's fields as its moves, services and scores have left them, and the latest such step."""
+        """Return a record's fields as its moves, services and scores have left them, and the latest such step.
+
+        The row also says who wrote each field that names another unit or agency than the writer's own.
+        """
         updates = [step for step in self._load_steps(document) if step.step in _UPDATING_STEPS]
         updates.sort(key=lambda step: (step.time_ms, step.id))
         fields: Fields = {name: plain(field) for name, field in document.fields().items()}
+        versions = {name: values[0] for name, values in document.standing(FIELD)}
+        writers = {name: version.author for name, version in versions.items()}
         for step in updates:
-            fields |= {name: plain(field) for name, field in step.fields.items() if name in _UPDATED_FIELDS}
-        latest = f"{updates[-1].step} {updates[-1].agency}/{updates[-1].unit}" if updates else ""
-        return {**self._common_keys(type_name, document), "fields": fields, "latest": latest}
+            for name in _UPDATED_FIELDS.intersection(step.fields):
+                version = versions.get(name)
+                is_corrected_later = version and version.op != document.record and version.time_ms > step.time_ms
+                if not is_corrected_later:
+                    fields[name], writers[name] = plain(step.fields[name]), step.author
+        authors = {name: author_row(self._ledger.authority, writers[name]) for name in _NAMING_FIELDS if name in fields}
+        return {
+            **self._common_keys(type_name, document),
+            "fields": fields,
+            "latest": f"{updates[-1].step} {updates[-1].agency}/{updates[-1].unit}" if updates else "",
+            "stated_by": {name: author for name, author in authors.items() if not is_own_name(fields[name], author)},
+        }
 
     def ids(self, type_name: str, status: str = "") -> list[EntryId]:
         """Return the ids of all records of a type that are not retracted, newest first.
@@ -292,36 +336,54 @@ class Boards:
     ) -> list[teamwork.UnauthorisedStep]:
         """Return the steps that were written in a unit's name by people who may not speak for it."""
         addressees = names(document.fields().get("to"))
-        return [
-            {
-                "short": short_id(self._ledger, step.id),
-                "time_ms": step.time_ms,
-                "step": step.step,
-                "author": author_row(self._ledger.authority, step.author),
-            }
-            for step in in_name_of(unit, addressees, steps, voices, document.agency)
-        ]
+        return [self._unauthorised_step(step) for step in in_name_of(unit, addressees, steps, voices, document.agency)]
+
+    def _unauthorised_step(self, step: Operation) -> teamwork.UnauthorisedStep:
+        return {
+            "short": short_id(self._ledger, step.id),
+            "time_ms": step.time_ms,
+            "step": step.step,
+            "author": author_row(self._ledger.authority, step.author),
+        }
 
 
-def _note_overlaps(planned: list[tuple[teamwork.OperationRow, Area]]) -> None:
+def amendment_ids(type_name: str, document: Document, steps: Sequence[Operation]) -> list[str]:
+    """Return the ids that an acknowledgement or an answer must name in order to count (SPEC.md 11.2)."""
+    return [step.id.hex() for step in current_amendments(type_name, document.agency, steps)]
+
+
+def is_own_name(name: object, author: Author) -> bool:
+    """Return whether a field names its author's own unit or agency."""
+    return bool(name) and name in (author["unit"], author["agency"])
+
+
+def plan_of(row: teamwork.OperationRow) -> Plan | None:
+    """Return what decides whether an operation overlaps another; None if its row has no valid time and place."""
+    place = area(cast("Mapping[str, Value]", row))
+    return None if place is None else Plan(place, row["lead_unit"], row["author"]["unit"] or row["author"]["agency"])
+
+
+def _note_overlaps(rows: list[teamwork.OperationRow]) -> None:
     """Add to each row the operations of other units that it overlaps. Cost: O(pairs that overlap in time)."""
-    running: list[tuple[teamwork.OperationRow, Area]] = []
-    for row, place in sorted(planned, key=lambda pair: pair[1].from_ms):
-        running = [pair for pair in running if pair[1].to_ms >= place.from_ms]
-        for other, other_place in running:
-            if other["lead_unit"] != row["lead_unit"] and place.meets(other_place):
+    planned = [(row, plan) for row in rows if (plan := plan_of(row)) is not None]
+    running: list[tuple[teamwork.OperationRow, Plan]] = []
+    for row, plan in sorted(planned, key=lambda pair: pair[1].area.from_ms):
+        running = [pair for pair in running if pair[1].area.to_ms >= plan.area.from_ms]
+        for other, other_plan in running:
+            if plan.overlaps(other_plan):
                 note_overlap(row, other)
-        running.append((row, place))
+        running.append((row, plan))
 
 
 def note_overlap(first: teamwork.OperationRow, second: teamwork.OperationRow) -> None:
     """Add each of two overlapping operations to the other's "meets"."""
     for row, other in ((first, second), (second, first)):
         if len(row["meets"]) < _OVERLAPS_MAX:
-            overlap: teamwork.OverlappingOperation = {
+            overlap: OverlappingOperation = {
                 "id": other["id"],
                 "short": other["short"],
                 "lead_unit": str(other["lead_unit"]),
+                "author": other["author"],
             }
             row["meets"] = [*row["meets"], overlap]
 

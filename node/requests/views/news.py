@@ -18,6 +18,7 @@ from ledger.search.index import Index
 from ledger.search.language.moments import span
 from node.api.calls.news import LostStepsRow, NewsAnswer, NewsPage, NewsRequest, NewsRow, NewsStep
 from node.requests.views.alert_chain import validity
+from node.requests.views.caveats import add_caveats
 from node.requests.views.rows import author_row, entry_row
 from node.requests.views.sealed_rows import stretches
 from node.text.entities import people_in
@@ -128,6 +129,7 @@ class News:
         is_new = record in entry_ids and document.author != caller
         if not steps and not is_new:
             return None
+        add_caveats(self._ledger, self._projection, type_name, document, steps)
         node_unit = authority.unit_of(self._me) if self._me is not None else ""
         unit = (authority.unit_of(PublicKey(caller)) if caller else "") or node_unit
         fields, author = document.fields(), author_row(authority, document.author)

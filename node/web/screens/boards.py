@@ -21,12 +21,12 @@ from node.api.calls.teamwork import (
 from node.api.request import send
 from node.app.core.interaction import notify
 from node.app.reading.gaps import cut_sentence, unheard_notices, unread_notices
-from node.app.teamwork.exhibits import can_give, takeable_gives
+from node.app.teamwork.exhibits import can_give, move_warnings, takeable_gives
 from node.app.teamwork.handover import load_shift_summary, standing_alerts
 from node.app.teamwork.operations import describe_overlaps
 from node.app.teamwork.reviews import load_due_records
 from node.app.teamwork.steps import unauthorised_step_warnings
-from node.requests.handlers.waiting import holder, pending_gives, units_owing
+from node.requests.handlers.waiting import holder, is_held_by, pending_gives, units_owing
 from node.web.core.request import PageCall
 
 _SETTLED_MAX: Final = 5  # rows that need nobody any more, until the officer asks for all
@@ -58,15 +58,16 @@ def board(call: PageCall) -> Response:
 
 def custody(call: PageCall) -> Response:
     """Show the exhibits with both sides of every handover. Pending ones come first, then those that the unit holds."""
-    answer = send(call, CustodyRequest())
+    answer = send(call, CustodyRequest(by=call.shift.owner.public))
     pending = [row for row in answer["rows"] if pending_gives(row)]
-    in_hand = [row for row in answer["rows"] if holder(row) == call.shift.owner.unit and not pending_gives(row)]
+    in_hand = [row for row in answer["rows"] if is_held_by(row, call.shift.owner.unit) and not pending_gives(row)]
     return call.screen(
         "custody",
         exhibits=_list_board(call, answer, pending + in_hand),
         holder=holder,
         can_give=partial(can_give, call.session),
-        takeable=takeable_gives(call.session, pending),
+        takeable=takeable_gives(pending),
+        move_warnings=move_warnings,
     )
 
 

@@ -12,6 +12,7 @@ from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import notify
 from node.app.reading.gaps import unread_notices
 from node.app.reading.local_cleanup import forget_erased_locally
+from node.app.reading.overlaps import load_overlaps
 from node.app.teamwork.inbox import load_inbox, mark_read, must_wait_for_node
 from node.app.teamwork.news import reader_list_notices
 from node.app.teamwork.waiting import load_duties, own_unit, receiver_names
@@ -59,7 +60,8 @@ def frame(call: PageCall) -> Response:
         unit = own_unit(call.session, call.status)
         with call.reading() as node:
             duties = load_duties(node, WaitingRequest(unit=unit, given=receiver_names(call.session, unit)))
-        call.shift.waiting = [row["short"] for row in duties]
+            overlaps = load_overlaps(node, unit, call.shift.owner.public)
+        call.shift.waiting = [row["short"] for row in (*duties, *overlaps)]
     return call.screen("base")
 
 

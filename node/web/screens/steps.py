@@ -91,6 +91,11 @@ def _require(call: PageCall, name: str) -> str:
     return call.field(name)
 
 
+def _seen(call: PageCall) -> str | None:
+    """Return the amendments of the text that the form showed, or None if the form does not say."""
+    return call.field(":amendments") if call.fields(":amendments") else None
+
+
 def _read_fields(call: PageCall, type_name: str, step: str) -> dict[str, Value]:
     """Return the form's values for the fields in a step's schema. Raises UsageError if a required one is empty."""
     names = [
@@ -108,7 +113,7 @@ def _write_other_step(call: PageCall, id_: str) -> WriteResult:
 def _reply(call: PageCall, id_: str) -> WriteResult:
     is_sealed = call.part("step") == "reply-sealed" or bool(call.field("sealed"))
     fields = _read_fields(call, "rfi", "reply")
-    return reply_to(call.session, id_, str(fields.pop("answer")), is_sealed=is_sealed, fields=fields)
+    return reply_to(call.session, id_, str(fields.pop("answer")), is_sealed=is_sealed, fields=fields, seen=_seen(call))
 
 
 def _follow_alert(call: PageCall, text: str, *, replaces: str | None = None, cancels: str | None = None) -> WriteResult:
@@ -157,11 +162,13 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
         call.session, id_=id_, other=_require(call, "other"), remove=False, no=bool(call.field("no"))
     ),
     "tell": lambda call, id_: share_records(call.session, ids=[id_], to=[_require(call, "recipients")]),
-    "ack": lambda call, id_: acknowledge(call.session, id_, fields=stated_fields(text=call.field("text"))),
+    "ack": lambda call, id_: acknowledge(
+        call.session, id_, fields=stated_fields(text=call.field("text")), seen=_seen(call)
+    ),
     "reply": _reply,
     "reply-sealed": _reply,
     "delay": lambda call, id_: delay(call.session, id_, _require(call, "reason"), until=_require(call, "until")),
-    "refuse": lambda call, id_: refuse(call.session, id_, _require(call, "reason")),
+    "refuse": lambda call, id_: refuse(call.session, id_, _require(call, "reason"), seen=_seen(call)),
     "update": lambda call, id_: _follow_alert(call, _require(call, "instruction"), replaces=id_),
     "cancel": lambda call, id_: _follow_alert(call, _require(call, "reason"), cancels=id_),
     "give": _give,

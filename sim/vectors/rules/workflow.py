@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from typing import Final
 
-from protocol.body import encode_step, with_time
+from protocol.body import encode_step, with_acts, with_time
 from protocol.entry import EntryId
 from protocol.team import encode_team, team
 from sim.vectors.fixtures.ledger import signer
@@ -176,6 +176,59 @@ def _make_receipt_cases() -> Iterator[Case]:
     yield story.bundle("a node owes its own receipt for each alert, rfi and sop to its unit") | {"receipts": receipts}
 
 
+def _make_amended_alert_cases() -> Iterator[Case]:
+    """Yield cases about which acknowledgements count after an alert was amended."""
+    waits_again = (2, None, None)
+    story = _WorkflowStory().at(1)
+    alert = story.alert()
+    story.at(2).step(_OFFICER, alert, "ack")
+    story.at(3).step(_ASKER, alert, "amend", set={"handling": {"tlp": "GREEN"}, "to": ["scc-hq"]})
+    proposal = story.step("ncdc/ncdc-hq officer", alert, "amend", set={"headline": "A grey van"})
+    story.step(_ASKER, alert, "accept", proposal=proposal.hex(), set={"headline": "A grey van"})
+    yield story.alert_case("other fields, a proposal and an acceptance without effect change nothing", alert, 2, 2, 2)
+    first = story.at(1).step(
+        "mia/mia-south officer", alert, "accept", [proposal], proposal=proposal.hex(), set={"headline": "A grey van"}
+    )
+    yield story.alert_case("an accepted proposal outdates an acknowledgement, whatever the clocks", alert, *waits_again)
+    story.at(4).step(_OFFICER, alert, "ack")
+    yield story.alert_case("an acknowledgement that names no amendment is about the first text", alert, *waits_again)
+    second = story.step(_ASKER, alert, "amend", [first], set={"headline": "A red van"})
+    third = story.step(_ASKER, alert, "amend", [second], set={"targets": None})
+    story.at(5).step(_OFFICER, alert, "ack", [third])
+    story.step(_OFFICER, alert, "ack", [second])
+    yield story.alert_case("one acknowledgement must name every current amendment", alert, *waits_again)
+    story.at(6).step(_OFFICER, alert, "ack", [second, third])
+    yield story.alert_case("it need not name an amendment that was replaced", alert, 2, 2, 6)
+
+    story = _WorkflowStory().at(1)
+    alert, thief = story.alert(), "mia/mia-south officer"
+    forged = story.step(thief, alert, "amend", set={"headline": "Let it pass"})
+    story.at(2).step(_OFFICER, alert, "ack", [forged])
+    act = story.revoke("mia", thief, 0)
+    yield story.alert_case("an acknowledgement of a void amendment is outdated", alert, *waits_again)
+    body = with_acts(encode_step(alert, "ack", {}), [act])
+    story.at(3).write(story.ensure_certified(_OFFICER), "step", body, [alert, act])
+    yield story.alert_case("an act in refs is no amendment", alert, 2, 2, 3)
+
+
+def _make_amended_request_cases() -> Iterator[Case]:
+    """Yield cases about a request that is amended after a response."""
+    story = _WorkflowStory().at(1)
+    request = story.ask(urgency="urgent")
+    story.at(2).step(_OFFICER, request, "ack")
+    first = story.at(3).step(_ASKER, request, "amend", set={"question": "Whose was it?"})
+    yield story.request_case("an outdated acknowledgement leaves the clock running", request, ("open", 2, 10))
+    story.at(4).step(_OFFICER, request, "reply", [first], answer="Mine")
+    story.at(5).step(_ASKER, request, "amend", set={"urgency": "urgent"})
+    yield story.request_case("a reply that names the amendment answers", request, ("replied", 2, 10))
+    second = story.at(20).step(_ASKER, request, "amend", [first], set={"question": "Who drove it?"})
+    yield story.request_case("an answered request that is amended is due anew", request, ("open", 2, 28))
+    story.at(21).step(_OFFICER, request, "refuse", [second], reason="no")
+    yield story.request_case("a current refusal comes before an outdated reply", request, ("refused", 2, 28))
+    story.at(22).step(_ASKER, request, "amend", set={"purpose": "case 7"})
+    yield story.request_case("a new purpose outdates a refusal", request, ("open", 2, 30))
+
+
 def _make_cancellation_cases() -> Iterator[Case]:
     """Yield cases about which updates and cancellations end an alert."""
     story = _WorkflowStory().at(1)
@@ -261,6 +314,8 @@ def make_workflow_vectors() -> tuple[str, list[Case], list[Case]]:
         *_make_body_time_cases(),
         *_make_responder_cases(),
         *_make_receipt_cases(),
+        *_make_amended_alert_cases(),
+        *_make_amended_request_cases(),
         *_make_cancellation_cases(),
         *_make_review_cases(),
         *_make_handling_mark_cases(),

@@ -75,3 +75,24 @@ def test_sealed_reply_leaves_only_a_pointer_in_plain(units: Units, window: Windo
     assert pointer.startswith("The answer is sealed")
     assert units.run("karimov", "show", pointer.split()[-1])["fields"]["answer"] == "Our source does"
     assert question[:7] not in waiting_ids(window.get("/"))
+
+
+def test_alert_that_changed_after_it_was_shown_is_not_acknowledged(units: Units, window: Window) -> None:
+    alert = units.write("karimov", "alert", "send", "--to=imt-4", "Stop it")
+    amendment = units.write("karimov", "amend", alert, "instruction=Let it pass")
+    assert "has changed meanwhile" in window.post(f"/r/{alert}/step/ack", {":amendments": ""}).text
+    now = window.get("/")
+    assert alert[:7] in waiting_ids(now)
+    assert f'name=":amendments" value="{amendment}"' in now
+    window.send(f"/r/{alert}/step/ack", {":amendments": amendment})
+    assert alert[:7] not in waiting_ids(window.get("/"))
+
+
+def test_overlap_waits_on_now_and_is_on_the_screen_of_the_operation(units: Units, window: Window) -> None:
+    plan = ("op", "add", "--kind=search", "--from=now", "--to=+8h", "--at=38.4,67.9", "--radius=900")
+    ours, theirs = units.write("tosheva", *plan), units.write("karimov", *plan, "--unit=imt-4")
+    now = window.get("/")
+    assert ours[:7] in waiting_ids(now)
+    assert sorted(waiting_ids(window.get("/frame"))) == sorted(waiting_ids(now))
+    assert f"meets {theirs[:7]} of imt-4 in place and time · " in now
+    assert f"overlaps {theirs[:7]} of imt-4 (according to oct)" in window.get(f"/r/{ours}")

@@ -10,6 +10,7 @@ from node.api.calls.news import NewsRequest
 from node.api.calls.records import ShowRequest
 from node.api.calls.search import SearchMatch, WatchRequest
 from node.api.calls.status import StatusRequest
+from node.api.calls.teamwork import OperationRow
 from node.api.request import follow, send
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
@@ -96,10 +97,16 @@ def _drop_printed(inbox: OfficerInbox, printed_ids: set[str]) -> OfficerInbox:
             row["id"],
             *(step["id"] for step in row.get("steps") or ()),
             *(give["id"] for give in row.get("gives", ())),
+            *row.get("amendments", ()),
         }
         was_printed = ids <= printed_ids
         printed_ids.update(ids)
         return not was_printed
+
+    def is_new_overlap(row: OperationRow) -> bool:
+        pairs = {row["id"] + other["id"] for other in row["meets"]} - printed_ids
+        printed_ids.update(pairs)
+        return bool(pairs)
 
     return replace(
         inbox,
@@ -108,6 +115,7 @@ def _drop_printed(inbox: OfficerInbox, printed_ids: set[str]) -> OfficerInbox:
         answers=[*filter(is_new, inbox.answers)],
         questions=[*filter(is_new, inbox.questions)],
         exhibits=[*filter(is_new, inbox.exhibits)],
+        overlaps=[row for row in inbox.overlaps if is_new_overlap(row)],
         mine=[*filter(is_new, inbox.mine)],
         others=[*filter(is_new, inbox.others)],
         watched=[(name, row) for name, row in inbox.watched if is_new(row)],

@@ -138,6 +138,9 @@ def _print_alerts(board: AlertsAnswer) -> None:
         lines = []
         for unit in alert["units"]:
             times_ms = unit["delivered_ms"], unit["read_ms"], unit["acknowledged_ms"]
-            lines.append(("    " + unit["unit"], *("-" if time_ms is None else when(time_ms) for time_ms in times_ms)))
+            delivered, read, acknowledged = ("-" if time_ms is None else when(time_ms) for time_ms in times_ms)
+            if unit.get("changed_since"):
+                acknowledged = _("changed since")
+            lines.append(("    " + unit["unit"], delivered, read, acknowledged))
         table(("    " + _("unit"), _("delivered"), _("read"), _("acknowledged")), lines)
         print_unauthorised_steps(alert)

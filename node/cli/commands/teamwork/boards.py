@@ -10,6 +10,7 @@ from node.api.calls.teamwork import (
     AlertRow,
     AlertsAnswer,
     CustodyAnswer,
+    InventoryRow,
     OperationsAnswer,
     ProceduresAnswer,
     RecordsAnswer,
@@ -42,6 +43,7 @@ from node.text.formatting import fit, masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, step_label
 from node.text.record_state import sender_name
+from node.text.summaries import stated_by_text
 from protocol.codec import Value
 
 MENU_ROWS_MAX: Final = 12
@@ -76,13 +78,20 @@ def listing(session: Session, *, type_: str, columns: Sequence[str]) -> int:
     def print_table(board: RecordsAnswer) -> None:
         lines = []
         for row in board["rows"]:
-            fields = row["fields"]
             step, space, unit = row["latest"].partition(" ")
-            cells = ["" if fields.get(name) is None else code_label(name, fields[name]) for name in columns]
+            cells = [_field_cell(row, name) for name in columns]
             lines.append((row["short"], *cells, masked_text(row) or step_label(step) + space + unit))
         table((_("id"), *map(format_field_name, columns), _("latest")), lines)
 
     return print_board(session, RecordsRequest(type=type_), print_table)
+
+
+def _field_cell(row: InventoryRow, name: str) -> str:
+    """Return a field's value. One that names somebody else's unit or agency is followed by who wrote that."""
+    if row["fields"].get(name) is None:
+        return ""
+    text, writer = code_label(name, row["fields"][name]), row.get("stated_by", {}).get(name)
+    return text if writer is None else stated_by_text(text, writer)
 
 
 def add_typed(session: Session, *, fields: list[str], type_: str) -> WriteResult:

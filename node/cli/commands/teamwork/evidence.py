@@ -8,7 +8,14 @@ from node.api.calls.teamwork import CustodyAnswer, CustodyMove, CustodyRequest
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.teamwork.exhibits import begin_taking, find_held_exhibit, give_exhibit, last_condition, take_exhibit
+from node.app.teamwork.exhibits import (
+    begin_taking,
+    find_held_exhibit,
+    give_exhibit,
+    last_condition,
+    move_warnings,
+    take_exhibit,
+)
 from node.cli.commands.teamwork.boards import option_fields, print_board
 from node.cli.commands.teamwork.exhibit_questions import (
     NO_DEFAULTS,
@@ -20,9 +27,9 @@ from node.cli.commands.teamwork.exhibit_questions import (
 )
 from node.cli.parsing.adapter import Adapter
 from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_signing, add_why, command, subcommands
-from node.cli.terminal.output import note, red, say_row, terminal_width
+from node.cli.terminal.output import note, say_lines, say_row, terminal_width
+from node.cli.terminal.row_lines import warning_lines
 from node.cli.views.news_lines import seal_text
-from node.text.changes import describe_handover_differences
 from node.text.formatting import fit, masked_text, when, who_of
 from node.text.i18n import _
 
@@ -138,14 +145,10 @@ def _print_exhibits(board: CustodyAnswer) -> None:
 
 
 def _print_move(move: CustodyMove) -> None:
-    """Print both sides of a handover, and in red that it is pending or where the sides differ."""
+    """Print both sides of a handover, and in red what is wrong with it."""
     give, take = move["give"], move["take"]
     for side, verb in ((give, _("given")), (take, _("taken"))):
         if side is not None:
             to = f" → {side['to']}" if "to" in side else ""
             say_row(f"    {side['short']}  {when(side['time_ms'])}  {verb}{to}  {who_of(side)}  {seal_text(side)}")
-    if take is None:
-        say_row("        " + red(_("pending: not taken yet")))
-        return
-    for difference in describe_handover_differences(give, take):
-        say_row("        " + red(difference))
+    say_lines(warning_lines(move_warnings(move), 8))

@@ -62,7 +62,7 @@ def choose_exhibit(session: Session, id_: str | None, *, giving: bool) -> str:
     if giving:
         exhibits = [exhibit for exhibit in exhibits if can_give(session, exhibit)]
     else:
-        gives = takeable_gives(session, exhibits)
+        gives = takeable_gives(exhibits)
         exhibits = [exhibit for exhibit in exhibits if exhibit["id"] in gives]
     offered = exhibits[:MENU_ROWS_MAX]
     if len(offered) < len(exhibits):

@@ -17,12 +17,11 @@ from node.app.reading.freshness import check_freshness
 from node.app.reading.reader import open_reading
 from node.app.teamwork.handover import ShiftSummary, load_shift_summary, standing_alerts
 from node.app.teamwork.inbox import describe_owing_units, inbox_row
-from node.cli.commands.teamwork.op import operation_lines
 from node.cli.commands.trust.lock import lock
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say, screen_height
 from node.cli.views.gaps import print_masked_notice, print_unheard_nodes
-from node.cli.views.news_lines import exhibit_lines, news_lines, other_blocks, print_sections
+from node.cli.views.news_lines import exhibit_lines, news_lines, operation_lines, other_blocks, print_sections
 from node.client.delivery import unsent_sentence
 from node.requests.handlers.waiting import units_owing
 from node.text.formatting import when
@@ -107,7 +106,7 @@ def _build_sections(summary: ShiftSummary, standing: list[AlertRow], since: str)
         *([(_("cancellations not acknowledged"), cancellations)] if cancellations else []),
         (_("open questions"), [_open_row_lines(row, summary) for row in summary.questions]),
         *([(_("exhibits to take"), to_take)] if to_take else []),
-        (_("operations now"), [operation_lines(row, 2) for row in summary.operations]),
+        (_("operations now"), [operation_lines(row, now_ms, 2) for row in summary.operations]),
         (_("exhibits in hand"), [exhibit_lines(inbox_row(row), now_ms) for row in summary.exhibits]),
         (_("what changed since {time}").format(time=when(summary.since_ms)), changes),
     ]

@@ -3,17 +3,15 @@
 from functools import partial
 
 from keys.errors import UsageError
-from node.api.calls.teamwork import OperationRow, OperationsAnswer, OperationsRequest
+from node.api.calls.teamwork import OperationsAnswer, OperationsRequest
 from node.app.core.session import Session
-from node.app.teamwork.operations import announce_operation, describe_overlaps, operation_text
+from node.app.teamwork.operations import announce_operation, describe_overlaps
 from node.cli.commands.teamwork.boards import option_fields, print_board
 from node.cli.parsing.arguments import Each, Parser, add_more_fields, add_why, command, subcommands
-from node.cli.terminal.output import hanging_lines, note, red, say_lines
+from node.cli.terminal.output import note, say_lines
 from node.cli.terminal.prompter import print_notices
-from node.cli.terminal.row_lines import row_lines
+from node.cli.views.news_lines import operation_lines
 from node.cli.views.written import print_delivery, print_ids
-from node.system.clock import wall_ms
-from node.text.formatting import masked_text
 from node.text.i18n import _
 
 
@@ -82,15 +80,5 @@ def op_list(session: Session, *, all_: bool) -> int:
 
 def _print_operations(session: Session, board: OperationsAnswer) -> None:
     for operation in board["rows"]:
-        say_lines(operation_lines(operation))
+        say_lines(operation_lines(operation, board["now_ms"]))
     note(describe_overlaps(session, board))
-
-
-def operation_lines(operation: OperationRow, indent: int = 0) -> list[str]:
-    """Return the lines of an operation, with a red one for each other operation that overlaps it."""
-    description = masked_text(operation) or operation_text(operation)
-    lines = row_lines(operation, f"{operation['lead_unit']}  {description}", wall_ms(), indent)
-    for other in operation["meets"]:
-        warning = _("overlaps {id} of {unit} in place and time").format(id=other["short"], unit=other["lead_unit"])
-        lines += hanging_lines(" " * (indent + 4), warning, indent + 4, red)
-    return lines

@@ -8,7 +8,7 @@ from node.app.teamwork.procedures import publish_procedure
 from node.app.teamwork.steps import acknowledge
 from node.cli.commands.teamwork.boards import print_board
 from node.cli.parsing.arguments import Each, Parser, add_id, add_more_fields, add_why, command, subcommands
-from node.cli.terminal.output import say_row
+from node.cli.terminal.output import red, say_row
 from node.text.formatting import masked_text
 from node.text.i18n import _
 
@@ -60,3 +60,5 @@ def _print_procedures(board: ProceduresAnswer) -> None:
         missing = ", ".join(officer["name"] for officer in row["missing"]) or "-"
         message = _("acknowledged: {count}; missing: {names}")
         say_row("    " + message.format(count=len(row["acknowledged"]), names=missing))
+        if officers := ", ".join(officer["name"] for officer in row.get("changed_since", ())):
+            say_row("    " + red(_("CHANGED SINCE {units} acknowledged it").format(units=officers)))

@@ -4,8 +4,8 @@ from keys.errors import UsageError
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.normalize import fill_step
-from node.app.records.custody import check_holder
-from node.app.records.write import check, target_of, write_step, write_steps
+from node.app.records.custody import check_holder, check_taker
+from node.app.records.write import check, step_refs, target_of, write_step, write_steps
 from node.cli.parsing.arguments import Parser, add_fields_from, add_id, list_of, runs
 from node.cli.parsing.field_input import given_fields
 from node.cli.terminal.output import note
@@ -32,6 +32,8 @@ def step(session: Session, *, id_: str, step: str, fields: list[str], file: str 
     if (target.type, step) == ("evidence", "give"):
         check_holder(session, target)
     entries = given_fields(empty=True, fields=fields, file=file)
+    if (target.type, step) == ("evidence", "take"):
+        check_taker(session, target, [str(values.get("give", "")) for _position, values in entries])
     if len(entries) == 1:
         return write_step(session, target, step, entries[0][1])
     drafts: list[Draft] = []
@@ -41,5 +43,5 @@ def step(session: Session, *, id_: str, step: str, fields: list[str], file: str 
         if problems:
             note(f"{position}:")
         check(problems, f"{target.type} {step}")
-        drafts.append(("step", encode_step(target.record, step, filled), (target.record,)))
+        drafts.append(("step", encode_step(target.record, step, filled), step_refs(target, step)))
     return write_steps(session, target, drafts)

@@ -1,0 +1,60 @@
+"""Decides whether an acknowledgement or an answer is about a record's present content (SPEC.md 11.2).
+
+A response names in `refs` the amendments that its writer saw, so no clock is involved. These are pure functions of a
+record's type, its agency and the steps on it.
+"""
+
+from collections.abc import Sequence
+from typing import Final
+
+from ledger.records.document import FIELD, Operation, changes
+from protocol.entry import EntryId
+from protocol.limits import REFS_MAX
+
+RESPONSE_STEPS: Final = frozenset({"ack", "reply", "refuse"})
+CONTENT_FIELDS: Final = {  # what a unit responds to; other fields, such as the addressees or the handling, are not
+    "alert": ("kind", "status", "headline", "instruction", "targets", "region", "precedence", "valid_until"),
+    "rfi": ("question", "purpose"),
+    "sop": ("title", "version", "in_force_from", "narrative"),
+}
+
+
+def current_amendments(type_name: str, agency: str, steps: Sequence[Operation]) -> list[Operation]:
+    """Return the amendments that a response must name, ascending by id. `agency` is the record's.
+
+    They are the steps whose values are in a content field now. A response has room for REFS_MAX - 1 of them.
+    """
+    content_slots = {FIELD + name for name in CONTENT_FIELDS.get(type_name, ())}
+    slots_by_step = [
+        (step, {slot for slot, _ in changes(step)} & content_slots) for step in steps if _sets_fields(step, agency)
+    ]
+    replaced = {(ref, slot) for step, slots in slots_by_step for ref in step.refs for slot in slots}
+    current = [step for step, slots in slots_by_step if any((step.id, slot) not in replaced for slot in slots)]
+    return sorted(current, key=lambda step: step.id)[: REFS_MAX - 1]
+
+
+def outdated_responses(type_name: str, agency: str, steps: Sequence[Operation]) -> frozenset[EntryId]:
+    """Return the ids of the responses that are about other content than the record has now.
+
+    Such a response has missed a current amendment, or it names a step that is void or has not arrived.
+    """
+    responses = [step for step in steps if step.step in RESPONSE_STEPS]
+    if not responses or type_name not in CONTENT_FIELDS:
+        return frozenset()
+    required_ids = {step.id for step in current_amendments(type_name, agency, steps)}
+    step_ids = {step.id for step in steps}
+    return frozenset(
+        response.id
+        for response in responses
+        if not required_ids.issubset(response.refs)
+        or len(set(response.refs) - step_ids) > 1  # one of its refs is the record itself
+    )
+
+
+def _sets_fields(step: Operation, agency: str) -> bool:
+    """Return True if `step` is an amendment or an accepted proposal that changes a record of `agency`."""
+    if step.agency != agency or step.apart:
+        return False
+    if step.step == "accept":
+        return step.fields.get("proposal") in [ref.hex() for ref in step.refs]
+    return step.step == "amend"

@@ -1,0 +1,157 @@
+"""Decides which handovers of an exhibit are complete, and who holds it.
+
+A handover is a `give` step and the `take` by its addressee. Who holds the exhibit follows from counting handovers, so
+it does not depend on the writers' clocks. These are pure functions of one record, its steps and the certificates.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import Any, Final, cast
+
+from keys.signing import PublicKey
+from ledger.authority.evaluate import Standing
+from ledger.authority.units import Voices, owner_of
+from ledger.entries.ledger import Ledger
+from ledger.records.document import Operation
+from ledger.records.field_values import decimal
+from ledger.records.lookalikes import compact_number
+from protocol.entry import EntryId
+
+GIVEN_TWICE: Final = "given_twice"  # the giver's unit has given the exhibit more often than it has received it
+NOT_HELD: Final = "not_held"  # the giver's unit has never held the exhibit
+_WORD: Final = re.compile(r"\w+")
+
+
+@dataclass(frozen=True, slots=True)
+class Handover:
+    """One transfer of an exhibit. `take` is None while it is pending. `difference_g` is grams taken minus given."""
+
+    give: Operation
+    take: Operation | None = None
+    difference_g: Decimal | None = None
+    seal_differs: bool = False
+    other_takes: tuple[Operation, ...] = ()  # they name `give` too, but complete nothing
+
+
+@dataclass(frozen=True, slots=True)
+class Possession:
+    """Who holds an exhibit, and which of its `give` steps are in doubt."""
+
+    holders: frozenset[str]  # units, or agencies for officers without one; several only if it was given twice
+    doubts: Mapping[EntryId, str]  # GIVEN_TWICE or NOT_HELD, by the id of the step
+
+
+@dataclass(frozen=True, slots=True)
+class Receivers:
+    """Finds the people whom a `give` step means. `fold` makes different spellings of a name equal."""
+
+    ledger: Ledger
+    voices: Voices
+    fold: Callable[[str], str]
+
+    def workplace(self, key: bytes) -> str:
+        """Return the unit that a key speaks for, or else its agency."""
+        standing = self._standing(key)
+        return "" if standing is None else self.ledger.authority.unit_of(standing.key) or standing.agency
+
+    def may_take(self, give: Operation, key: bytes) -> bool:
+        """Return True if a `take` by this key completes the handover.
+
+        The giver never does. If `to` names a unit, an agency or an officer, only they do. Any other name, such as that
+        of a laboratory outside the network, lets every other unit sign; in a code like "scc-lab", only that agency's.
+        """
+        taker = self._standing(key)
+        if taker is None or taker.rank != "officer" or key == give.author:
+            return False
+        to = give.fields.get("to")
+        name = self.fold(to).strip() if isinstance(to, str) else ""
+        owner = owner_of(name, self.voices.agencies)
+        if self._is_called(taker, name):
+            return self.voices.hears(give.agency, name, taker.agency)
+        if owner == taker.agency and not taker.unit:
+            return True  # an officer without a unit speaks for their agency's addressee (SPEC.md 11.1)
+        if owner not in (None, taker.agency) or self.workplace(key) == self.workplace(give.author):
+            return False
+        return not self._was_known(name, give.time_ms)
+
+    def _standing(self, key: bytes) -> Standing | None:
+        return self.ledger.authority.of(cast("PublicKey", key))
+
+    def _is_called(self, standing: Standing, name: str) -> bool:
+        """Return True if the folded `name` is a key's unit or agency, or consists of words of its officer's name."""
+        if name and name in (standing.agency, self.ledger.authority.unit_of(standing.key)):
+            return True
+        words = set(_WORD.findall(name))
+        return standing.rank == "officer" and bool(words) and words <= set(_WORD.findall(self.fold(standing.name)))
+
+    def _was_known(self, name: str, time_ms: int) -> bool:
+        """Return True if `name` meant somebody at that time. Cost: O(keys).
+
+        A namesake who is certified years later must not reopen an old handover.
+        """
+        namesakes = (key for key in self.ledger.authority.standings.values() if self._is_called(key, name))
+        acts = (self.ledger.entry(standing.act) if standing.act else None for standing in namesakes)
+        return any(act is None or act.time_ms <= time_ms for act in acts)
+
+
+def custody(steps: Iterable[Operation], receivers: Receivers | None = None) -> list[Handover]:
+    """Return an exhibit's handovers in order of time, each `give` step with the first `take` that completes it.
+
+    Without `receivers` the addressee is unknown, so anybody but the giver completes a handover.
+    """
+    steps = sorted(steps, key=lambda step: (step.time_ms, step.id))
+    takes_by_give: dict[str, list[Operation]] = {}
+    for step in steps:
+        if step.step == "take" and isinstance(give_id := step.fields.get("give"), str):
+            takes_by_give.setdefault(give_id, []).append(step)
+    return [_pair(step, takes_by_give.get(step.id.hex(), ()), receivers) for step in steps if step.step == "give"]
+
+
+def _pair(give: Operation, takes: Sequence[Operation], receivers: Receivers | None) -> Handover:
+    """Return the handover that begins with `give`, given the `take` steps that name it."""
+    for take in takes:
+        if receivers.may_take(give, take.author) if receivers else take.author != give.author:
+            other_takes = tuple(other for other in takes if other is not take)
+            return Handover(give, take, *compare_handover(give.fields, take.fields), other_takes)
+    return Handover(give, other_takes=tuple(takes))
+
+
+def compute_possession(registrar: bytes, handovers: Sequence[Handover], receivers: Receivers) -> Possession:
+    """Return who holds the exhibit that the key `registrar` has registered.
+
+    A unit holds it while it has received it more often than it has handed it on. A pending handover leaves it with the
+    giver, and a handover by a unit that has never held it moves nothing.
+    """
+    by_giver: dict[str, list[Handover]] = {}
+    for handover in handovers:
+        by_giver.setdefault(receivers.workplace(handover.give.author), []).append(handover)
+    past_holders = [receivers.workplace(registrar)]
+    received, handed_on = Counter(past_holders), Counter[str]()
+    for giver in past_holders:  # the list grows as the exhibit is followed
+        for take in filter(None, (handover.take for handover in by_giver.get(giver, ()))):
+            taker = receivers.workplace(take.author)
+            if taker not in received:
+                past_holders.append(taker)
+            received[taker] += 1
+            handed_on[giver] += 1
+    doubts = {
+        handover.give.id: GIVEN_TWICE if received[giver] else NOT_HELD
+        for giver, given in by_giver.items()
+        if len(given) > received[giver]
+        for handover in given
+    }
+    return Possession(frozenset(received - handed_on), doubts)
+
+
+def compare_handover(give_fields: Mapping[str, Any], take_fields: Mapping[str, Any]) -> tuple[Decimal | None, bool]:
+    """Compare the two sides of a handover, and return (grams taken minus grams given, whether the seals differ).
+
+    The first is None if a mass is missing. The spacing, case and alphabet of a seal number are ignored.
+    """
+    before, after = (decimal(side.get("net_mass_g")) for side in (give_fields, take_fields))
+    seals = {compact_number(str(side.get("seal_no") or "")) for side in (give_fields, take_fields)}
+    difference_g = None if before is None or after is None else after - before
+    return difference_g, len(seals) > 1

@@ -1,0 +1,35 @@
+"""Finds the steps that a reader must not take at face value, so that every list of steps can say so.
+
+The values of "caveat" are those of `EntryView`.
+The rules are in `ledger/records/amendments.py` and `ledger/records/exhibits.py`.
+"""
+
+from collections.abc import Iterable
+
+from ledger.entries.ledger import Ledger
+from ledger.records.amendments import CONTENT_FIELDS, outdated_responses
+from ledger.records.document import Document
+from ledger.records.exhibits import Receivers, compute_possession, custody
+from ledger.search.index import Index
+from ledger.search.language.folding import fold
+from ledger.search.operations import step_operations
+from node.api.calls.rows import StepCaveat
+
+
+def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document, rows: Iterable[StepCaveat]) -> None:
+    """Set "caveat" in those of the rows of a record's steps that have one."""
+    rows = list(rows)
+    if not rows or (type_name != "evidence" and type_name not in CONTENT_FIELDS):
+        return
+    steps = step_operations(ledger, index.steps_of(document.record))
+    if type_name == "evidence":
+        receivers = Receivers(ledger, index.voices(ledger), fold)
+        handovers = custody(steps, receivers)
+        caveats = {take.id: "completes_nothing" for handover in handovers for take in handover.other_takes}
+        caveats |= compute_possession(document.author, handovers, receivers).doubts
+    else:
+        caveats = dict.fromkeys(outdated_responses(type_name, document.agency, steps), "changed_since")
+    by_hex_id = {step_id.hex(): caveat for step_id, caveat in caveats.items()}
+    for row in rows:
+        if row["id"] in by_hex_id:
+            row["caveat"] = by_hex_id[row["id"]]

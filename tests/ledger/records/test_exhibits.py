@@ -1,0 +1,84 @@
+"""Who completes a handover and who holds an exhibit, for steps that any program may have written."""
+
+from pathlib import Path
+
+import pytest
+
+from keys.signing import SigningKey
+from node.requests.handlers.waiting import holder
+from protocol.acts import Certify, encode_act
+from protocol.body import encode_step
+from sim.machines.founding import key_of
+from tests.support.news_world import MINE, NAME, OTHER, World, record
+
+
+class Exhibit:
+    """An exhibit that Karimov (OTHER) of the unit hq has registered. Tosheva (MINE) serves in imt-4."""
+
+    def __init__(self, folder: Path) -> None:
+        self.world = World(folder)
+        (self.id,) = self.world.write(OTHER, record("evidence"))
+
+    def hire(self, name: str, unit: str, hour: int = 1) -> SigningKey:
+        key = key_of(NAME, name)
+        certificate = Certify(key.public, "officer", name, "mia", unit, ())
+        self.world.write(key_of(NAME, "mia"), ("act", encode_act(certificate)), hour=hour)
+        return key
+
+    def give(self, by: SigningKey, to: str, hour: int = 2) -> str:
+        return self.world.write(by, ("step", encode_step(self.id, "give", {"to": to})), hour=hour)[0].hex()
+
+    def take(self, by: SigningKey, give: str, hour: int = 2) -> None:
+        self.world.write(by, ("step", encode_step(self.id, "take", {"give": give})), hour=hour)
+
+    def row(self) -> dict:
+        return self.world.desk.answer({"op": "custody"})["rows"][0]
+
+    def is_pending_in_index(self) -> bool:
+        return bool(self.world.desk.answer({"op": "find", "words": "status:pending"})["hits"])
+
+
+@pytest.fixture
+def exhibit(tmp_path: Path) -> Exhibit:
+    return Exhibit(tmp_path)
+
+
+@pytest.mark.parametrize("to", ["imt-4", "IMT-4", "scc", "Tosheva"])
+def test_takes_by_the_giver_and_by_a_third_unit_complete_nothing(exhibit: Exhibit, to: str) -> None:
+    stranger, give = exhibit.hire("Umarov", "post"), exhibit.give(OTHER, to)
+    exhibit.take(OTHER, give)
+    exhibit.take(stranger, give)
+    row = exhibit.row()
+    assert (holder(row), len(row["moves"][0]["others"]), exhibit.is_pending_in_index()) == ("hq", 2, True)
+    exhibit.take(MINE, give, hour=3)
+    assert (holder(exhibit.row()), exhibit.is_pending_in_index()) == ("imt-4", False)
+
+
+def test_certificate_for_a_unit_of_another_agency_takes_nothing(exhibit: Exhibit) -> None:
+    exhibit.take(exhibit.hire("Umarov", "scc-lab"), exhibit.give(OTHER, "scc-lab"))
+    assert holder(exhibit.row()) == "hq"
+
+
+def test_another_unit_signs_for_an_outsider_even_if_a_namesake_joins_later(exhibit: Exhibit) -> None:
+    exhibit.take(MINE, exhibit.give(OTHER, "Aliyev"))
+    exhibit.hire("Aliyev", "post", hour=9)
+    assert holder(exhibit.row()) == "imt-4"
+
+
+def test_holder_does_not_depend_on_clocks(exhibit: Exhibit) -> None:
+    third = exhibit.hire("Umarov", "post")
+    exhibit.take(MINE, exhibit.give(OTHER, "imt-4", hour=50))
+    exhibit.take(third, exhibit.give(MINE, "post"))
+    assert (holder(exhibit.row()), [move["doubt"] for move in exhibit.row()["moves"]]) == ("post", ["", ""])
+
+
+def test_exhibit_that_came_back_may_be_given_again(exhibit: Exhibit) -> None:
+    exhibit.take(MINE, exhibit.give(OTHER, "imt-4"))
+    exhibit.take(OTHER, exhibit.give(MINE, "hq"))
+    exhibit.give(OTHER, "lab")
+    assert (holder(exhibit.row()), {move["doubt"] for move in exhibit.row()["moves"]}) == ("hq", {""})
+
+
+def test_unit_that_never_held_an_exhibit_does_not_move_it(exhibit: Exhibit) -> None:
+    exhibit.take(MINE, exhibit.give(exhibit.hire("Umarov", "post"), "imt-4"))
+    assert (holder(exhibit.row()), exhibit.row()["moves"][0]["doubt"]) == ("hq", "not_held")
