@@ -27,7 +27,7 @@ from keys.errors import FormatError
 from keys.signing import PublicKey, Signature, verify
 from ledger.authority.council import ActEntry, Council, decide, is_within_cutoff, lower
 from ledger.authority.units import UnitStanding, owner_of, titled
-from protocol.acts import Act, Certify, Cutoff, Revoke, Unit, is_unknown_act, parse_act
+from protocol.acts import Act, Approve, Certify, Cutoff, Propose, Revoke, Unit, is_unknown_act, parse_act
 from protocol.card import consent_bytes
 from protocol.charter import Charter
 from protocol.entry import EntryId
@@ -154,7 +154,7 @@ class Authority:
 
 @dataclass(frozen=True, slots=True)
 class _ActSet:
-    """The cache key of `_evaluate`: a charter and acts, compared by the network id and the acts' ids alone."""
+    """The cache key of `_evaluate` and `_decide`: a charter and acts, compared by their ids alone."""
 
     network_id: bytes
     ids: frozenset[EntryId]
@@ -241,7 +241,7 @@ def evaluate_more(
             or act.rank not in _MAY_CERTIFY[signer.rank]
         ):
             return evaluate_held(charter, [*acts, *fresh], forks, holds)
-        standing = Standing(act.subject, act.rank, act.name, act.agency, act.unit, act.roles, entry.key, entry.id)
+        standing = _make_standing(entry, act)
         standings[act.subject] = standing
         standings[act.subject] = _apply_lowest_cutoff(standing, standings, before.council, {})
         named_keys.update((entry.key, act.subject))
@@ -271,22 +271,24 @@ def _evaluate(act_set: _ActSet) -> Authority:
     """Compute the council, the standings, the cutoffs and the units from a set of acts (SPEC.md 4.4.1 to 4.4.3)."""
     charter = act_set.charter
     parsed: list[tuple[ActEntry, Act]] = []
-    unknown_acts: list[ActEntry] = []
+    unparsed: list[ActEntry] = []
     for entry in act_set.acts:
-        body = entry.body or b""
-        act = _parse_cached(body) if len(body) <= _CACHED_BODY_BYTES_MAX else _parse(body)
-        if act is not None:
+        if (act := _act_of(entry)) is not None:
             parsed.append((entry, act))
-        elif is_unknown_act(body):
-            unknown_acts.append(entry)
-    council = decide(charter, parsed)
+        else:
+            unparsed.append(entry)
+    votes = tuple(entry for entry, act in parsed if isinstance(act, (Propose, Approve)))
+    council = _decide(_ActSet(charter.network_id, frozenset(entry.id for entry in votes), charter, votes))
     # A council key's log is admitted only up to ROOT_ENTRIES_MAX. A node that stored more of it before the key became a
     # council key must ignore the rest.
     parsed = [pair for pair in parsed if pair[0].seq < ROOT_ENTRIES_MAX or pair[0].key not in council.speakers]
-    consents = _make_consent_check(parsed)
+    certificates, revocations, units = (
+        [pair for pair in parsed if isinstance(pair[1], kind)] for kind in (Certify, Revoke, Unit)
+    )
+    consents = _make_consent_check(certificates)
     standings = {key: _make_root_standing(key, council) for key in council.roots}
     revoked: dict[tuple[str, PublicKey], Ended] = {}
-    _record_revocations(revoked, standings, _select_acts_by_rank("agency", standings, parsed))
+    _record_revocations(revoked, standings, _select_acts_by_rank("agency", standings, revocations))
     rounds: tuple[Callable[[Certify], bool], ...] = (
         consents,
         lambda act: act.rank in _MAY_CERTIFY or consents(act),
@@ -294,30 +296,43 @@ def _evaluate(act_set: _ActSet) -> Authority:
     )
     for in_round in rounds:  # certificates with the subject's consent are read before those without
         for rank in _MAY_CERTIFY:  # from the top, so that a rank's cutoffs are final before its acts are read
-            granted = {
-                act.subject: Standing(
-                    act.subject, act.rank, act.name, act.agency, act.unit, act.roles, entry.key, entry.id
-                )
-                for entry, act in _select_acts_by_rank(rank, standings, parsed)
-                if isinstance(act, Certify) and act.subject not in standings and _may_certify(standings[entry.key], act)
-                if in_round(act)
+            certificates = [
+                pair for pair in certificates if isinstance(pair[1], Certify) and pair[1].subject not in standings
+            ]
+            winners = {
+                act.subject: (entry, act)
+                for entry, act in _select_acts_by_rank(rank, standings, certificates)
+                if isinstance(act, Certify) and _may_certify(standings[entry.key], act) and in_round(act)
             }
             standings |= {
-                key: _apply_lowest_cutoff(standing, standings, council, revoked) for key, standing in granted.items()
+                key: _apply_lowest_cutoff(_make_standing(entry, act), standings, council, revoked)
+                for key, (entry, act) in winners.items()
             }
-    _record_revocations(revoked, standings, _select_acts_by_rank("admin", standings, parsed))
+    _record_revocations(revoked, standings, _select_acts_by_rank("admin", standings, revocations))
     standings = {
         key: _apply_lowest_cutoff(standing, standings, council, revoked) for key, standing in standings.items()
     }
     units_by_agency: dict[str, dict[str, UnitStanding]] = defaultdict(dict)
     for rank in reversed(_MAY_CERTIFY):  # the higher rank comes last, so it overwrites the lower
-        for entry, act in _select_acts_by_rank(rank, standings, parsed):
+        for entry, act in _select_acts_by_rank(rank, standings, units):
             if isinstance(act, Unit):
                 unit_standing = UnitStanding(act.unit, act.title, act.regions, entry.id)
                 units_by_agency[act.unit][standings[entry.key].agency] = unit_standing
-    unknown = tuple(sorted(entry.id for entry in unknown_acts if _may_sign_act(standings.get(entry.key), entry)))
+    effective = (entry for entry in unparsed if _may_sign_act(standings.get(entry.key), entry))
+    unknown = tuple(sorted(entry.id for entry in effective if is_unknown_act(entry.body or b"")))
     authority = Authority(standings, {}, council, named=_collect_named_keys(act_set.acts, parsed), unknown=unknown)
     return replace(authority, units=titled(units_by_agency, authority.agencies))
+
+
+@lru_cache(maxsize=8)
+def _decide(votes: _ActSet) -> Council:
+    """Return the council's decisions. They depend on the votes alone, which most new acts leave unchanged."""
+    return decide(votes.charter, ((entry, act) for entry in votes.acts if (act := _act_of(entry)) is not None))
+
+
+def _act_of(entry: ActEntry) -> Act | None:
+    body = entry.body or b""
+    return _parse_cached(body) if len(body) <= _CACHED_BODY_BYTES_MAX else _parse(body)
 
 
 def _may_sign_act(signer: Standing | None, entry: ActEntry) -> bool:
@@ -329,6 +344,11 @@ def _collect_named_keys(acts: Iterable[ActEntry], parsed: Iterable[tuple[ActEntr
     """Return every key that signed an act or is the subject of a certificate or a revocation."""
     subjects = {act.subject for _, act in parsed if isinstance(act, (Certify, Revoke))}
     return frozenset(subjects.union(entry.key for entry in acts))
+
+
+def _make_standing(entry: ActEntry, act: Certify) -> Standing:
+    """Return the standing that a certificate gives, before any cutoff."""
+    return Standing(act.subject, act.rank, act.name, act.agency, act.unit, act.roles, entry.key, entry.id)
 
 
 def _make_root_standing(key: PublicKey, council: Council) -> Standing:
@@ -428,7 +448,7 @@ def _apply_lowest_cutoff(
         cutoff = removal.cutoffs.get(standing.key, Cutoff(standing.key, 0, None))
         if ended is None or lower(cutoff, ended.cutoff):
             ended = Ended(cutoff, None, removal.act, "")
-    return standing if ended is None else replace(standing, ended=ended)
+    return standing if ended is None or ended == standing.ended else replace(standing, ended=ended)
 
 
 def _parse(body: bytes) -> Act | None:
