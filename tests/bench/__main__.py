@@ -25,13 +25,13 @@ from tests.bench.sealed import elsewhere, sealed
 from tests.bench.stick import stick
 from tests.bench.table import Table, timed
 from tests.bench.tables import tables
-from tests.bench.thin import fleet, thin
+from tests.bench.thin import breaking, fleet, thin
 
 ROWS: dict[str, Callable[[Bench], None]] = {
     "append": append, "admission": admission, "audit": audit, "sync": sync, "stick": stick, "idle": idle, "many": many,
     "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth,
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "page": page, "hits": hits,
-    "thin": thin, "fleet": fleet,
+    "thin": thin, "breaking": breaking, "fleet": fleet,
 }  # fmt: skip
 
 

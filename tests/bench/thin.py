@@ -1,4 +1,5 @@
-"""A modem between two nodes, beside version 0.2.0 on a modem of its own; and what checkpoints cost a large fleet.
+"""A modem between two nodes, beside version 0.2.0 on a modem of its own; links that keep breaking; and
+what checkpoints cost a large fleet.
 
 The modems need root: they lie between network namespaces (`tests/soak/net.py`).
 """
@@ -31,6 +32,7 @@ from tests.bench.table import Row, median
 from tests.bench.work import AUTHORS, fill
 from tests.soak.net import Spaces, ip, remove_stale
 from tests.soak.plan import Shape
+from tests.support.breaking_links import BreakingLink
 from tests.support.cluster import Cluster, Node
 from tests.support.released import released_program
 
@@ -124,6 +126,27 @@ def _one_frame(node: Node, logs: set[bytes]) -> int:
 def _packet_bytes(namespace: str) -> int:
     counted = json.loads(ip("-n", namespace, "-j", "-s", "link", "show", "eth0"))[0]["stats64"]
     return sum(counted[way]["bytes"] - 14 * counted[way]["packets"] for way in ("rx", "tx"))  # without Ethernet's
+
+
+def breaking(bench: Bench) -> None:
+    """600 records and an alert behind a simulated token bucket that breaks every connection, in virtual time."""
+    for kbit_s, kilobytes in ((19, 40), (64, 80), (160, 20)):
+        link = BreakingLink(600, bytes_per_s=kbit_s * 125, break_after_bytes=kilobytes * 1000)
+        has_alert, line = link.write_alert(), f"{kbit_s} kbit/s, cut every {kilobytes} KB"
+        ledger = link.here.ledger
+        runs = [ledger.run(officer.public, 0, ledger.entries) for officer in (link.clerk, link.alerter)]
+        least = len(encode_frame([run for run in runs if run is not None])) // (kilobytes * 1000) + 1
+        link.connect()
+        link.wait(lambda link=link: bool(link.there.engine.peers))
+        alert_s, is_in_first = link.wait(has_alert), not link.breaks
+        link.wait(lambda link=link: not link.missing)
+        bench.table.add(Row(
+            "breaking", f"{line}: the alert", alert_s, "s", goal="in the first connection", met=is_in_first,
+        ))  # fmt: skip
+        bench.table.add(Row(
+            "breaking", f"{line}: 600 records", link.breaks + 1, "connections", least, "their bytes need",
+            goal="2 x the limit at most", met=link.breaks + 1 <= 2 * least,
+        ))  # fmt: skip
 
 
 def fleet(bench: Bench) -> None:
