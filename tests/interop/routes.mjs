@@ -33,18 +33,19 @@ export class Routes {
     });
   }
 
-  /** How far a node is from here; 0: it is not reached. */
-  hops(key) {
+  /** How far a node is from here, as it is told over `toLink`; 0: it is not reached. */
+  hops(key, toLink) {
     if (this.metered.includes(this.node.key)) return 0;
     if (this.node.links.has(key)) return 1;
-    const nearest = Math.min(...[...this.node.links.values()].map((link) => this.talk(link).heard.get(tagOf(key)) || Infinity));
+    const others = [...this.node.links.values()].filter((link) => link !== toLink);
+    const nearest = Math.min(...others.map((link) => this.talk(link).heard.get(tagOf(key)) || Infinity));
     return nearest < HOPS_MAX ? nearest + 1 : 0;
   }
 
   tell(link) {
     const [talk, { world, links }, isMetered] = [this.talk(link), this.node, this.metered.includes(link.peer)];
     const changes = this.fleet.filter((key) => key !== link.peer)
-      .map((key) => [key, isMetered && this.hops(key) ? HOPS_MAX : this.hops(key)])
+      .map((key) => [key, isMetered && this.hops(key, link) ? HOPS_MAX : this.hops(key, link)])
       .filter(([key, hops]) => hops !== (talk.told.get(key) ?? 0));
     if (talk.messages > 0 && changes.length === 0 && (isMetered || talk.links === links.size)) return;
     const wait = isMetered && talk.messages >= 4 ? talk.at + METERED_WAIT - world.now : 0;

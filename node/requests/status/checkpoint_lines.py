@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Final
 
-from node.api.calls.checkpoints import CheckpointAnswer, CheckpointRow, CountMismatch, NodeCheckpoints
+from node.api.calls.checkpoints import CheckpointAnswer, CheckpointRow, CountMismatch, EntryBacklog, NodeCheckpoints
 from node.api.calls.rows import Author
 from node.api.calls.status import DisagreeingNode, StatusAnswer
 from node.system.clock import wall_ms
@@ -132,11 +132,29 @@ def _last_checkpoints(answer: StatusAnswer) -> list[CheckpointRow]:
     return [node["checkpoint"] for node in _all_nodes(answer) if node["checkpoint"] is not None]
 
 
+def late_from_ms(backlog: EntryBacklog, interval_s: int, not_before_ms: int = 0) -> int | None:
+    """Return when the entries that a node has not attested will have waited for two of its intervals.
+
+    The wait begins no earlier than `not_before_ms`. Returns None if there are none, or the node signs no checkpoints.
+    """
+    if not (backlog["entries"] and interval_s):
+        return None
+    return max(backlog["since_ms"] or 0, not_before_ms) + max(BEHIND_MS, 2 * 1000 * interval_s)
+
+
 def _is_late(node: NodeCheckpoints) -> bool:
-    """Return whether an entry has waited for two of the node's intervals. One that signs no checkpoints is not late."""
-    backlog, interval_s = node["behind"], node.get("checkpoint_s", CHECKPOINT_S)
-    waited_ms = wall_ms() - (backlog["since_ms"] or 0)
-    return bool(backlog["entries"] and interval_s and waited_ms >= max(BEHIND_MS, 2 * 1000 * interval_s))
+    late_ms = late_from_ms(node["behind"], node.get("checkpoint_s", CHECKPOINT_S))
+    return late_ms is not None and wall_ms() >= late_ms
+
+
+def held_back_entries(answer: StatusAnswer) -> int:
+    """Return the most entries that any node attests and that have not arrived here for a while."""
+    return max((node["held_back"]["entries"] for node in _other_nodes(answer) if _is_held_back(node)), default=0)
+
+
+def _is_held_back(node: NodeCheckpoints) -> bool:
+    held_back = node["held_back"]
+    return bool(held_back["entries"]) and wall_ms() - (held_back["since_ms"] or 0) >= HELD_BACK_MS
 
 
 def _node_warnings(answer: StatusAnswer, node: NodeCheckpoints) -> _Lines:
@@ -156,7 +174,7 @@ def _node_warnings(answer: StatusAnswer, node: NodeCheckpoints) -> _Lines:
         yield _("PARTS"), Notice(text, command="hamkor forks")
     held_back = node["held_back"]
     waited_ms = wall_ms() - (held_back["since_ms"] or 0)
-    if held_back["entries"] and not answer.get("coming") and waited_ms >= HELD_BACK_MS:
+    if _is_held_back(node) and not answer.get("coming"):
         owners = ", ".join(map(_name_or_digits, held_back["logs"][:_LOGS_SHOWN]))
         text = _("{entries} entries that {node} attests are not here, for {span}: of {logs}").format(
             entries=held_back["entries"], node=name, span=span(waited_ms), logs=owners

@@ -337,6 +337,10 @@ def _make_route_cases() -> Iterator[Case]:
     scene.gets("D", "routes", 2.1, says=[3, {"E": 2, "F": 6}])
     scene.at(6).routes("B", E=0).gets("D", "routes", 2.1, says=[3, {"E": 4}])
     yield scene.at(9).leaves("C").gets("D", "routes", 2.1, says=[2, {"C": 0, "E": 0}]).case()
+    scene = Scene("a peer's own word is not told back to it").fleet("BC")
+    scene.at(3).routes("B", E=1).never("B", "routes", 2.9).gets("C", "routes", 2.1, says=[2, {"E": 2}])
+    scene.at(6).routes("C", E=3).gets("B", "routes", 2.1, says=[2, {"E": 4}]).never("C", "routes", 2.9)
+    yield scene.at(9).routes("B", E=0).gets("C", "routes", 2.1, says=[2, {"E": 0}]).case()
     scene = Scene("a metered node's routes name nobody").fleet("BC", metered="N")
     yield scene.gets("B", "routes", 2.1, says=[2, {}]).case()
     scene = Scene("a metered peer is told 6 hops, and after four messages every 5 minutes").fleet("BC", metered="C")
@@ -359,7 +363,7 @@ def make_link_vectors() -> tuple[str, list[Case], list[Case]]:
         " With `silence`, only those count that follow the peer's last message by so many ms; with `says`, those that"
         " say: hello its version, frame and want [log, first, end] of each, have [log, size] of each, ids its seqs,"
         " ack and pong their number. `counts`: the sizes of logs in the end. `zstd`: the case needs it."
-        " From an event `fleet` on, these nodes do not all link with all, and those in `metered` are; routes say"
+        " From an event `fleet` on, N knows these nodes, and that those in `metered` are metered; routes say"
         " [links, {node: hops}]. From an event `unwell` on, these parts of N need somebody; from `room` on, its"
         " disk has room for what peers send, or none. Each hello also counts as a message `words`, which says those of"
         " its words that are `crowded` or begin with `unwell-`. A ping whose number is only a count is not counted."
