@@ -10,7 +10,7 @@ from datetime import datetime
 from functools import lru_cache
 from typing import TYPE_CHECKING, Final
 
-from ledger.search.language.gazetteer import region_codes, region_name, substance_codes, substance_name
+from ledger.search.language.gazetteer import UNKNOWN_REGION, region_codes, region_name, substance_codes, substance_name
 from node.text.audience import shows_codes
 from node.text.field_lines import fields_of, lines_of
 from node.text.i18n import _, language, noted
@@ -185,7 +185,7 @@ def relation_label(name: str) -> str:
 
 def code_label(field: str, value: Value) -> str:
     """Return a field's value on one line, translated if it is one of the field's codes."""
-    if field == "region" and isinstance(value, str) and value in region_codes():
+    if field == "region" and isinstance(value, str) and (value in region_codes() or value == UNKNOWN_REGION):
         return region_name(value, language())
     if field == "net_mass_g" and isinstance(value, str):
         return format_amount_for_reader(value)

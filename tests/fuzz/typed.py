@@ -7,7 +7,7 @@ from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
-from ledger.search.language.gazetteer import region_codes
+from ledger.search.language.gazetteer import UNKNOWN_REGION, region_codes
 from ledger.search.language.periods import parse_period
 from ledger.search.query import parse_query, with_period
 from node.app.forms.amounts import parse_amount
@@ -73,4 +73,4 @@ def _people(text: str) -> None:
 
 
 def _place(text: str) -> None:
-    assert place_of(text, _last)["region"] in region_codes()
+    assert place_of(text, _last)["region"] in (*region_codes(), UNKNOWN_REGION)

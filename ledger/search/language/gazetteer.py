@@ -10,6 +10,7 @@ district and a post, in any language, become one word each; Russian adjectives l
 """
 
 import json
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache, lru_cache
 from pathlib import Path
@@ -40,6 +41,12 @@ _KINDS: Final = {  # folded word -> the word that stands for all of its kind
 }
 _LANGUAGES: Final = ("uz", "uz_cyrl", "ru", "en")
 _NEVER_ALONE: Final = frozenset({"other"})  # the code for anything unnamed; no text refers to it
+UNKNOWN_REGION: Final = "UZ-XX"  # somewhere in Uzbekistan. ISO 3166-2 has no such code, but it fits the schema
+_UNKNOWN_REGION_NAMES: Final = {"en": "region unknown", "uz": "hududi noma’lum", "ru": "регион неизвестен"}
+_UNKNOWN_REGION_WORDS: Final = frozenset(
+    map(fold, (UNKNOWN_REGION, "unknown", "noma’lum", "неизвестно", "неизвестен", *_UNKNOWN_REGION_NAMES.values()))
+)
+_PLACE_ENDING: Final = re.compile(r"(?:in|i)?sk(?:ii?|aia|ai?|aga)?$|[aeiu]+$")  # of a coarse word
 
 
 @cache
@@ -223,6 +230,8 @@ def region_of(text: str) -> str | None:
     code = text.strip().upper()
     if code in _load_tables()["regions"]:
         return code
+    if fold(text.strip()) in _UNKNOWN_REGION_WORDS:
+        return UNKNOWN_REGION
     return _look_up_code("regions", text) or _look_up_region_adjective(text)
 
 
@@ -231,6 +240,28 @@ def _look_up_region_adjective(text: str) -> str | None:
     words = _split_name(text)
     name_concepts = _index_names().get(words[0], {}).get(words, ()) if len(words) == 1 else ()
     return name_concepts[0] if len(name_concepts) == 1 and name_concepts[0] in _load_tables()["regions"] else None
+
+
+def places_spelt_like(word: str) -> list[str]:
+    """Return the regions and places whose name is another transliteration of a word, or of its Russian adjective."""
+    return sorted(_index_place_stems().get(_place_stem(word), ()))
+
+
+def _place_stem(word: str) -> str:
+    """Return what the spellings of a place's name share: «Музрабадский» and "Muzrabot" have the same stem."""
+    return _PLACE_ENDING.sub("", coarse(word)).replace("d", "t")
+
+
+@cache
+def _index_place_stems() -> dict[str, set[str]]:
+    """Return {stem: concepts} for the regions and places. Short names are left out, since many words resemble them."""
+    index: dict[str, set[str]] = {}
+    for concept, entry in (_load_tables()["regions"] | _load_tables()["places"]).items():
+        for name in _list_spellings(entry):
+            stem = _place_stem("".join(word for word in words_of(fold(name)) if not is_kind(word)))
+            if len(stem) >= _COARSE_MIN:
+                index.setdefault(stem, set()).add(concept)
+    return index
 
 
 def substance_of(text: str) -> str | None:
@@ -265,6 +296,8 @@ def substance_names(code: str) -> tuple[str, ...]:
 
 def region_name(code: str, lang: str) -> str:
     """Return a region's name in `lang` (en, uz or ru), or the code itself if it is unknown."""
+    if code == UNKNOWN_REGION:
+        return _UNKNOWN_REGION_NAMES.get(lang, code)
     return str(_load_tables()["regions"].get(code, {}).get(lang, code))
 
 

@@ -6,6 +6,7 @@ from decimal import Decimal
 from typing import Final
 
 from ledger.records.field_values import decimal
+from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_name, unit_of
 from ledger.search.language.selectors import plain_gaps
 from node.app.core.interaction import Choose, Unranked, agreed, notify
@@ -17,11 +18,46 @@ from protocol.codec import Value
 NUMBER: Final = re.compile(r"\d{1,3}(?:[ '\u00a0\u202f]\d{3})+(?!\d)(?:[.,]\d+)*|\d+(?:[.,]\d+)*")
 COUNTED: Final = ("tablet", "plant", "package")
 GRAMS: Final = {"kg": Decimal(1000), "g": Decimal(1), "mg": Decimal("0.001")}
+_KILOGRAMS: Final = {  # units of mass that a record cannot have, by their folded names
+    fold(word): Decimal(kilograms)
+    for kilograms, words in {
+        "1000": "t tonne tonnes ton tons tonna т тн тонна тонны тонн",
+        "0.45359237": "lb lbs pound pounds funt фунт фунта фунтов",
+        "0.028349523125": "oz ounce ounces унция унции унций",
+    }.items()
+    for word in words.split()
+}
+_TOO_PRECISE: Final = re.compile(r"\d{1,12}\.\d{7,40}", re.ASCII)  # a record has at most six decimals
+_DIGITS_MAX: Final = 60
 _SUSPECT_FACTOR: Final = 100  # a correction by this factor is more often a slip of the comma or the unit
 _TWO_UNITS: Final = re.compile(
     r"(?<![\d.,])(\d{1,9}) ?([^\W\d]+)[.,]? ?(?:(?:и|va|and) )?(\d{1,3})(?:[.,](\d{1,2}))? ?([^\W\d]+)\.?"
 )
 _WITH_UNIT: Final = re.compile(rf"({NUMBER.pattern}) ?([^\W\d]+)\.?")
+
+
+def rounded(number: str) -> str:
+    """Return a number with at most six decimals. Any other text, or a number that would become 0, is unchanged.
+
+    >>> rounded("0.5029100000000001"), rounded("2.350"), rounded("0.0000001")
+    ('0.50291', '2.350', '0.0000001')
+    """
+    if len(number) < 9 or not _TOO_PRECISE.fullmatch(number):
+        return number
+    short = round(Decimal(number), 6)
+    return f"{short.normalize():f}" if short or not Decimal(number) else number
+
+
+def kilograms_in(unit: str) -> Decimal | None:
+    """Return the kilograms in a tonne, a pound or an ounce; None for any other word."""
+    return _KILOGRAMS.get(fold(unit.strip(" .")))
+
+
+def in_kilograms(number: str, unit: str) -> str:
+    """Convert a plain number from a unit that `kilograms_in` knows."""
+    factor = kilograms_in(unit)
+    assert factor is not None
+    return rounded(f"{(Decimal(number[:_DIGITS_MAX]) * factor).normalize():f}")
 
 
 def readings(number: str, *, counted: bool = False) -> list[str]:
@@ -80,12 +116,18 @@ def parse_amount(text: str, unit: str, choose: Choose) -> tuple[str, str] | None
     """
     text, had_two_units = merge_two_units(text)
     match = _WITH_UNIT.fullmatch(text)
+    if match and len(match[2]) > 1 and kilograms_in(match[2]):
+        number = number_written(match[1], "kg", choose)
+        return None if number is None else _converted(in_kilograms(number, match[2]), "kg", unit)
     digits, typed_unit = (match[1], unit_of(match[2])) if match else (text, unit)
     if typed_unit is None or (match and typed_unit in COUNTED):  # pieces of what? the unit's own field asks that
         return None
     number = digits.replace(" ", "") if had_two_units and match else number_written(digits, typed_unit, choose)
-    if number is None:
-        return None
+    return None if number is None else _converted(number, typed_unit, unit)
+
+
+def _converted(number: str, typed_unit: str, unit: str) -> tuple[str, str] | None:
+    """Return (number, unit) in `unit`, or in `typed_unit` if that is empty; None if they do not measure the same."""
     if unit in ("", typed_unit):
         return number, typed_unit
     if typed_unit in GRAMS and unit in GRAMS:

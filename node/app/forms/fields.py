@@ -3,6 +3,7 @@
 import copy
 import json
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from contextlib import nullcontext
 from functools import lru_cache
@@ -16,6 +17,9 @@ from protocol.codec import Value
 
 _INT_DIGITS_MAX: Final = 20  # the number of digits of 2^64
 INPUT_BYTES_MAX: Final = 256 * 1024 * 1024
+_CONTAINERS_MAX: Final = 3_000_000  # objects and lists in a JSON file; each takes 70 bytes of memory or more
+_DEPTH_MAX: Final = 32  # of objects and lists inside each other; no record needs more than 8
+_BLOCK_BYTES: Final = 1 << 20
 _NAME_PART: Final = re.compile(r"([^.\[\]]+)|\[(\d{0,9})\]")
 _ITEMS_MAX: Final = 1000  # in one array given on the command line
 
@@ -30,6 +34,8 @@ def read_json(source: str, stream: BinaryIO | None = None) -> Iterator[dict[str,
         return
     try:
         documents = [parse_json(text)]
+    except FormatError as error:
+        raise FormatError("{where}: {error}", where=source, error=error) from None
     except json.JSONDecodeError as error:
         lines = [(number, line) for number, line in enumerate(text.split("\n"), 1) if line.strip()]
         if len(lines) < 2 or not lines[0][1].rstrip().endswith("}"):  # one object, over one line or many
@@ -52,23 +58,45 @@ def without_nothing(fields: Mapping[str, Value]) -> dict[str, Value]:
 def _read_text(source: str, stream: BinaryIO | None) -> str:
     """Return the text of a stream, or else of a file, in any Unicode encoding. Line ends become LF."""
     try:
+        if stream is None and Path(source).stat().st_size > INPUT_BYTES_MAX:
+            raise _too_large(source)
         with Path(source).open("rb") if stream is None else nullcontext(stream) as file:
-            raw = file.read(INPUT_BYTES_MAX + 1)
-        encoding = encoding_of([raw])
-        size, text = len(raw), raw.decode(encoding) if encoding and encoding.startswith("utf") else None
+            blocks = list(_read_blocks(file, source))
+        encoding = encoding_of(blocks)
+        text = b"".join(blocks).decode(encoding) if encoding and encoding.startswith("utf") else None
     except UnicodeDecodeError:
-        size, text = 0, None
+        text = None
     except OSError as error:
         raise LocalError("{source} cannot be read: {strerror}", source=source, strerror=error) from None
-    if size > INPUT_BYTES_MAX:
-        raise FormatError(
-            "{source} is over {input_bytes_max} bytes; cut it into parts",
-            source=source,
-            input_bytes_max=INPUT_BYTES_MAX,
-        )
     if text is None:
         raise FormatError("{source} is not UTF-8 text", source=source)
     return text.replace("\r\n", "\n").replace("\r", "\n")
+
+
+def _read_blocks(file: BinaryIO, source: str) -> Iterator[bytes]:
+    """Yield the blocks of a JSON file. Raises FormatError as soon as it exceeds a limit, before anything is parsed."""
+    size = containers = 0
+    line = 1
+    while block := file.read(_BLOCK_BYTES):
+        size += len(block)
+        containers += block.count(b"{") + block.count(b"[")
+        if size > INPUT_BYTES_MAX:
+            raise _too_large(source)
+        if containers > _CONTAINERS_MAX:
+            raise FormatError(
+                "{source} has over {count} objects and lists, near line {line}; cut it into parts",
+                source=source,
+                count=_CONTAINERS_MAX,
+                line=line,
+            )
+        line += block.count(b"\n")
+        yield block
+
+
+def _too_large(source: str) -> FormatError:
+    return FormatError(
+        "{source} is over {input_bytes_max} bytes; cut it into parts", source=source, input_bytes_max=INPUT_BYTES_MAX
+    )
 
 
 def _parse_line(line: str, where: str) -> Value:
@@ -94,8 +122,30 @@ def parse_json(text: str) -> Value:
             object_pairs_hook=_build_object,
         )
     except RecursionError:
-        raise FormatError("the JSON is nested too deeply") from None
+        raise _too_deep() from None
+    except MemoryError:
+        raise FormatError("the JSON does not fit into this computer's memory; cut it into parts") from None
+    if text.count("{") + text.count("[") > _DEPTH_MAX:
+        _check_depth(value)
     return value
+
+
+def _check_depth(value: Value) -> None:
+    """Raise FormatError if objects and lists are nested more deeply than any record needs."""
+    level = [value]
+    for _depth in range(_DEPTH_MAX):
+        level = [
+            child
+            for parent in level
+            for child in (parent.values() if isinstance(parent, dict) else parent if isinstance(parent, list) else ())
+            if isinstance(child, dict | list)
+        ]
+    if level:
+        raise _too_deep()
+
+
+def _too_deep() -> FormatError:
+    return FormatError("the JSON is nested too deeply: more than {count} levels", count=_DEPTH_MAX)
 
 
 def _parse_integer(digits: str) -> int:
@@ -112,8 +162,8 @@ def _build_object(pairs: list[tuple[str, Value]]) -> dict[str, Value]:
     """Build a JSON object. Raises FormatError if a name occurs twice, since one value would silently be lost."""
     fields = dict(pairs)
     if len(fields) < len(pairs):
-        names = [name for name, _ in pairs]
-        raise FormatError("{value} is given twice", value=repr(next(name for name in names if names.count(name) > 1)))
+        counts = Counter(name for name, _ in pairs)
+        raise FormatError("{value} is given twice", value=repr(next(name for name in counts if counts[name] > 1)))
     return fields
 
 
@@ -235,6 +285,6 @@ def _split_name(name: str) -> tuple[str | int, ...]:
             position += 1
             if position == len(name):
                 raise UsageError("{name} ends with a dot", name=repr(name))
-    if not parts or not isinstance(parts[0], str):
+    if not parts or not isinstance(parts[0], str) or len(parts) > _DEPTH_MAX:
         raise UsageError("{name} is no field name; write a.b, list[] or list[0].a", name=repr(name))
     return tuple(parts)

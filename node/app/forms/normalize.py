@@ -16,20 +16,23 @@ from typing import Any, Final
 from keys.keyfile import KeyOwner
 from ledger.records.field_values import decimal
 from ledger.search.language.folding import Remembered, fold
-from ledger.search.language.gazetteer import country_of, region_of
+from ledger.search.language.gazetteer import region_of, substance_codes
 from ledger.search.language.moments import Tense
 from ledger.search.language.selectors import phone_written
 from node.app.core.interaction import Choose, choose
-from node.app.forms.amounts import GRAMS, parse_amount
+from node.app.forms.amounts import GRAMS, in_kilograms, kilograms_in, parse_amount, rounded
+from node.app.forms.countries import country_written
 from node.app.forms.parse_values import (
     date_written,
     form_written,
+    is_usually_in_tablets,
     item_of,
     plate_written,
     substance_written,
     time_written,
     unit_written,
 )
+from node.app.forms.past_dates import possible_date
 from node.app.forms.regions import parse_region
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, step_schemas, type_schema
@@ -50,7 +53,7 @@ _WHOLE_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
 _TEXT_SEPARATORS: Final = re.compile(r"[,;\n]")
 _BY_NAME: Final[Mapping[str, Callable[[str], str | None]]] = {
     "region": lambda name: region_of(name) or name.upper(),
-    "country": lambda name: country_of(name) or name.upper(),
+    "country": lambda name: country_written(name) or name.upper(),
     "phone": phone_written,
     "unit": str.casefold,
     "agency": str.casefold,
@@ -61,6 +64,8 @@ _CONSTRAINT_KEYS: Final = frozenset({"format", "words", "enum", "pattern"})
 _LINE_SEPARATORS: Final = re.compile(r"[;\n]")
 _FRACTION: Final = re.compile(r"\d{4}-.{14}\.\d")
 _TEXTS_MAX: Final = 1000  # distinct texts that are cached for one field
+_PARSED_CHARS_MAX: Final = 2000  # a longer text is no date, number or code, and is left to the schema check
+_PARSED_ITEMS_MAX: Final = 1000  # likewise a longer list
 _BOOLEANS: Final = {"yes": True, "true": True, "no": False, "false": False}
 
 
@@ -117,7 +122,7 @@ def _with_mass(drug: dict[str, Value]) -> dict[str, Value]:
     is_derived = str(drug.get("mass_from", "")).startswith("amount in ")
     if amount is None or unit not in GRAMS or ("mass_g" in drug and not is_derived):
         return drug
-    grams = f"{amount * GRAMS[unit]:f}"
+    grams = rounded(f"{amount * GRAMS[unit]:f}")
     grams = grams.rstrip("0").rstrip(".") if "." in grams else grams
     return drug | {"mass_g": grams or "0", "mass_from": f"amount in {unit}"}
 
@@ -195,12 +200,28 @@ def _find_original_words(original: Value, fitted: Value) -> Value:
     if isinstance(original, str) and isinstance(fitted, dict):  # the item was typed as one line
         return {"text": original.strip()}
     if isinstance(original, dict) and isinstance(fitted, dict):
-        return {
-            name: word
-            for name in _CODED
-            if name in original and (word := _find_original_words(original[name], fitted[name]))
-        }
+        return _original_item_words(original, fitted)
     return None
+
+
+def _original_item_words(original: Mapping[str, Value], fitted: Mapping[str, Value]) -> Value:
+    """Return the words of a seized item that were replaced. An unlisted drug always keeps its name."""
+    words: dict[str, Value] = {
+        name: word
+        for name in _CODED
+        if name in original and (word := _find_original_words(original[name], fitted[name]))
+    }
+    name, code = original.get("substance"), fitted.get("substance")
+    if isinstance(name, str) and isinstance(code, str) and name.strip() != code and code not in _listed_substances():
+        words["substance"] = name.strip()
+    if "unit" in words and "amount" in original and kilograms_in(str(words["unit"])):
+        words["amount"] = str(original["amount"])
+    return words
+
+
+@cache
+def _listed_substances() -> frozenset[str]:
+    return frozenset({*substance_codes(), "other"})
 
 
 _comparison_key: Final = Remembered[str, str](lambda word: fold(word.replace("_", " ")), _TEXTS_MAX).__getitem__
@@ -274,7 +295,7 @@ class _FieldPlan:
             return self._fit_list(value if isinstance(value, list) else _as_list(self._schema, value))
         if kind == "object" and isinstance(value, dict):
             return self.object(value)
-        if kind == "integer" and isinstance(value, str) and value.strip().isdigit():
+        if kind == "integer" and isinstance(value, str) and value.strip().isdecimal() and len(value) < 100:
             return int(value)
         if kind == "boolean" and isinstance(value, str):
             return _BOOLEANS.get(value.casefold(), value)
@@ -287,19 +308,38 @@ class _FieldPlan:
         parts = self._parts
         fitted = {name: (parts.get(name) or self._plan_part(name)).value(value) for name, value in fields.items()}
         unit = fitted.get("unit")
-        if self._has_unit and isinstance(unit, str):
+        if self._has_unit and isinstance(unit, str) and unit not in GRAMS:
+            if kilograms_in(unit) and not _may_be_tablets(unit, fitted):
+                return self._in_kilograms(fitted, unit)
             fitted["unit"] = unit = self._fit_unit(unit, str(fitted.get("form", "")))
         for name in [name for name in fitted if name in self._amount_names] if self._amount_names else ():
             value = fitted[name]  # after the unit, which says whether there are thousandths
-            if isinstance(value, str) and not _CANONICAL.fullmatch(value):
+            if not isinstance(value, str) or len(value) > _PARSED_CHARS_MAX:
+                continue
+            if _CANONICAL.fullmatch(value):
+                fitted[name] = rounded(value)
+            else:
                 ask = self._context.about(f"{self._where}.{name}".lstrip("."))
                 wanted_unit = "g" if name.endswith("_g") else str(unit or "") if name == "amount" else ""
                 number, typed_unit = parse_amount(value, wanted_unit, ask) or (value, wanted_unit)
                 if typed_unit == wanted_unit:
-                    fitted[name] = number
+                    fitted[name] = rounded(number)
                 elif name == "amount":
-                    fitted |= {name: number, "unit": typed_unit}
+                    fitted |= {name: rounded(number), "unit": typed_unit}
         return fitted
+
+    def _in_kilograms(self, drug: dict[str, Value], unit: str) -> dict[str, Value]:
+        """Return a seized item whose unit is tonnes or pounds with its amount in kilograms."""
+        amount = drug.get("amount")
+        if isinstance(amount, str) and len(amount) <= _PARSED_CHARS_MAX:
+            ask = self._context.about(f"{self._where}.amount")
+            number, own_unit = (
+                (amount, "") if _CANONICAL.fullmatch(amount) else parse_amount(amount, "", ask) or ("", "")
+            )
+            if number:
+                drug |= {"amount": number if own_unit else in_kilograms(number, unit)}
+                return self.object(drug | {"unit": own_unit or "kg"})
+        return drug
 
     def _plan_part(self, name: str) -> "_FieldPlan":
         """Create the plan for one field of an object, and cache it unless the cache is full."""
@@ -326,7 +366,7 @@ class _FieldPlan:
         return self._units[word, form]
 
     def _fit_list(self, value: Value) -> Value:
-        if not isinstance(value, list):
+        if not isinstance(value, list) or len(value) > _PARSED_ITEMS_MAX:
             return value
         for index in range(len(self._items), len(value)):
             self._items.append(_FieldPlan(self._context, self._schema.get("items", {}), f"{self._where}[{index}]"))
@@ -335,9 +375,16 @@ class _FieldPlan:
     def item(self, value: Value) -> Value:
         """Fit one list item. For an object, the user may give just its one required part, or a whole phrase."""
         required_names: list[str] = self._schema.get("required", []) if isinstance(value, str) else []
-        if "substance" in required_names:
+        if "substance" in required_names and len(str(value)) <= _PARSED_CHARS_MAX:
             return item_of(str(value), self._context.about(self._where))
         return self.value({required_names[0]: value} if len(required_names) == 1 else value)
+
+
+def _may_be_tablets(unit: str, drug: Mapping[str, Value]) -> bool:
+    """Return whether «т» may be short for tablets here, and not for tonnes."""
+    return len(unit.strip(" .")) == 1 and (
+        drug.get("form") == "tablet" or is_usually_in_tablets(str(drug.get("substance")))
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -357,19 +404,23 @@ class _FitContext:
 
         `reference` names the field's kind of value.
         """
+        if len(text) > _PARSED_CHARS_MAX:
+            return text
         if schema.get("format") == "date-time":
-            return local_time(text, self.now_ms, self.about(path), _TENSES.get(path, "past"), typed=self.typed)
+            time = local_time(text, self.now_ms, self.about(path), _TENSES.get(path, "past"), typed=self.typed)
+            return possible_date(path, time, text, self.now_ms)
         if reference == "plate" and text:
             return plate_written(text) or text
         if reference == "date" and text:
             now_ms = self.now_ms if self.typed and path not in _NEED_A_YEAR else None
-            return date_written(text, self.about(path), now_ms, _TENSES.get(path, "past")) or text
+            day = date_written(text, self.about(path), now_ms, _TENSES.get(path, "past")) or text
+            return possible_date(path, day, text, self.now_ms)
         if reference == "region" and text and not self.typed:
             return parse_region(text, self.choose)
         if reference in _BY_NAME:
             return _BY_NAME[reference](text) or text
         words: Any = schema.get("words")
-        code = substance_written(text, self.about(path)) if words == "substance" else None
+        code = substance_written(text, self.about(path), typed=self.typed) if words == "substance" else None
         code = form_written(text, self.about(path)) if words == "form" and text else code
         code = _find_code(words, text) if isinstance(words, Mapping) else code
         if code is not None:

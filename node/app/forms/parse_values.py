@@ -6,28 +6,26 @@ The user is asked about an ambiguous value (`Choose`): it is never guessed. An u
 import re
 from collections.abc import Sequence
 from decimal import Decimal
-from difflib import get_close_matches
 from functools import cache
 from typing import Final
 
 from keys.errors import UsageError
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import (
-    concepts,
+    UNKNOWN_REGION,
     region_codes,
     region_name,
     region_of,
-    substance_codes,
     substance_name,
-    substance_names,
-    substance_of,
     unit_of,
 )
 from ledger.search.language.moments import Tense, moments, typed_moments
 from ledger.search.language.selectors import plain_gaps, plate_key, plates
 from node.app.core.interaction import Choose, Likeliest, Unranked, choose
-from node.app.forms.amounts import COUNTED, NUMBER, merge_two_units, number_written
-from node.app.forms.regions import find_regions, region_options
+from node.app.forms.amounts import COUNTED, NUMBER, in_kilograms, kilograms_in, merge_two_units, number_written, rounded
+from node.app.forms.past_dates import possible_date
+from node.app.forms.regions import ask_region, find_regions
+from node.app.forms.substances import known_substance, resembles_a_drug, substance_code, substance_in_line
 from node.text.i18n import _, language, noted
 from node.text.labels import amount_text, unit_text, value_text
 from protocol.codec import Value
@@ -48,6 +46,8 @@ _PIECES: Final = frozenset(
         "pieces",
         "pcs",
         "pc",
+        "unit",
+        "units",
     )
 )  # `unit_of` takes all of these for tablets, but they may count anything
 _FORMS: Final = {
@@ -60,7 +60,6 @@ _FORMS: Final = {
     "blotter": "blotter marka марка марки марок",
     "unspecified": "unspecified resin smola smolasi смола смолы plitka плитка",  # the types have no code for resin
 }
-_GENITIVES: Final = {"а": "", "ы": "а", "я": "й"}  # «400 г гашиша», «марихуаны», «опия»
 _FILLERS: Final = ("of",)  # "40 tablets of tramadol"
 _FORM_NAMES: Final = (noted("powder"), noted("crystal"), noted("liquid"), noted("blotter"), noted("unspecified"))
 _UNIT_NAMES: Final = (noted("kg"), noted("g"), noted("mg"))  # the others are forms, or words of the report
@@ -84,7 +83,7 @@ _USUAL_FORMS: Final = {  # the default if no form was typed
 _PARTIAL_DATE: Final = re.compile(
     r"(?:(?P<month>\d{1,2})[./-])?(?P<year>\d{4})(?: ?(?:yil|йил|года?|г|y|й)\b\.?)?(?: ?(?:р|т|t)\.?)?"
 )
-_MISSPELLING_SIMILARITY_MIN: Final = 0.8  # from this similarity on, a word is probably a misspelt name
+_NUMBERS_MAX: Final = 8  # in the line of one drug
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
 _USUAL_PLATE: Final = re.compile(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
 _PLATE_WITH_O: Final = re.compile(r"([\dO]{2})([A-Z])([\dO]{3})([A-Z]{2})")
@@ -142,7 +141,7 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
     `earlier` holds the items that this one corrects. If the text names no form, the drug keeps the one it has there.
     """
     original, (text, had_two_units) = text, merge_two_units(text)
-    numbers = list(NUMBER.finditer(text))
+    numbers = _amounts_in(text)
     if len(numbers) != 1:
         raise UsageError(
             "{text}: say one substance with one amount a line, such as: heroin 24.35 kg powder", text=repr(original)
@@ -157,7 +156,7 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
     ]
     forms = {forms_by_word[fold(word)] for word in other_words if fold(word) in forms_by_word}
     name = " ".join(word for word in other_words if fold(word) not in forms_by_word).strip(" ,;:-")
-    substance = _parse_substance(name, text, choose)
+    substance = substance_in_line(name, text, choose)
     earlier_forms = {
         str(old_item.get("form"))
         for old_item in earlier
@@ -166,6 +165,7 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
     amount = number[0].replace(" ", "") if had_two_units else number_written(number[0], unit, choose)
     if amount is None:
         raise UsageError("{number} is no number; write 24.35 or 1250", number=number[0])
+    amount, unit = (in_kilograms(amount, unit), "kg") if kilograms_in(unit) else (rounded(amount), unit)
     if len(forms) == 1:
         form = forms.pop()
     elif not forms and unit in _FORM_OF_UNIT:
@@ -177,17 +177,37 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
     return {"substance": substance, "form": form, "amount": amount, "unit": unit}
 
 
+def substance_written(text: str, choose: Choose, *, typed: bool = True) -> str | None:
+    """Return the code for a field that holds a drug's name, perhaps with its form. See `substance_code`."""
+    without_form = " ".join(word for word in text.replace(",", " ").split() if not form_of(word))
+    return known_substance(text) or known_substance(without_form) or substance_code(text, choose, typed=typed)
+
+
+def _amounts_in(text: str) -> list[re.Match[str]]:
+    """Return the numbers in a line. If there are several, those inside a name such as JWH-018 or 4-MMC are left out."""
+    numbers = list(NUMBER.finditer(text))
+    if not 1 < len(numbers) <= _NUMBERS_MAX:
+        return numbers
+    amounts = []
+    for number in numbers:
+        ending = re.match(r"\S*", text[number.end() :])
+        suffix = ending[0].strip(".,;:") if ending else ""
+        follows_letters = re.search(r"[^\W\d]-?$", text[: number.start()]) is not None
+        if _is_unit(suffix) or not (follows_letters or any(map(str.isalpha, suffix))):
+            amounts.append(number)
+    return amounts
+
+
+def is_usually_in_tablets(substance: str) -> bool:
+    """Return whether a drug's usual form is tablets."""
+    return _USUAL_FORMS.get(substance) == "tablet"
+
+
 def names_a_drug(text: str) -> bool:
     """Return whether the words other than amounts, units and forms are the name of a drug, perhaps misspelt."""
     words = [word.strip(".,;:-") for word in NUMBER.sub(" ", merge_two_units(text)[0]).split()]
     name = " ".join(word for word in words if not (_is_unit(word) or form_of(word) or word.casefold() in _FILLERS))
-    return bool(
-        name.strip()
-        and (
-            substance_of(name)
-            or get_close_matches(fold(name), _substances_by_spelling(), 1, _MISSPELLING_SIMILARITY_MIN)
-        )
-    )
+    return bool(name.strip()) and resembles_a_drug(name)
 
 
 def is_one_item(text: str) -> bool:
@@ -221,6 +241,7 @@ def parse_item_with_checks(text: str, choose: Choose, earlier: Sequence[Value] =
 def _parse_unit(after: Sequence[str], number: str, counted: Sequence[str], choose: Choose) -> tuple[str, int]:
     """Return the unit in the words `after` an amount, and how many words it takes. Ask if there is none.
 
+    A unit such as tonnes, which has no code, is returned as it was typed.
     `counted` holds the forms named in the line that come in pieces.
     """
     words = [word.strip(".,;") for word in after[:2]]
@@ -232,67 +253,12 @@ def _parse_unit(after: Sequence[str], number: str, counted: Sequence[str], choos
     unit = unit_of(words[0]) if words else None
     if unit is not None:
         return unit, 1
+    if words and len(words[0]) > 1 and kilograms_in(words[0]):  # «т» alone may be short for tablets
+        return words[0], 1
     if counted == ["tablet"] and number.isdecimal():  # "1200 tramadol tabletka"
         return "tablet", 0
     units = ("kg", "g", "mg", "tablet", "package", "plant", "l", "ml")
     return units[choose(_("{number} of which unit?").format(number=number), Unranked(map(unit_text, units)))], 0
-
-
-def _parse_substance(name: str, text: str, choose: Choose) -> str:
-    """Return the code of a drug, asking if `name` is not spelt like a known one. `text` is its line, for messages."""
-    if not name:
-        raise UsageError("{text}: which substance?", text=repr(text))
-    exact_code = substance_of(name)
-    spellings = _substances_by_spelling()
-    if name[-1] in _GENITIVES and (nominative_code := spellings.get(fold(name[:-1] + _GENITIVES[name[-1]]))):
-        return spellings.get(fold(name), nominative_code)
-    if exact_code is not None and get_close_matches(
-        fold(name), [word for word in spellings if spellings[word] == exact_code], 1, 0.9
-    ):
-        return exact_code
-    similar_codes = [spellings[word] for word in get_close_matches(fold(name), spellings, 4, 0.6)]
-    likely_codes = [exact_code] if exact_code else [code for code in concepts(fold(name)) if code in substance_codes()]
-    likely_codes = likely_codes or [
-        spellings[word] for word in get_close_matches(fold(name), spellings, 1, _MISSPELLING_SIMILARITY_MIN)
-    ]
-    codes = list(dict.fromkeys([*likely_codes, *similar_codes]))[:4]
-    new_code = re.sub(r"[^a-z0-9]+", "_", fold(name)).strip("_")[:40]
-    question = _("{name} is no drug that is known here; is it one of these?").format(name=name)
-    options = [substance_name(code, language()) for code in codes]
-    options.append(_("none: keep the word {word}").format(word=new_code))
-    index = choose(question, options if len(likely_codes) == 1 or not codes else Unranked(options))
-    if index == len(codes) and not re.fullmatch("[a-z][a-z0-9_]{1,39}", new_code):
-        raise UsageError("{text}: which substance?", text=repr(text))
-    return codes[index] if index < len(codes) else new_code
-
-
-def substance_written(text: str, choose: Choose) -> str | None:
-    """Return the code for a field that holds only a drug's name, asking if it seems misspelt.
-
-    Return None for a word that resembles no known drug: that word is its own code.
-    """
-    exact_code = substance_of(text)
-    if exact_code is not None or not text:
-        return exact_code
-    spellings = _substances_by_spelling()
-    similar_codes = dict.fromkeys(
-        spellings[word] for word in get_close_matches(fold(text), spellings, 4, _MISSPELLING_SIMILARITY_MIN)
-    )
-    if not similar_codes:
-        return None
-    new_code = re.sub(r"[^a-z0-9]+", "_", fold(text)).strip("_")[:40]
-    options = [
-        *(substance_name(code, language()) for code in similar_codes),
-        _("none: keep the word {word}").format(word=new_code),
-    ]
-    question = _("{name} is no drug that is known here; is it one of these?").format(name=text)
-    return [*similar_codes, new_code][choose(question, options)]
-
-
-@cache
-def _substances_by_spelling() -> dict[str, str]:
-    """Return the code of a drug for each of its folded names, in every language."""
-    return {fold(name): code for code in substance_codes() for name in (code.replace("_", " "), *substance_names(code))}
 
 
 # -- where, when, in what -----------------------------------------------------------------------------
@@ -304,8 +270,8 @@ def place_of(text: str, choose: Choose) -> dict[str, Value]:
     region = region_of(parts[-1]) if parts else None
     place = ", ".join(parts[:-1] if region else parts)
     if region is None:
-        codes = [code for code in find_regions(text) if code in region_codes()] or list(region_codes())
-        region = codes[0] if len(codes) == 1 else codes[choose(_("in which region?"), region_options(codes))]
+        codes = [code for code in find_regions(text) if code in (*region_codes(), UNKNOWN_REGION)]
+        region = codes[0] if len(codes) == 1 else ask_region(_("in which region?"), codes, choose)
     fields: dict[str, Value] = {"region": region}
     return fields | ({"place": place} if place else {})
 
@@ -319,13 +285,13 @@ def place_text(fields: Value) -> str:
 
 
 def time_of(text: str, now_ms: int, choose: Choose = choose, *, or_day: bool = False) -> str:
-    """Parse a typed past time into RFC 3339. With `or_day`, a day without an hour is accepted. Raises UsageError."""
+    """Parse the typed time of a seizure into RFC 3339. With `or_day`, it may lack an hour. Raises UsageError."""
     time = time_written(text, choose, now_ms)
     if time is None or not (or_day or "T" in time):
         raise UsageError(
             "{text} is no time; write now, 22:40, yesterday 22:40, 14.03 22:40 or 2026-03-14 22:40", text=repr(text)
         )
-    return time
+    return possible_date("seized_at", time, text, now_ms)
 
 
 def time_written(text: str, choose: Choose, now_ms: int | None = None, tense: Tense = "past") -> str | None:

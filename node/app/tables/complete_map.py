@@ -11,11 +11,10 @@ from typing import Final
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.gazetteer import region_codes
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
 from node.app.forms.parse_values import UNITS
-from node.app.forms.regions import find_regions, region_options, region_question
+from node.app.forms.regions import ask_region, find_regions, region_question
 from node.app.reading.reader import agency_titles
 from node.app.tables.column_formats import is_empty
 from node.app.tables.column_maps import AMOUNT, UNIT, FieldSource, Map
@@ -168,9 +167,9 @@ def _add_regions(table: Table) -> Map:
     regions_of = lru_cache(_PLACES_CACHED_MAX)(find_regions)
     for place in table.column(index):
         if not is_empty(place) and place not in source.values and len(regions_of(place)) != 1:
-            unclear[place] = regions_of(place) or list(region_codes())
+            unclear[place] = regions_of(place)
             if len(unclear) > _PLACES_ASKED_MAX:
                 return table.map
-    regions = {place: codes[choose(region_question(place), region_options(codes))] for place, codes in unclear.items()}
+    regions = {place: ask_region(region_question(place), codes, choose) for place, codes in unclear.items()}
     new_source = replace(source, values={**source.values, **regions})
     return replace(table.map, sources=tuple(new_source if other is source else other for other in table.map.sources))

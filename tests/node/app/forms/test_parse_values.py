@@ -113,13 +113,13 @@ def test_region_follows_from_the_place(text, fields):
 def test_region_does_not_follow_from_the_name_of_a_street_or_a_train(text):
     with pytest.raises(AskedError) as asked:
         place_of(text, nobody)
-    assert len(asked.value.args[1]) == 14
+    assert len(asked.value.args[1]) == 15  # all regions, and "region unknown"
 
 
 def test_region_is_asked_where_several_have_the_place():
     with pytest.raises(AskedError) as asked:
         place_of("Toshkent", nobody)
-    assert len(asked.value.args[1]) == 2
+    assert asked.value.args[1] == ("Tashkent City", "Tashkent Region", "region unknown")
 
 
 @pytest.mark.parametrize(

@@ -415,13 +415,13 @@ def test_operations_that_meet_are_told_to_both_and_absence_is_unknown_while_a_no
 
 
 def test_joint_seizure_is_counted_once_when_both_agencies_have_said_so(office: Office) -> None:
-    words = ("add", "seizure", "seized_at=2031-05-05 10:00", "region=UZ-XO", "items[0].substance=opium",
+    words = ("add", "seizure", "seized_at=2011-05-05 10:00", "region=UZ-XO", "items[0].substance=opium",
              "items[0].form=plant", "items[0].amount=7.25", "items[0].unit=kg")  # fmt: skip
     ours, theirs = office.write(0, *words, by=0), office.write(0, *words, "counting_agency=mia", by=1)
 
     def stats() -> tuple[int, str]:
         row = office.json(0, "stats", "--by", "month", "since:2031")["rows"][0]
-        assert row["key"] == "2031-05"
+        assert row["key"] == "2011-05"
         return row["count"], row["mass_g"]
 
     assert stats() == (2, "14500")
@@ -575,12 +575,12 @@ place = "place"
 """
 CSV = """\
 when,dept,place,drug,qty,unit
-2033-01-01 10:00,Sux,Denov,geroin,10,g
-2033-01-02 10:00,UZ-TK,"Toshkent, bozor",opium,2.5,kg
-2033-01-02 10:00,UZ-TK,"Toshkent, bozor",opium,2.5,kg
+2013-01-01 10:00,Sux,Denov,geroin,10,g
+2013-01-02 10:00,UZ-TK,"Toshkent, bozor",opium,2.5,kg
+2013-01-02 10:00,UZ-TK,"Toshkent, bozor",opium,2.5,kg
 nonsense,Sux,Denov,heroin,10,g
-2033-01-04 10:00,Sux,Denov,heroin,ten,g
-2033-01-05 10:00,Sux,=HYPERLINK(),heroin,1,
+2013-01-04 10:00,Sux,Denov,heroin,ten,g
+2013-01-05 10:00,Sux,=HYPERLINK(),heroin,1,
 """
 
 
@@ -593,13 +593,13 @@ def test_table_is_imported_once_with_every_refused_row_named(office: Office, tmp
     assert "6 rows: 4 would be written, 0 are here already, 2 are refused" in out
     assert "line 5: seized_at" in err
     assert "line 6: items[0].amount" in err
-    assert office.run(0, "find", "since:2033 until:2033", "--format", "ids")[0] == 1
+    assert office.run(0, "find", "since:2013 until:2013", "--format", "ids")[0] == 1
     status, out, _ = office.run(0, *words, "--refused", tmp_path / "refused.jsonl", by=0)
     assert (status, "4 written, 0 were here already, 2 refused" in out) == (1, True)
     assert [json.loads(line)["line"] for line in (tmp_path / "refused.jsonl").read_text().splitlines()] == [5, 6]
     assert "0 written, 4 were here already" in office.run(0, *words, by=0)[1]
-    assert len(office.ok(0, "find", "since:2033 until:2033", "--format", "ids").split()) == 4
-    more = CSV.replace("nonsense", "2033-01-03 10:00")
+    assert len(office.ok(0, "find", "since:2013 until:2013", "--format", "ids").split()) == 4
+    more = CSV.replace("nonsense", "2013-01-03 10:00")
     (tmp_path / "in.csv").write_text(more)
     assert "1 written, 4 were here already" in office.run(0, *words, by=0)[1]
 
@@ -608,7 +608,7 @@ def test_rows_that_were_signed_and_not_handed_in_are_not_written_twice(
     office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "map.toml").write_text(MAP)
-    rows = [f"2032-02-01 10:00,Sux,post {number},geroin,{number + 1},g" for number in range(1200)]
+    rows = [f"2012-02-01 10:00,Sux,post {number},geroin,{number + 1},g" for number in range(1200)]
     (tmp_path / "in.csv").write_text("when,dept,place,drug,qty,unit\n" + "\n".join(rows) + "\n")
     words = ["import-csv", tmp_path / "in.csv", "--type", "seizure", "--map", tmp_path / "map.toml"]
     submit, calls = _Daemon.submit, []
@@ -625,13 +625,13 @@ def test_rows_that_were_signed_and_not_handed_in_are_not_written_twice(
     answer = office.json(1, *words, by=1)
     assert (answer["known"], answer["written"]) == (1000, 200)
     office.indexed(1)
-    row = office.json(1, "stats", "--by", "month", "since:2032-02", "until:2032-02")["rows"][0]
+    row = office.json(1, "stats", "--by", "month", "since:2012-02", "until:2012-02")["rows"][0]
     assert row["count"] == 1200
 
 
 def test_import_that_is_killed_goes_on_without_duplicates(office: Office, tmp_path: Path) -> None:
     (tmp_path / "map.toml").write_text(MAP)
-    rows = [f"2034-01-{number % 28 + 1:02d} 10:00,Sux,post {number},geroin,{number + 1},g" for number in range(4000)]
+    rows = [f"2014-01-{number % 28 + 1:02d} 10:00,Sux,post {number},geroin,{number + 1},g" for number in range(4000)]
     (tmp_path / "in.csv").write_text("when,dept,place,drug,qty,unit\n" + "\n".join(rows) + "\n")
     words = ["import-csv", str(tmp_path / "in.csv"), "--type", "seizure", "--map", str(tmp_path / "map.toml")]
     before = office.json(1, "status")["entries"]
@@ -648,7 +648,7 @@ def test_import_that_is_killed_goes_on_without_duplicates(office: Office, tmp_pa
     assert answer["written"] + answer["known"] == 4000
     assert answer["known"] > 0
     office.indexed(1)
-    row = office.json(1, "stats", "--by", "month", "since:2034-01", "until:2034-01")["rows"][0]
+    row = office.json(1, "stats", "--by", "month", "since:2014-01", "until:2014-01")["rows"][0]
     assert row["count"] == 4000
     assert row["mass_g"] == str(4000 * 4001 // 2)
 
@@ -656,7 +656,7 @@ def test_import_that_is_killed_goes_on_without_duplicates(office: Office, tmp_pa
 def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back(
     office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    rows = "Сводка;;;\nДата;Область;Вид;Вес, г\n01.07.2035;Бухара;героин;1 250,5\n02.07.2035;Навоий;опий;2\n"
+    rows = "Сводка;;;\nДата;Область;Вид;Вес, г\n01.07.2015;Бухара;героин;1 250,5\n02.07.2015;Навоий;опий;2\n"
     table, bad = tmp_path / "svodka.csv", tmp_path / "bad.csv"
     table.write_bytes((rows + "когда-то;Навоий;опий;3\nИтого;;;1 252,5\n").encode("cp1251"))
     status, _, err = office.run(0, "import", table, by=0)
@@ -667,21 +667,21 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
     assert "line 6 is a total" in err
     assert "0 written, 2 were here already" in office.run(0, "import", table, "--yes", by=2)[1]  # of the same agency
     assert "2 written, 0 were here already" in office.run(1, "import", table, "--yes", by=1)[1]
-    bad.write_text(bad.read_text("utf-8-sig").replace("когда-то", "03.07.2035"), "utf-8-sig")
+    bad.write_text(bad.read_text("utf-8-sig").replace("когда-то", "03.07.2015"), "utf-8-sig")
     assert "1 written" in office.ok(0, "import", bad, "--yes", by=0)
     workbooks = all(map(find_spec, ("python_calamine", "xlsxwriter")))  # not in an environment made before they were
     for form, lang in (("csv", "en"), ("excel", "ru"), ("jsonl", "en"), *([("xlsx", "en")] if workbooks else [])):
         out = tmp_path / f"out.{form.replace('excel', 'csv')}"
-        office.ok(0, "export", out, "since:2035-07 until:2035-07 agency:mia", "--format", form, lang=lang)
+        office.ok(0, "export", out, "since:2015-07 until:2015-07 agency:mia", "--format", form, lang=lang)
         assert "0 written, 3 were here already" in office.ok(0, "import", out, by=0)
     told = office.run(0, "add", "vehicle", "plate=34 ABC 123", by=0)[2]
     assert "is also known" not in told
     assert "34ABC123 is also known: 1 vehicle" in office.run(0, "add", "vehicle", "plate=34ABC123", by=0)[2]
-    office.ok(0, "export", tmp_path / "i2.csv", "since:2035-07 until:2035-07 agency:mia", "--format", "i2")
+    office.ok(0, "export", tmp_path / "i2.csv", "since:2015-07 until:2015-07 agency:mia", "--format", "i2")
     assert "region" in (tmp_path / "i2.csv").read_text("utf-8-sig")
     assert office.json(0, "import", "--undo", table.name, by=0)["retracted"] == 3
     office.indexed(0)
-    assert office.run(0, "stats", "since:2035-07 until:2035-07 agency:mia")[0] == 1  # nothing to count
+    assert office.run(0, "stats", "since:2015-07 until:2015-07 agency:mia")[0] == 1  # nothing to count
     assert "2 written, 0 were here already" in office.run(0, "import", table, by=0)[1]
     for content, told in (table.read_bytes(), "2 written"), ('{"address": "Denov"}'.encode("utf-16"), ""):
         monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BufferedReader(io.BytesIO(content))))

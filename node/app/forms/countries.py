@@ -1,0 +1,97 @@
+"""Finds the ISO 3166-1 code of any country, by its name in English, Russian or Uzbek, or by its three-letter code."""
+
+import gettext
+import re
+from collections.abc import Iterator
+from functools import cache
+from typing import Final
+from unicodedata import combining, normalize
+
+from ledger.search.language.folding import coarse, fold, words_of
+from ledger.search.language.gazetteer import country_of
+
+_NAME_CHARS_MAX: Final = 120
+_SMALL_WORDS: Final = frozenset({"of", "the", "and", "i", "va"})
+_STATE_WORDS: Final = frozenset(  # a name is also tried without these
+    fold("republic respublika respublikasi islamic исламская islom kingdom королевство state штаты").split()
+)
+_USUAL_NAMES: Final = {  # that ISO 3166 does not list
+    "AN": "Netherlands Antilles",
+    "BO": "Боливия", "CD": "DR Congo, ДР Конго", "CI": "Ivory Coast", "CV": "Cape Verde", "CZ": "Чешская Республика",
+    "GB": "UK, Great Britain, England, Великобритания, Англия, Buyuk Britaniya, Angliya",
+    "HK": "Hong Kong SAR of China, China Hong Kong SAR", "KP": "КНДР, Северная Корея, Shimoliy Koreya",
+    "LA": "Лаос, Lao PDR", "LY": "Libyan Arab Jamahiriya", "MD": "Молдова, Молдавия",
+    "MK": "Macedonia, Македония, the former Yugoslav Republic of Macedonia", "MM": "Burma, Бирма",
+    "MO": "Macau, Macau SAR of China, China Macao SAR", "NL": "Holland, Голландия, Gollandiya",
+    "PS": "Palestine, Палестина, Falastin", "SY": "Сирия, Suriya", "SZ": "Swaziland",
+    "US": "USA, США, AQSh, Америка, Соединённые Штаты Америки", "XK": "Kosovo, Косово, Kosovo under UNSCR 1244",
+    "ZA": "ЮАР, JAR",
+}  # fmt: skip
+
+
+def country_written(text: str) -> str | None:
+    """Return the code of the country that a text names; None if it names none, or may be several.
+
+    >>> [country_written(name) for name in ("Кыргызская Республика", "UZB", "Iran, Islamic Republic of", "Litva")]
+    ['KG', 'UZ', 'IR', 'LT']
+    """
+    if len(text) > _NAME_CHARS_MAX:
+        return None
+    if code := country_of(text):  # the neighbours need no further data
+        return code
+    if re.fullmatch("[A-Za-z]{2}", text):
+        return "GB" if text.upper() == "UK" else text.upper()
+    for name in (text, text.partition("(")[0]):  # "United Kingdom (England and Wales)"
+        words = _words(name)
+        if codes := _codes_by_name().get(words):
+            return next(iter(codes)) if len(codes) == 1 else None
+        short_words = [word for word in words if word not in _STATE_WORDS]
+        if code := country_of(" ".join(short_words)):
+            return code
+        if len(codes := _codes_by_loose_name().get(_loosely(words), set())) == 1:
+            return next(iter(codes))
+    return None
+
+
+def _words(name: str) -> tuple[str, ...]:
+    """Return the folded words of a name in alphabetical order, so that "Korea, Republic of" is "Republic of Korea"."""
+    letters = "".join(letter for letter in normalize("NFD", fold(name)) if not combining(letter))
+    return tuple(sorted(word for word in words_of(letters) if word not in _SMALL_WORDS))
+
+
+def _loosely(words: tuple[str, ...]) -> tuple[str, ...]:
+    """Return a name's words without those for a form of state, and without the differences between transliterations."""
+    return tuple(sorted(coarse(word) if len(word) > 4 else word for word in words if word not in _STATE_WORDS))
+
+
+@cache
+def _codes_by_name() -> dict[tuple[str, ...], set[str]]:
+    codes: dict[tuple[str, ...], set[str]] = {}
+    for code, name in _all_names():
+        codes.setdefault(_words(name), set()).add(code)
+    return codes
+
+
+@cache
+def _codes_by_loose_name() -> dict[tuple[str, ...], set[str]]:
+    codes: dict[tuple[str, ...], set[str]] = {}
+    for words, exact_codes in _codes_by_name().items():
+        codes.setdefault(_loosely(words), set()).update(exact_codes)
+    codes.pop((), None)
+    return codes
+
+
+def _all_names() -> Iterator[tuple[str, str]]:
+    """Yield (code, name) for each name of each country."""
+    import pycountry  # imported late: it takes 50 ms
+
+    catalogues = [
+        gettext.translation("iso3166-1", pycountry.LOCALES_DIR, [code], fallback=True) for code in ("ru", "uz")
+    ]
+    for country in pycountry.countries:
+        yield country.alpha_2, country.alpha_3
+        for name in filter(None, (getattr(country, kind, "") for kind in ("name", "official_name", "common_name"))):
+            yield country.alpha_2, name
+            yield from ((country.alpha_2, catalogue.gettext(name)) for catalogue in catalogues)
+    for code, names in _USUAL_NAMES.items():
+        yield from ((code, name) for name in names.split(", "))

@@ -1,0 +1,39 @@
+"""Checks that the date of a past event is possible: nobody is born in 2085, and nothing was seized in 0226."""
+
+import re
+from functools import lru_cache
+from typing import Final
+
+from keys.errors import UsageError
+from protocol.zone import local
+
+_FIRST_YEARS: Final = {"date_of_birth": 1900, "issued": 1900, "seized_at": 1970}  # by field
+_SLACK_MS: Final = 24 * 3_600_000  # for a clock that is behind, or a time zone that is ahead
+_YEAR: Final = re.compile(r"\d{4}(?:-|$)", re.ASCII)
+
+
+def possible_date(field: str, date: str, written: str, now_ms: int) -> str:
+    """Return the ISO date or time that was read from the text `written`, if it is possible for this field.
+
+    A year of two digits is the latest such year that is not in the future. Fields that may lie in the future, and texts
+    that are no date, are returned unchanged. Raises UsageError.
+    """
+    first_year = _FIRST_YEARS.get(field)
+    if first_year is None or not _YEAR.match(date):
+        return date
+    last_day = _last_day(now_ms)
+    if date[:10] > last_day and date[:4] not in written and re.search(rf"\.{date[2:4]}(?!\d)", written):
+        date = f"{int(date[:4]) - 100}{date[4:]}"
+    if date[:10] > last_day:
+        today = local(now_ms).date().isoformat()
+        raise UsageError(
+            "{text} is in the future; by this computer's clock, today is {today}", text=written, today=today
+        )
+    if int(date[:4]) < first_year:
+        raise UsageError("{text} is before {year}; check the year", text=written, year=first_year)
+    return date
+
+
+@lru_cache(1)
+def _last_day(now_ms: int) -> str:
+    return local(now_ms + _SLACK_MS).date().isoformat()
