@@ -1,94 +1,223 @@
 """Normalises plates, phones and names to forms, so that agencies compare the same bytes however they were typed.
 
     01 а 777 вс           1 number 01A777BC           a plate, a paper or a device
-    8 (90) 123-45-67      1 phone +998901234567
+    8 (90) 123-45-67      1 phone +998901234567       and a form for each other country in which it is valid
     Каримов Олим 1985     1 person alim karimau 1985  how surname and given name sound, and the year of birth
 
-The 1 is the version of these rules. Kept targets retain their original forms, so a program that makes other forms must
-give them another version and ask for both. `tests/ledger/hits/test_forms.py` fails when they change.
+The readers in `ledger/search/language` say what a text means. The 1 is the version of the forms. Kept targets retain
+their original forms, so a text may gain forms, but one that was read correctly must not lose them.
+`tests/ledger/hits/test_forms.py` fails if it does.
 """
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
-from itertools import product
-from typing import Final
+from typing import Final, Literal, NamedTuple
 from unicodedata import normalize
 
 from keys.errors import UsageError
 from ledger.records.lookalikes import compact_number
-from ledger.search.language.folding import fold, words_of
-from ledger.search.language.selectors import phone_written, phones, plain_gaps, plates
-from ledger.search.language.sounds import sounds
-from protocol.codec import Value
+from ledger.search.language.labels import split_label
+from ledger.search.language.person_names import NamePair, PersonName, pair_keys, read_person
+from ledger.search.language.phone_numbers import ascii_digits, dialled_digits, has_exit_code, read_phone, usual_phone
+from ledger.search.language.plate_numbers import plate_readings
+from ledger.search.language.selectors import phones, plain_gaps, plates
 from protocol.hit import Selector
-from protocol.limits import NAME_BYTES_MAX
+from protocol.limits import NAME_BYTES_MAX, SELECTOR_FORMS_MAX
 
-_YEAR: Final = re.compile(r"(?<!\d)(?:19|20)\d\d(?!\d)")
 _NUMBER: Final = re.compile(r"(?=.*\d)[0-9A-Z]{4,24}")
-# Part of a phone number, or a number that a spreadsheet has reformatted.
-_MANGLED: Final = re.compile(r"^\(?\+|\d[.,]\d+[Ee]\+?\d+$|^\d+[.,]0+$")
-_FIELDS: Final = ("plate", "vehicles", "vin", "msisdn", "phones", "imei", "imsi")
-_NAME_LETTERS_MAX: Final = 40
+_MANGLED: Final = re.compile(r"\d[.,]\d+[Ee]\+?\d+$|^\d+[.,]0+$")  # a number that a spreadsheet has reformatted
+_YEAR: Final = r"(?:19|20)\d\d"
+_DATE: Final = re.compile(rf"(?:\d\d?[./-]\d\d?[./-])?{_YEAR}|{_YEAR}-\d\d-\d\d|\d\d\.\d\d\.\d\d")
+_HALF_A_NAME: Final = re.compile(rf"(?=.*\b{_YEAR}\b).*(?:[^\W\d]{{4}}|[A-ZА-Я][a-zа-я]{{2}})")
+_LONG_WORD: Final = re.compile(r"[^\W\d_]{5}")
+_PASSPORT: Final = re.compile(r"(?<!\w)[A-ZА-Я]{2} ?\d{7}(?!\w)")
+
+
+class TargetMeaning(NamedTuple):
+    """One meaning of a typed text: a phone, a plate, a number, or a person's two names and year of birth."""
+
+    kind: Literal["phone", "plate", "number", "person"]
+    value: str
+    year: str = ""
+
+
+class TargetReading(NamedTuple):
+    """All that a text is compared as.
+
+    A question or kept target that lacks one of the `main` forms misses what is meant. All `needed` forms must fit into
+    its selector, and `spare` ones take the room that is left.
+    """
+
+    text: str
+    compared: Sequence[TargetMeaning]
+    main: Sequence[str]
+    needed: Sequence[str]
+    spare: Sequence[str] = ()
+    person: PersonName = PersonName()
+
+    def selector(self) -> Selector:
+        """Return the text with as many of its forms as fit."""
+        return Selector(self.text, tuple(dict.fromkeys((*self.needed, *self.spare)))[:SELECTOR_FORMS_MAX])
 
 
 def read_selector(typed: str) -> Selector:
-    """Parse what an officer typed into a selector with one form, or up to four for a person. Raises UsageError."""
-    text = " ".join(plain_gaps(normalize("NFC", typed)).split())
-    is_valid_text = text.isprintable() and len(text.encode()) <= NAME_BYTES_MAX
-    forms = _make_forms(normalize("NFKC", text.replace("№", " "))) if is_valid_text else []
-    if not forms:
+    """Parse what an officer typed into one selector. Raises UsageError if it is none, or has too many readings."""
+    reading = read_target(typed)
+    if len(reading.needed) > SELECTOR_FORMS_MAX:
         raise UsageError(
-            "{text} is no plate, phone, or number of a paper or device, and no name with a year of birth, "
-            "such as 'Karimov Olim 1985'",
-            text=repr(text[:40]),
+            "it is unclear which words of {text} are the surname and the given name; type only those two and the year "
+            "of birth, such as {example}",
+            text=repr(reading.text[:60]),
+            example=repr(_write_pair(reading.person.pairs[0], reading.person.year)),
         )
-    return Selector(text, tuple(f"1 {form}" for form in forms))
+    return reading.selector()
 
 
-def _make_forms(text: str) -> list[str]:
-    """Return the forms of a person, a phone or a number, without their version. Return [] for any other text."""
-    words = words_of(fold(text))
-    names = [word[:_NAME_LETTERS_MAX] for word in words if word.isalpha() and word.isascii() and len(word) > 1]
-    years = _YEAR.findall(text)
-    if len(years) == 1 and len(names) > 1 and max(map(len, names)) > 3:  # AB 1985 AH is a plate
-        pairs = product(*(sounds(name)[:2] for name in names[:2]))  # the father's name comes third
-        return list(dict.fromkeys(f"person {min(pair)} {max(pair)} {years[0]}" for pair in pairs))
-    if (phone := phone_written(text)) is not None and not text.endswith((".0", ",0")):
-        return [f"phone {phone}"]
-    number = compact_number(text)
-    has_other_text = any(len(name) > 4 for name in names) or {*plates(text), *phones(text)} - {number}  # "01A777BC DAF"
-    return (
-        [f"number {number}"] if _NUMBER.fullmatch(number) and not has_other_text and not _MANGLED.search(text) else []
+def read_selectors(typed: str, choose: Callable[[str, Sequence[str]], Iterable[str]] | None = None) -> list[Selector]:
+    """Return the selectors for all that a typed text names. Raises UsageError if it is no target.
+
+    Usually that is one. A name has more if its spellings do not fit into one, or if a plate, phone or passport stands
+    beside it. If its plausible readings do not fit, `choose(text, readings)` says which are meant; by default all are.
+    """
+    reading = read_target(typed)
+    person = reading.person
+    if len(reading.needed) > SELECTOR_FORMS_MAX:
+        texts = [_write_pair(pair, person.year) for pair in person.pairs]
+        selectors = [read_target(text).selector() for text in (choose(reading.text, texts) if choose else texts)]
+    else:
+        selectors = [reading.selector()]
+    taken = {form for selector in selectors for form in selector.forms}
+    given_up = [pair for pair in person.pairs if _make_person_forms(pair, person.year)[0] not in taken]
+    for variant in () if given_up else person.variants:
+        if not taken.issuperset(_make_person_forms(variant, person.year)):
+            with suppress(UsageError):  # the joined words may be no name by themselves
+                selectors.append(read_target(_write_pair(variant, person.year)).selector())
+    return unique_selectors([*selectors, *(find_numbers(reading.text) if person.pairs else ())])
+
+
+def find_numbers(text: str) -> list[Selector]:
+    """Return a selector for each plate, phone and passport that stands among other words."""
+    selectors = []
+    for number in (*plates(text), *phones(text), *_PASSPORT.findall(text)):
+        with suppress(UsageError):  # a series in letters that have no Latin lookalikes
+            selectors.append(read_selector(number))
+    return selectors
+
+
+def unique_selectors(selectors: Iterable[Selector]) -> list[Selector]:
+    """Return the selectors without those that add no form to an earlier one with the same first form."""
+    by_first_form: dict[str, list[Selector]] = {}
+    unique = []
+    for selector in selectors:
+        earlier = by_first_form.setdefault(selector.forms[0], [])
+        if not any(set(selector.forms) <= set(other.forms) for other in earlier):
+            earlier.append(selector)
+            unique.append(selector)
+    return unique
+
+
+def forms_of(typed: str) -> frozenset[str]:
+    """Return all forms of all that a text names; none if it is no target."""
+    try:
+        return frozenset(form for selector in read_selectors(typed) for form in selector.forms)
+    except UsageError:
+        return frozenset()
+
+
+def list_compared(selector: Selector) -> Sequence[TargetMeaning] | None:
+    """Return what a selector is compared as, or None if its forms are not those of its text.
+
+    Then it was misread by an earlier version, which would miss its target, or it was written by a dishonest program.
+    """
+    try:
+        reading = read_target(selector.text)
+    except UsageError:
+        return None
+    is_right = set(reading.main) <= set(selector.forms) <= {*reading.needed, *reading.spare}
+    return reading.compared if is_right else None
+
+
+def read_target(typed: str) -> TargetReading:
+    """Work out what a text is. Raises UsageError, with the cause, if it is no target."""
+    text = " ".join(plain_gaps(normalize("NFC", typed)).split())
+    if text.isprintable() and len(text.encode()) <= NAME_BYTES_MAX:
+        plain = ascii_digits(normalize("NFKC", text.replace("№", " ").replace("´", "'"))).strip()
+        person = read_person(plain)
+        if reading := _read_plate(text, plain) or _read_name(text, person) or _read_phone_or_number(text, plain):
+            return reading
+        if person.year and person.has_initials:
+            raise UsageError(
+                "{text} has only an initial, which many people share; type the surname and the given name in full",
+                text=repr(text[:40]),
+            )
+    raise UsageError(
+        "{text} is no plate, phone, or number of a paper or device, and no name with a year of birth, "
+        "such as 'Karimov Olim 1985'",
+        text=repr(text[:40]),
     )
 
 
-def extract_selectors(type_name: str, fields: Mapping[str, Value]) -> list[Selector]:
-    """Return the selectors in those fields of a record that are meant for plates, phones, numbers and persons.
-
-    Free text is ignored, because it may name a source. Witnesses and victims yield no selectors.
-    """
-    if type_name == "person" and fields.get("role") in ("witness", "victim"):
-        return []
-    texts = [text for name in _FIELDS for text in _extract_texts(fields.get(name))]
-    if type_name == "document":
-        texts += _extract_texts(fields.get("number"))
-    person_names = [*_extract_texts(fields.get("names")), *_extract_texts(fields.get("aliases"))]
-    texts += [
-        f"{name} {birth_date[:4]}"
-        for birth_date in _extract_texts(fields.get("date_of_birth"))
-        for name in person_names
-    ]
-    selectors: dict[tuple[str, ...], Selector] = {}
-    for text in (*texts, *_extract_texts(fields.get("persons"))):
-        with suppress(UsageError):  # such as a name without a year; the writer is shown which selectors were used
-            selector = read_selector(text)
-            selectors.setdefault(selector.forms, selector)
-    return list(selectors.values())
+def _read_name(text: str, person: PersonName) -> TargetReading | None:
+    if not person.pairs or not person.year:
+        return None
+    forms = [_make_person_forms(pair, person.year) for pair in person.pairs]
+    spare = [form for pair in person.variants for form in _make_person_forms(pair, person.year)]
+    spare += [f"1 person {key} {person.year}" for pair in person.pairs for key in pair_keys(pair, all_sounds=True)]
+    names = (f"{surname.typed} + {given.typed}".upper() for surname, given in person.pairs)
+    compared = [TargetMeaning("person", name, person.year) for name in names]
+    needed = list(dict.fromkeys(form for pair_forms in forms for form in pair_forms))
+    return TargetReading(text, compared, [pair_forms[0] for pair_forms in forms], needed, spare, person)
 
 
-def _extract_texts(field_value: Value) -> list[str]:
-    """Return the strings in a field's value, which may be a list. A map stands for its "name"."""
-    elements = field_value if isinstance(field_value, list) else [field_value]
-    candidates = (element.get("name") if isinstance(element, dict) else element for element in elements)
-    return [text for text in candidates if isinstance(text, str)]
+def _make_person_forms(pair: NamePair, year: str) -> list[str]:
+    return [f"1 person {key} {year}" for key in pair_keys(pair)]
+
+
+def _write_pair(pair: NamePair, year: str) -> str:
+    return f"{pair.surname.typed} {pair.given.typed} {year}"
+
+
+def _read_plate(text: str, plain: str) -> TargetReading | None:
+    kind, value = split_label(plain)
+    readings = plate_readings(plain) if kind in ("plate", "") and not _HALF_A_NAME.match(value) else []
+    if not readings:
+        return None
+    forms = [f"1 number {plate}" for plate in readings]
+    compared = [TargetMeaning("plate", plate) for plate in readings[:2]]
+    return TargetReading(text, compared, forms[:1], forms[:2], _make_literal_forms(value) + _make_literal_forms(plain))
+
+
+def _read_phone_or_number(text: str, plain: str) -> TargetReading | None:
+    """Read digits that may be a phone, the number of a document or device, or either."""
+    kind, value = split_label(plain)
+    if _MANGLED.search(value) or _DATE.fullmatch(value) or kind == "person":
+        return None
+    digits, (readings, is_certain) = dialled_digits(value), read_phone(value)
+    phone_forms, literal_forms = [f"1 phone {phone}" for phone in readings], _make_literal_forms(value)
+    compared = [TargetMeaning("phone", phone) for phone in readings]
+    if kind == "phone" or value.lstrip("( ").startswith("+") or (readings and is_certain and not kind):
+        if has_exit_code(digits):  # earlier versions left a trunk prefix after the country code in the number
+            earlier_forms = [f"1 phone {digits}"] if digits[0] == "+" else []
+        else:  # and took these spellings for numbers
+            earlier_forms = [] if usual_phone(digits) and digits[:2] != "87" else literal_forms
+        main = phone_forms[:1] if is_certain else phone_forms
+        return (
+            TargetReading(text, compared, main, phone_forms[:SELECTOR_FORMS_MAX], earlier_forms) if readings else None
+        )
+    number = compact_number(value)
+    has_other_text = _LONG_WORD.search(re.sub(r"\S{17}", "", value)) or {*plates(value)} - {number}  # "01A777BC DAF"
+    if not literal_forms or has_other_text or _HALF_A_NAME.match(value) or {*phones(value)} - {*readings}:
+        return None
+    as_number = TargetMeaning("plate" if kind == "plate" else "number", number)
+    if kind:  # Whoever types the same digits without the label may get only a phone's form.
+        spare = [*_make_literal_forms(plain), *phone_forms[:is_certain]]
+        return TargetReading(text, [as_number], literal_forms, literal_forms, spare)
+    forms = [*phone_forms[: SELECTOR_FORMS_MAX - 1], *literal_forms]
+    return TargetReading(text, [*compared, as_number], forms, forms, _make_literal_forms(plain))
+
+
+def _make_literal_forms(text: str) -> list[str]:
+    """Return the form of a text's letters and digits as they stand, or none if they cannot be a number."""
+    number = compact_number(text)
+    return [f"1 number {number}"] if _NUMBER.fullmatch(number) else []

@@ -10,15 +10,18 @@ from functools import partial
 from random import Random
 from typing import cast
 
+from phonenumbers import parse
+
 from keys.errors import UsageError
 from keys.sealing import Secret
 from ledger.hits.desks import build_desk
-from ledger.hits.forms import read_selector
+from ledger.hits.forms import read_selector, read_target
 from ledger.hits.letters import round_bytes
 from ledger.hits.papers import Circles, HitMessage
 from ledger.hits.turns import DeskTurn
-from ledger.search.language.folding import fold
-from ledger.search.language.sounds import sounds
+from ledger.search.language.labels import split_label
+from ledger.search.language.person_names import rank_sounds
+from ledger.search.language.plate_numbers import read_plate
 from protocol.desk import DeskBody
 from protocol.entry import EntryId
 from protocol.hit import (
@@ -44,8 +47,10 @@ from tests.support.hit_world import AGENCIES, DAY_MS, Desks, key
 
 FILE = make_vectors.FOLDER / "desk.json"
 ABOUT = (
-    "SPEC.md 20.3, 20.4. A case that `is` a phone, number or person has the `forms` of what was `typed`; none if "
-    "refused. In a scene, `desks` and `people` hold from their step on. An entry is `given` or `erased`. At a `turn` "
+    "SPEC.md 20.3, 20.4. A case that `is` a phone, number or person has the `forms` that what was `typed` must have, "
+    "none if refused, and `more` that it may have. What SPEC.md leaves open is given: the `value` without its label, "
+    "the `countries` in which a national number is valid, the `plate` that is meant, and the `sounds` of both names. "
+    "In a scene, `desks` and `people` hold from their step on. An entry is `given` or `erased`. At a `turn` "
     "that agency's desk holds all entries so far, and `writes` these, in any order and with their rows in any order; "
     "ids and a naming's secret are drawn. A `node` looks when its clock shows `clock_ms`; if something `is_due`, it "
     "`waits_ms` more before it writes. Entries are opened: `readers` are units, and `body` is joined from hexadecimal "
@@ -56,13 +61,17 @@ NAMES = {key(name): name for code in AGENCIES for own in (*"12345ab", "duty") fo
 A, B, C = "01A777BC", "+998901234567", "AB1234567"
 TYPED = {
     "phone": ("+998 90 123-45-67", "90 123 45 67", "8 (90) 123-45-67", "998901234567", "+7 912 345-67-89",
-              "00 992 93 123 4567", "8 10 996 555 123456"),
+              "00 992 93 123 4567", "8 10 996 555 123456", "+93 (0) 70 123 4567", "8 701 234 56 78",
+              "tel: 0555 123 456", "тел. 8 65 123456", "+۹۳۷۰۱۲۳۴۵۶۷"),
     "number": ("01 a 777 bc", "01 а 777 вс", "АВЕ 1 КМН", "орс 1 тух", "№ AB-123/4567", "ＡＢ１２", "A12", "ABCD",
-               "A1" * 12, "A1" * 12 + "B", "01 Ж 777"),
+               "A1" * 12, "A1" * 12 + "B", "01 Ж 777", "IMEI 35-209900-176148-1", "O1A777BC", "01 KG 123 ABC",
+               "01 123 ABC", "10 123 ABC"),
     "person": ("Karimov Olim", "Олим Каримов", "Каримов Алим Рустамович", "Xo‘jayev Jo‘ra", "Ходжаев Джура",
                "Khodzhaev Dzhura", "Qodirov G‘ulom", "Кадыров Гулям", "Семёнов Пётр", "Mahmoud Ahmed",
                "Yo‘ldoshev Elyor", "Шукуров Чори", "Цой Виктор", "Urinov Murod", "Abdullayeva Nodira",
-               "Зелинский Евгений", "Şahin Cemal", "Toshpo‘latov Soxibjon", "Ali Ali-Zade"),
+               "Зелинский Евгений", "Şahin Cemal", "Toshpo‘latov Soxibjon", "Ali Ali-Zade",
+               "Olim Akmal o‘g‘li Karimov", "гражданин Таджикистана Сафаров Умед", "Asan uulu Bakyt",
+               "Ahmad Shah Noorzai", "Toshpolatov Ali"),
 }  # fmt: skip
 
 
@@ -70,11 +79,17 @@ def selectors() -> Iterator[Case]:
     for kind, texts in TYPED.items():
         for text in texts:
             typed = f"{text} 1985" if kind == "person" else text
-            case: Case = {"name": f"forms of {typed}", "is": kind, "typed": typed, "forms": []}
+            value = split_label(typed).value
+            case: Case = {"name": f"forms of {typed}", "is": kind, "typed": typed, "value": value, "forms": []}
             with suppress(UsageError):
-                case["forms"] = list(read_selector(typed).forms)
-            if kind == "person":
-                case |= {"sounds": [sounds(name) for name in re.findall("[a-z]+", fold(text))[:2]], "year": 1985}
+                reading = read_target(typed)
+                case |= {"forms": list(reading.needed), "more": list(reading.selector().forms[len(reading.needed) :])}
+                if kind == "person":
+                    case |= {"sounds": [rank_sounds(word) for word in reading.person.pairs[0]], "year": 1985}
+                elif kind == "phone":
+                    case["countries"] = [str(parse(one.value).country_code) for one in reading.compared]
+                else:
+                    case["plate"] = read_plate(typed)
             yield case
 
 

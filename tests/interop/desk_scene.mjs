@@ -42,8 +42,8 @@ function play(steps) {
 }
 
 const FORMS = {
-  phone: ({ typed }) => phoneForms(typed),
-  number: ({ typed }) => numberForms(typed),
+  phone: ({ value, countries }) => phoneForms(value, countries),
+  number: ({ value, plate }) => numberForms(plate ?? value),
   person: ({ sounds, year }) => personForms(sounds, year),
 };
 

@@ -1,20 +1,30 @@
-// The forms of selectors (SPEC.md 20.3). How a name sounds is given: SPEC.md does not define it.
+// The forms of selectors (SPEC.md 20.3). What SPEC.md leaves open is given: where a number is valid, which plate is
+// meant, and how a name sounds.
 
 const LATIN = Object.fromEntries([..."АВЕКМНОРСТУХ"].map((letter, at) => [letter, "ABEKMHOPCTYX"[at]]));
 
-export function phoneForms(typed) {
-  const digits = typed.replace(/\D/g, "");
-  const national = typed.includes("+") ? null : /^8?(\d{9})$/.exec(digits);
-  return [`1 phone +${national ? "998" + national[1] : digits.replace(/^(00|810)/, "")}`];
+const digitOf = (sign) => sign.codePointAt(0) % 16; // Latin, Arabic and Persian digits begin at a multiple of 16
+
+/** countries: the codes of those in which the number is valid, if it is written without one. */
+export function phoneForms(typed, countries) {
+  const digits = typed.replace("(0)", "").match(/\p{Nd}/gu).map(digitOf).join("");
+  if (typed.includes("+") || digits.length > 11) return [`1 phone +${digits.replace(/^(00|810)/, "")}`];
+  const national = /^8?(\d{9})$/.exec(digits);
+  const home = national && countries.includes("998") ? ["998" + national[1]] : [];
+  const lengths = { 7: 10, 993: 8 };
+  const abroad = countries.filter((code) => code !== "998").map((code) => code + digits.slice(-(lengths[code] ?? 9)));
+  return [...home, ...abroad].map((number) => `1 phone +${number}`);
 }
 
 export function numberForms(typed) {
   const signs = typed.replaceAll("№", "").normalize("NFKC").toUpperCase().match(/[\p{L}\p{N}]/gu) ?? [];
   const number = signs.map((sign) => LATIN[sign] ?? sign).join("");
-  return /^[0-9A-Z]{4,24}$/.test(number) && /\d/.test(number) ? [`1 number ${number}`] : [];
+  const kyrgyz = /^(0[1-9])(KG)?(\d{3}[A-Z]{2,3})$/.exec(number);
+  const twins = kyrgyz ? [kyrgyz[1] + (kyrgyz[2] ? "" : "KG") + kyrgyz[3]] : [];
+  return /^[0-9A-Z]{4,24}$/.test(number) && /\d/.test(number) ? [number, ...twins].map((one) => `1 number ${one}`) : [];
 }
 
-/** sounds: those of the first name that was typed and those of the second, the likeliest first. */
+/** sounds: those of the surname and those of the given name, the likeliest first. */
 export function personForms(sounds, year) {
   const [first, second] = sounds.map((all) => all.slice(0, 2));
   const pairs = first.flatMap((one) => second.map((other) => [one, other].sort()));

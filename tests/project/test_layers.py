@@ -28,6 +28,7 @@ LAYERS: dict[str, set[str]] = {  # the longest prefix that fits decides; the sta
     "ledger": BELOW_NODE,
     "ledger/storage/packed_table.py": BELOW_NODE | {"zstandard"},
     "ledger/storage/lmdb_store.py": BELOW_NODE | {"lmdb"},
+    "ledger/search/language/phone_numbers.py": BELOW_NODE | {"phonenumbers"},
     "node/engine": BELOW_NODE | {"node.engine"},
     "node": BELOW_NODE | {"node", "trio", "base58"},
     "node/app/tables/read_workbook.py": BELOW_NODE | {"node", "python_calamine"},

@@ -4,13 +4,29 @@ A phone becomes E.164, a plate upper-case Latin letters and digits: spaces, hyph
 letters that look like Latin ones become those. A match in free text is a guess: the search index stores it in addition
 to the words, so that a wrong one costs little. Dates, amounts, coordinates and document numbers are still excluded, by
 how their digits are grouped and by the words next to them.
+
+This file scans running text. A value that was typed by itself is read by `phone_numbers.py`, `plate_numbers.py` and
+`person_names.py`.
 """
 
 import re
+from collections.abc import Iterator
 from typing import Final
 
 from ledger.records.lookalikes import LOOKALIKES, compact_number
 from ledger.search.language.folding import Remembered
+from ledger.search.language.phone_numbers import (
+    NATIONAL_DIGITS,
+    ascii_digits,
+    countryless_key,
+    dialled_digits,
+    has_exit_code,
+    home_digits,
+    national_readings,
+    read_phone,
+    usual_phone,
+    valid_without_plus,
+)
 
 _GAPS: Final = str.maketrans(
     {  # what chats and word processors put in place of a space, a hyphen, or nothing
@@ -38,39 +54,21 @@ _PAPER: Final = re.compile(  # words before a number that is no phone
     r"|declaration|гтд|бюд|byud|imei|imsi|vin|№|\bno\.?|\bid)[\s:.#№-]*$",
     re.IGNORECASE,
 )
-_CALLED: Final = re.compile(r"тел|tel|phone|моб|mob", re.IGNORECASE)  # after these words, a number is a phone after all
+_CALLED: Final = re.compile(  # after these words, a number is a phone after all
+    r"\b(?:тел|tel|моб|mob)|phone", re.IGNORECASE
+)
 _LOOK_BACK: Final = 24  # characters
 _AMOUNT: Final = re.compile(  # words after a number that is no phone
     r"\s{0,2}(?:[$€%]|(?:so.{0,2}m|sum|сум|сўм|usd|uzs|долл|dollar|руб|тенге|тонн|tonna|kg|кг|gramm?|грамм?|g|г|dona|дона"
     r"|ta|та|шт)(?![^\W\d]))",
     re.IGNORECASE,
 )
-_OPERATORS: Final = re.compile(  # mobile operators and the regions' area codes in Uzbekistan
-    r"20|33|50|55|6[1-25-79]|7[0-9]|8[078]|9[0-57-9]"
-)
-_LENGTHS: Final = {  # a country's number with its code
-    "998": 12,
-    "996": 12,
-    "992": 12,
-    "993": 11,
-    "994": 12,
-    "995": 12,
-    "375": 12,
-    "380": 12,
-    "7": 11,
-    "93": 11,
-    "90": 12,
-    "86": 13,
-    "98": 12,
-    "92": 12,
-    "91": 12,
-}
-_CODE: Final = re.compile("998|996|992|993|994|995|375|380|93|90|86|98|92|91|7")
-_NATIONAL_DIGITS: Final = 9
+_DOTTED: Final = re.compile(r"\+\d{1,3}(?:\.\d{2,4}){3,5}(?!\d)")  # without the plus it may be an IP address
 _NATIONAL: Final = frozenset(  # 90 123 45 67, with any of the spaces left out, and 90 12 34 567
     {(9,), (2, 7), (5, 4), (7, 2), (2, 3, 4), (2, 5, 2), (5, 2, 2), (2, 3, 2, 2), (2, 2, 2, 3)}
 )
 _LONG: Final = frozenset({(11,), (1, 10), (1, 3, 7), (1, 3, 3, 4), (1, 3, 3, 2, 2), (1, 3, 2, 2, 3), (4, 3, 2, 2)})
+_WITHOUT_TRUNK: Final = frozenset({(3, 7), (3, 3, 4), (3, 3, 2, 2)})  # 701 234 56 78
 
 _PLATE: Final = re.compile(  # first those that begin with a digit: so each place is tried for half of them
     r"(?<!\w)(?:(?=\d)(?:"
@@ -112,7 +110,7 @@ def plain_gaps(text: str) -> str:
 
 def may_be_phone(form: str) -> bool:
     """Return True if a text may hold a phone. `form` is the text with every digit replaced by 1."""
-    return _RUN.search(form) is not None
+    return _RUN.search(form) is not None or ("+" in form and _DOTTED.search(form) is not None)
 
 
 def may_be_plate(form: str) -> bool:
@@ -133,10 +131,30 @@ _LATIN: Final = Remembered(_word_to_latin, _LATIN_MAX)
 
 
 def phones(text: str) -> list[str]:
-    """Return the phone numbers in a text, in E.164 form and in the order of the text."""
-    unique_phones: dict[str, None] = {}
+    """Return the phone numbers in a text, in E.164 form and in the order of the text.
+
+    A number that is dialled like this in Uzbekistan is Uzbek. Any other national number is returned once for each
+    country in which it is valid.
+    """
+    return list(dict.fromkeys(phone for _, readings in _scan_phones(text) for phone in readings))
+
+
+def phone_index_keys(text: str) -> list[str]:
+    """Return the keys under which the phones in a text are indexed; see `phone_search_keys`."""
+    keys = []
+    for digits, readings in _scan_phones(text):
+        keys += [phone[1:] for phone in readings]
+        if len(digits) == NATIONAL_DIGITS:
+            keys.append(countryless_key(digits))
+    return keys
+
+
+def _scan_phones(text: str) -> Iterator[tuple[str, tuple[str, ...]]]:
+    """Yield the digits of each phone in a text, with its readings."""
+    if "+" in text:
+        text = _DOTTED.sub(lambda dotted: dotted[0].replace(".", " "), text)
     for run in _RUN.finditer(text):
-        groups: list[str] = _GROUP.findall(run[0])
+        groups: list[str] = _GROUP.findall(ascii_digits(run[0]))
         preceding_text = text[max(0, run.start() - _LOOK_BACK) : run.start()]
         if _PAPER.search(preceding_text) and not _CALLED.search(preceding_text):
             continue
@@ -148,66 +166,65 @@ def phones(text: str) -> list[str]:
             groups.pop(0)
         if groups and _CUT_AFTER.match(text, run.end()):
             groups.pop()
-        unique_phones.update(dict.fromkeys(_find_phones_in_run(groups)))
-    return list(unique_phones)
+        yield from _find_phones_in_run(groups, preceding_text)
 
 
-def _find_phones_in_run(groups: list[str]) -> list[str]:
-    """Return the phones in adjacent groups of digits, taking the longest at each position."""
-    run_phones = []
-    index = 0
-    while index < len(groups):
-        size = min(_GROUPS_MAX, len(groups) - index)
-        while size and (phone := _parse_phone_groups(groups[index : index + size])) is None:
-            size -= 1
-        if size:
-            run_phones.append(phone)
-        index += max(size, 1)
-    return [phone for phone in run_phones if phone is not None]
+def _find_phones_in_run(groups: list[str], preceding_text: str) -> Iterator[tuple[str, tuple[str, ...]]]:
+    """Yield the phones in adjacent groups of digits, taking the longest at each position.
 
-
-def _parse_phone_groups(groups: list[str]) -> str | None:
-    """Return the groups of digits as an E.164 number, or None unless its country or its grouping shows a phone."""
-    digits = "".join(groups)
-    if not _NATIONAL_DIGITS <= len(digits) <= 18 or "+" in digits[1:]:
-        return None
-    if digits[0] in "+0" or (digits.startswith("810") and len(digits) > 12):
-        return _to_e164(digits)
-    shape = tuple(map(len, groups))
-    if set(shape) == {3}:  # an amount: 901 234 567
-        return None
-    if len(digits) == _NATIONAL_DIGITS:
-        is_taxpayer_number = shape == (9,) and digits.startswith("20")  # companies' taxpayer numbers begin like this
-        return None if shape not in _NATIONAL or is_taxpayer_number else _to_e164(digits)
-    if len(digits) == 11 and digits[:2] in ("89", "79", "77") and shape not in _LONG:
-        return None
-    return _to_e164(digits)
-
-
-def _to_e164(digits: str) -> str | None:
-    """Convert digits, perhaps after a plus, to E.164. Return None if they are not a phone.
-
-    They may be an international number, or one as it is dialled in Uzbekistan, Russia or Kazakhstan.
+    What follows a country code is never read as a national number, which would be a stranger's.
     """
-    has_prefix = digits.startswith("+")
-    digits = digits.removeprefix("+")
-    if not has_prefix and digits.startswith("00"):
-        digits, has_prefix = digits[2:], True
-    elif not has_prefix and digits.startswith("810") and len(digits) > 12:
-        digits, has_prefix = digits[3:], True
-    if has_prefix:
-        code = _CODE.match(digits)
-        has_right_length = len(digits) == _LENGTHS[code[0]] if code else 10 <= len(digits) <= 15 and digits[0] != "0"
-        return "+" + digits if has_right_length else None
-    if len(digits) == _NATIONAL_DIGITS and _OPERATORS.match(digits):
-        return "+998" + digits
-    if len(digits) == 12 and digits.startswith(("992", "996", "998")):
-        return "+" + digits if digits[2] != "8" or _OPERATORS.match(digits, 3) else None
-    if len(digits) == 10 and digits[0] == "8" and _OPERATORS.match(digits, 1):
-        return "+998" + digits[1:]
-    if len(digits) == 11 and digits[:2] in ("89", "79", "77"):  # Russia and Kazakhstan, as dialled there or without +
-        return "+7" + digits[1:]
-    return None
+    index, is_after_code = 0, False
+    while index < len(groups):
+        is_international = groups[index][0] == "+"
+        sizes = range(min(_GROUPS_MAX, len(groups) - index), 0, -1) if is_international or not is_after_code else ()
+        for size in sizes:
+            if readings := _parse_phone_groups(groups[index : index + size], "" if index else preceding_text):
+                yield "".join(groups[index : index + size]), readings
+                index, is_after_code = index + size, False
+                break
+        else:
+            is_after_code = is_after_code or (is_international and len(groups[index]) <= 4)
+            index += 1
+
+
+def _parse_phone_groups(groups: list[str], preceding_text: str) -> tuple[str, ...]:
+    """Return the readings of these groups of digits; none unless a country code or the grouping shows a phone."""
+    digits = "".join(groups)
+    if not NATIONAL_DIGITS <= len(digits) <= 18 or "+" in digits[1:]:
+        return ()
+    if has_exit_code(digits) or _is_usual_grouping(digits, tuple(map(len, groups))):
+        return (phone,) if (phone := usual_phone(digits)) else ()
+    return _judge_unusual_groups(digits, tuple(map(len, groups)), preceding_text)
+
+
+def _is_usual_grouping(digits: str, shape: tuple[int, ...]) -> bool:
+    """Return True if these digits, in groups of these lengths, are a phone as it is commonly written here."""
+    if set(shape) == {3}:  # an amount: 901 234 567
+        return False
+    if len(digits) == NATIONAL_DIGITS:
+        is_taxpayer_number = shape == (9,) and digits.startswith("20")  # companies' taxpayer numbers begin like this
+        return shape in _NATIONAL and not is_taxpayer_number and home_digits(digits) is not None
+    if len(digits) == 11:
+        return digits[:2] in ("89", "87", "79", "77") and shape in _LONG
+    if len(digits) == 12:
+        return digits.startswith(("992", "996")) or (digits.startswith("998") and home_digits(digits[3:]) is not None)
+    return home_digits(digits) is not None
+
+
+def _judge_unusual_groups(digits: str, shape: tuple[int, ...], preceding_text: str) -> tuple[str, ...]:
+    """Return the valid mobile numbers that these digits are, if their grouping or a word before them suggests one."""
+    if len(digits) > 13:
+        return ()
+    is_called = _CALLED.search(preceding_text) is not None
+    has_trunk_prefix = (digits[0] == "0" and shape[0] > 2 and len(digits) > 9) or (digits[0] == "8" and shape[0] == 1)
+    is_national = has_trunk_prefix or shape in _WITHOUT_TRUNK or (is_called and len(digits) > NATIONAL_DIGITS)
+    if is_national and (readings := national_readings(digits, mobile_only=not is_called and shape not in _LONG)):
+        return readings
+    is_amount = shape[0] <= 3 and set(shape[1:]) == {3} and not digits.startswith(("992", "996"))
+    has_known_code = len(digits) > 10 and not is_amount and usual_phone(digits) == "+" + digits
+    phone = valid_without_plus(digits, mobile_only=True) if has_known_code or is_called else None
+    return (phone,) if phone else ()
 
 
 def plates(text: str) -> list[str]:
@@ -246,28 +263,22 @@ def phone_key(text: str) -> str | None:
 
     Digits whose country is not recognised are returned after a plus.
     """
-    digits = re.sub(r"\D", "", text)
-    if not _DIGITS_MIN < len(digits) <= 15 or re.search(r"[^\W\d]", text):
-        return None
-    return phone_written(text) or "+" + digits
+    if (phone := phone_written(text)) is not None:
+        return phone
+    digits = ascii_digits(re.sub(r"\D", "", text))
+    return "+" + digits if _DIGITS_MIN < len(digits) <= 15 and not re.search(r"[^\W\d]", text) else None
 
 
 def phone_written(text: str) -> str | None:
     """Convert a text that holds only a phone to E.164. Return None if it is no phone, or its country is uncertain.
 
-    >>> phone_written("8 495 123-45-67"), phone_written("84951234567")  # the second may be in Vietnam, too
+    >>> phone_written("8 495 123-45-67"), phone_written("070 123 4567")  # the second is Afghan or Kyrgyz
     ('+74951234567', None)
     """
-    groups = re.findall(r"\d+", text)
-    digits = "".join(groups)
-    if not _DIGITS_MIN < len(digits) <= 18 or re.search(r"[^\W\d]", text):
-        return None
-    if plain_gaps(text).lstrip(" (").startswith("+"):
-        is_uzbek = digits.startswith("998")  # Uzbek numbers have one length; for other countries not all are known
-        return _to_e164("+" + digits) or (None if is_uzbek or len(digits) > 15 else "+" + digits)
-    if groups[0] == "8" and len(digits) == 11:  # as dialled in Russia and Kazakhstan
-        return "+7" + digits[1:]
-    return _to_e164(digits) or (_to_e164("+" + digits) if _CODE.match(digits) else None)
+    if (usual := usual_phone(dialled_digits(text))) is not None:
+        return usual
+    readings, is_certain = read_phone(text)
+    return readings[0] if is_certain else None
 
 
 def plate_key(text: str) -> str | None:

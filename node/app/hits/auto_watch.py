@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 from keys.errors import HamkorError, UsageError
-from ledger.hits.forms import extract_selectors
+from ledger.hits.record_targets import read_record
 from node.api.calls.hits import DesksRequest
 from node.api.request import send
 from node.app.core.interaction import can_ask
@@ -48,7 +48,7 @@ def keep_record_targets(session: Session, node: Node, type_name: str, records: S
     selector_texts: list[str] = []
     for record in records:
         is_wanted = is_explicit or (can_ask() and never_plain(record.fields) != "RED")
-        if is_wanted and (selectors := extract_selectors(type_name, record.fields)):
+        if is_wanted and (selectors := read_record(type_name, record.fields).selectors):
             targets_by_readers[record.readers] += pack_targets(selectors, mode, "", callback_phone(session), record.id)
             selector_texts += [selector.text for selector in selectors]
     if not selector_texts:

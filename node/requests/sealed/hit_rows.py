@@ -8,7 +8,7 @@ from typing import Final, cast
 from keys.errors import UsageError
 from keys.signing import PublicKey
 from ledger.hits.clerk import DeskWorker
-from ledger.hits.forms import read_selector
+from ledger.hits.forms import forms_of, list_compared
 from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.standing import TargetStatus, get_target_status, list_target_statuses
 from node.api.arguments import Request, ids_in
@@ -70,9 +70,7 @@ def _last_activity_ms(standing: TargetStatus) -> int:
 
 def _filter_by_words(targets: Iterable[TargetStatus], words: str) -> list[TargetStatus]:
     """Return the targets for which `words` is a selector, the telephone words of an asker, or the start of an id."""
-    forms, phone_words, id_prefix = set[str](), b"", words.lower() if len(words) >= _ID_DIGITS_MIN else "-"
-    with suppress(UsageError):
-        forms = set(read_selector(words).forms)
+    forms, phone_words, id_prefix = forms_of(words), b"", words.lower() if len(words) >= _ID_DIGITS_MIN else "-"
     with suppress(UsageError):
         phone_words = from_words(words)
     return [
@@ -138,9 +136,8 @@ def _describe_selector(selector: Selector) -> str:
 
     If its forms do not follow from that text, add them, since they are what is compared.
     """
-    with suppress(UsageError):
-        if read_selector(selector.text).forms == selector.forms:
-            return selector.text
+    if list_compared(selector) is not None:
+        return selector.text
     return f"{selector.text} [{'; '.join(selector.forms)}]"
 
 

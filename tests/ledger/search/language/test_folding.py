@@ -11,7 +11,7 @@ from ledger.search.language import folding, gazetteer
 from ledger.search.language.folding import Remembered, coarse, fold, words_of
 from ledger.search.language.fragments import fragment_tokens, initial_tokens
 from ledger.search.language.gazetteer import concept_token, concepts, region_codes, region_of
-from ledger.search.language.selectors import numbers, phone_key, phones, plate_key, plates
+from ledger.search.language.selectors import numbers, phone_index_keys, phone_key, phones, plate_key, plates
 from ledger.search.language.sounds import respellings, sounds
 
 LATIN = {
@@ -81,7 +81,7 @@ def test_text_is_found_by_what_it_names(text: str) -> None:
     for one in (re.sub("[0-9]", "2", text), text):
         exact, rough = index_words([SearchText([one])])[0]
     tokens = {concept_token(concept) for concept in concepts(words)}
-    tokens |= {f"zqt{phone[1:]}" for phone in phones(text)} | {f"zqp{plate.lower()}" for plate in plates(text)}
+    tokens |= {f"zqt{key}" for key in phone_index_keys(text)} | {f"zqp{plate.lower()}" for plate in plates(text)}
     tokens |= {f"zqn{number.lower()}" for number in numbers(text)}
     assert set(exact.removeprefix(fold(text)).split()) == tokens
     keys = {key for word in words if word.isalpha() for key in sounds(word) if key != word or len(word) <= 5}

@@ -7,7 +7,17 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ledger.search.language.folding import coarse, fold
-from ledger.search.language.selectors import may_be_phone, may_be_plate, phone_key, phones, plate_key, plates
+from ledger.search.language.labels import drop_labels
+from ledger.search.language.phone_numbers import phone_search_keys
+from ledger.search.language.selectors import (
+    may_be_phone,
+    may_be_plate,
+    phone_index_keys,
+    phone_key,
+    phones,
+    plate_key,
+    plates,
+)
 
 
 @pytest.mark.parametrize(
@@ -187,3 +197,55 @@ def test_times_amounts_and_words_are_not_looked_through(text: str) -> None:
 def test_phone_that_is_found_is_the_phone_that_is_meant(number: int, operator: str) -> None:
     text = f"{operator} {number % 1000:03} {number // 1000 % 100:02} {number // 100000 % 100:02}"
     assert phones(text) == [phone_key(text)]
+
+
+@pytest.mark.parametrize(
+    ("text", "found"),
+    [
+        ("8 701 234 56 78", ["+77012345678"]),
+        ("87012345678", ["+77012345678"]),
+        ("701 234 56 78", ["+77012345678"]),
+        ("+93 (0) 70 123 4567", ["+93701234567"]),
+        ("+۹۳۷۰۱۲۳۴۵۶۷", ["+93701234567"]),
+        ("+998.90.123.45.67", ["+998901234567"]),
+        ("992 935 551 234", ["+992935551234"]),
+        ("8 65 123456", ["+99365123456"]),
+        ("+44 (0) 7400 123456", ["+447400123456"]),
+        ("070 123 4567", ["+93701234567", "+996701234567"]),
+        ("+93 00 70 123 4567", []),
+        ("90.123.45.67", []),
+        ("03 12 2026 14", []),
+    ],
+)
+def test_a_neighbours_phone_in_a_text_is_never_an_uzbek_strangers(text: str, found: list[str]) -> None:
+    assert phones(f"Водитель звонил на {text} дважды") == found
+
+
+@pytest.mark.parametrize(
+    ("written", "sought", "is_found"),
+    [
+        ("93 555 12 34", "+992935551234", True),
+        ("+992935551234", "93 555 12 34", True),
+        ("0555 123 456", "+996555123456", True),
+        ("+93701234567", "tel:0701234567", True),
+        ("+998935551234", "+992935551234", False),
+        ("+93 (0) 70 123 4567", "+998701234567", False),
+    ],
+)
+def test_a_national_number_is_searched_in_each_country(written: str, sought: str, is_found: bool) -> None:
+    assert bool({*phone_index_keys(written)} & {*phone_search_keys(sought)}) == is_found
+
+
+@pytest.mark.parametrize(
+    ("query", "rest"),
+    [
+        ("IMEI 352099001761481", "352099001761481"),
+        ("geroin tel:+998 90 123 45 67", "geroin +998 90 123 45 67"),
+        ("ФИО:Каримов Олим", "Каримов Олим"),
+        ("паспорт серии AA 1234567", "AA 1234567"),
+        ("телефон 2 паспорт", "телефон 2 паспорт"),
+        ("IMEI", "IMEI"),
+    ],
+)
+def test_a_label_is_not_searched_for(query: str, rest: str) -> None:
+    assert drop_labels([(word, False) for word in query.split()]) == [(word, False) for word in rest.split()]

@@ -1,0 +1,53 @@
+"""Finds the plates, phones, numbers and persons in a record that its desk should keep (SPEC.md 20.3)."""
+
+from collections.abc import Iterator, Mapping
+from typing import Final, NamedTuple
+
+from keys.errors import UsageError
+from ledger.hits.forms import find_numbers, read_selectors, unique_selectors
+from protocol.codec import Value
+from protocol.hit import Selector
+
+_NUMBER_FIELDS: Final = ("plate", "vehicles", "vin", "msisdn", "phones", "imei", "imsi")
+_PHRASE_FIELDS: Final = ("persons", "suspects", "targets")  # typed freely: "white Nexia 01A777BC"
+
+
+class RecordSelectors(NamedTuple):
+    """The selectors of a record, and the values of the same fields that are no target, such as a bare surname."""
+
+    selectors: list[Selector]
+    unread: list[str]
+
+
+def read_record(type_name: str, fields: Mapping[str, Value]) -> RecordSelectors:
+    """Read those fields of a record that are meant for plates, phones, numbers and persons.
+
+    Free text is ignored, because it may name a source. Witnesses and victims yield no selectors.
+    """
+    selectors, unread = list[Selector](), list[str]()
+    if type_name != "person" or fields.get("role") not in ("witness", "victim"):
+        for text in _list_values(type_name, fields):
+            try:
+                found = read_selectors(text)
+            except UsageError:
+                found = find_numbers(text)
+            selectors += found
+            unread += [] if found else [text]
+    return RecordSelectors(unique_selectors(selectors), unread)
+
+
+def _list_values(type_name: str, fields: Mapping[str, Value]) -> Iterator[str]:
+    for name in (*_NUMBER_FIELDS, *(("number",) if type_name == "document" else ())):
+        yield from _list_texts(fields.get(name))
+    birth_year = "".join(_list_texts(fields.get("date_of_birth")))[:4]
+    for person_name in (*_list_texts(fields.get("names")), *_list_texts(fields.get("aliases"))):
+        yield person_name if birth_year in person_name else f"{person_name} {birth_year}"
+    for name in _PHRASE_FIELDS:
+        yield from _list_texts(fields.get(name))
+
+
+def _list_texts(field_value: Value) -> list[str]:
+    """Return the strings in a field's value, which may be a list. A map stands for its "name"."""
+    elements = field_value if isinstance(field_value, list) else [field_value]
+    candidates = (element.get("name") if isinstance(element, dict) else element for element in elements)
+    return [text for text in candidates if isinstance(text, str)]

@@ -1,0 +1,272 @@
+"""Reads who a text names: the surname, the given name and the year of birth, in whatever order they are written.
+
+    гр. Таджикистана Олим Акмалович Каримов, 2.3.1985 г.р.      Каримов + Олим, 1985
+    Asan uulu Bakyt                                             Asan uulu + Bakyt
+    Ahmad Shah Noorzai                                          Noorzai + Ahmad, also spelled Noorzai + AhmadShah
+
+Titles, countries, initials and the father's name are left out. Where it is unclear which of the remaining words are
+meant, each plausible pair is returned. Two texts may name one person if their `name_keys` have one in common.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import product
+from typing import Final, Literal, NamedTuple
+from unicodedata import normalize
+
+from ledger.search.language import name_words
+from ledger.search.language.folding import fold
+from ledger.search.language.labels import split_label
+from ledger.search.language.name_words import is_given_name, is_surname
+from ledger.search.language.sounds import respellings, sounds
+
+_YEAR: Final = re.compile(r"(?<!\d)(?:19|20)\d\d(?!\d)")
+_APOSTROPHE: Final = "['`´‘’ʻʼʽ]"
+_TOKEN: Final = re.compile(rf"(?i:[sd]/o\b)|(?:[^\W_]|[\u0300-\u036f]|(?<=\w){_APOSTROPHE})+|[();]")
+_O_WITH_MARK: Final = re.compile(rf"o{_APOSTROPHE}|ў", re.IGNORECASE)
+_INITIAL: Final = re.compile(r".|y[aoue]|[^aeiouy]{2}|dzh")
+_PERSIAN_SPELLING: Final = re.compile("oo|^moh.m|hoss")
+_ARTICLE: Final = re.compile(r"^abd[ueo]l(?=[^aeiouyl])")  # Abdulrahman is pronounced, and often written, Abdurahman
+_RUSSIAN_G: Final = re.compile("(?<=ibra)g|^g(?=asan|use[iy]n|amid|abib)")  # Ибрагимов is Ibrohimov
+_TEXT_CHARS_MAX: Final = 400
+_LETTERS_MAX: Final = 40
+_UNMARKED_WORDS_MAX: Final = 4  # more words than this, without a surname among them, are a sentence
+
+
+@dataclass(frozen=True, slots=True)
+class NameWord:
+    """One part of a name, as it was typed and folded. `stem` is its first word, if it was joined from two."""
+
+    typed: str
+    folded: str
+    role: Literal["name", "father", "patronymic"] = "name"
+    stem: "NameWord | None" = None
+
+
+class NamePair(NamedTuple):
+    """The two words by which a person is compared."""
+
+    surname: NameWord
+    given: NameWord
+
+
+class PersonName(NamedTuple):
+    """What a text says about who somebody is.
+
+    `pairs` has the plausible readings, the likeliest first, and is empty unless the text has two names. `variants` are
+    other ways in which the same names are written. `year` is "" unless the text has exactly one year.
+    """
+
+    pairs: tuple[NamePair, ...] = ()
+    variants: tuple[NamePair, ...] = ()
+    year: str = ""
+    has_initials: bool = False
+
+
+def read_person(text: str) -> PersonName:
+    """Read a text that names one person. Cost: about 0.1 ms."""
+    if len(text) > _TEXT_CHARS_MAX:
+        return PersonName()
+    text = split_label(normalize("NFKC", text.replace("´", "'").replace("№", " "))).value
+    years = _YEAR.findall(text)
+    runs, has_initials = _split_into_runs(_TOKEN.findall(text))
+    pairs, variants = list[NamePair](), list[NamePair]()
+    for run in _select_runs([_join_parts(run) for run in runs]):
+        run_pairs, run_variants = _pair_up(run)
+        pairs += run_pairs
+        variants += [*run_variants, *(variant for pair in run_pairs for variant in _respell(pair, run))]
+    year = years[0] if len(years) == 1 else ""
+    return PersonName(tuple(dict.fromkeys(pairs)), tuple(dict.fromkeys(variants)), year, has_initials)
+
+
+def name_keys(text: str) -> frozenset[str]:
+    """Return the keys by which the name in a text is compared, without its year; none unless it has two names.
+
+    >>> sorted(name_keys("Алим Акмалович Каримов") & name_keys("KARIMOV Olim"))
+    ['alim karimau']
+    """
+    person = read_person(text)
+    return frozenset(key for pair in (*person.pairs, *person.variants) for key in pair_keys(pair))
+
+
+def pair_keys(pair: NamePair, *, all_sounds: bool = False) -> list[str]:
+    """Return up to four keys: each of the two likeliest sounds of one name with each of the other's, in sorted order.
+
+    With `all_sounds`, the keys for the less likely sounds follow.
+    """
+    surname_sounds, given_sounds = map(rank_sounds, pair)
+    combined = [*product(surname_sounds[:2], given_sounds[:2])]
+    if all_sounds:
+        combined += product(surname_sounds, given_sounds)
+    return list(dict.fromkeys(" ".join(sorted(both)) for both in combined))
+
+
+def rank_sounds(word: NameWord) -> list[str]:
+    """Return the sounds of a word, the likeliest first.
+
+    Folding loses which o was an o‘, and whether an s was a ş. The typed word still shows it, and decides the second.
+    """
+    all_sounds = sounds(word.folded)
+    if _PERSIAN_SPELLING.search(word.folded):
+        return list(dict.fromkeys((all_sounds[0], all_sounds[-1], *all_sounds)))
+    spellings = [fold(_O_WITH_MARK.sub("u", word.typed)), *respellings(word.typed)] if word.stem is None else []
+    spellings.append(_RUSSIAN_G.sub("h", word.folded))
+    as_pronounced = [sounds(spelling[:_LETTERS_MAX])[0] for spelling in spellings if spelling.isalpha()]
+    return list(dict.fromkeys((all_sounds[0], *as_pronounced, *all_sounds)))
+
+
+# -- from a text to the words of a name ---------------------------------------------------------------
+
+
+def _split_into_runs(tokens: Sequence[str]) -> tuple[list[list[NameWord]], bool]:
+    """Return the runs of adjacent words that may be names, and whether the text has initials."""
+    folded = [fold(token) for token in tokens]
+    runs: list[list[NameWord]] = [[]]
+    has_initials = False
+    for index, (token, word) in enumerate(zip(tokens, folded, strict=True)):
+        before, after = folded[index - 1] if index else "", "".join(folded[index + 1 : index + 2])
+        if word in ("s/o", "d/o") or (word in name_words.CHILD_OF and runs[-1] and after):
+            runs[-1].append(NameWord(token, "bin"))
+        elif word == "of" and before in name_words.CHILD_OF:
+            continue
+        elif _is_other_word(word, before, after):
+            runs.append([])
+        elif len(token) == 1 or _INITIAL.fullmatch(word):
+            has_initials = has_initials or token[0].isupper()
+        else:
+            runs[-1].append(NameWord(token, word[:_LETTERS_MAX]))
+    return [run for run in runs if run], has_initials
+
+
+def _is_other_word(word: str, before: str, after: str) -> bool:
+    """Return True if a folded word, between these two, is certainly not part of a name."""
+    return (
+        not (word.isalpha() and word.isascii())
+        or word in name_words.FILLERS
+        or not name_words.BEFORE_OTHER_WORD.isdisjoint((word, before))
+        or not name_words.AFTER_OTHER_WORD.isdisjoint((word, after))
+        or name_words.COUNTRY.fullmatch(word) is not None
+        or (before.isdigit() and name_words.MONTH.fullmatch(word) is not None)
+        or (after.isdigit() and len(after) <= 2 and name_words.MONTH.fullmatch(word) is not None and word != "jan")
+    )
+
+
+def _join_parts(run: Sequence[NameWord]) -> list[NameWord]:
+    """Join the words that are one name, as in Abdul Aziz and Ali-Zade, and mark those that name the father."""
+    words: list[NameWord] = []
+    for word in run:
+        last = words[-1] if words else None
+        if last and word.folded in name_words.SON | name_words.DAUGHTER:
+            words[-1] = _name_father(last, f"{last.typed} {word.typed}", is_son=word.folded in name_words.SON)
+        elif last and len(run) > 2 and last.folded in name_words.SERVANT_OF:
+            prefix = "abdul" if word.folded[0] in "aeiou" else "abdu"
+            words[-1] = NameWord(f"{last.typed} {word.typed}", prefix + word.folded, stem=last)
+        elif last and len(run) > 2 and word.folded in name_words.NAME_ENDINGS:
+            words[-1] = NameWord(f"{last.typed}-{word.typed}", last.folded + word.folded, stem=last)
+        elif joined := name_words.JOINED_FATHER.fullmatch(word.typed):
+            father = _name_father(NameWord(joined[1], fold(joined[1])), word.typed, is_son=bool(joined["son"]))
+            words.append(replace(father, stem=word))
+        else:
+            words.append(replace(word, role="patronymic") if name_words.PATRONYMIC.fullmatch(word.folded) else word)
+    marked = [
+        replace(word, role="father") if index and words[index - 1].folded == "bin" else word
+        for index, word in enumerate(words)
+    ]
+    return [word for word in marked if word.folded != "bin"]
+
+
+def _name_father(father: NameWord, typed: str, *, is_son: bool) -> NameWord:
+    """Return "son of" or "daughter of" the father as one word, the same in all the Turkic languages."""
+    return NameWord(typed, father.folded + ("uulu" if is_son else "kyzy"), "father", father)
+
+
+def _select_runs(runs: Sequence[list[NameWord]]) -> list[list[NameWord]]:
+    """Return the runs that may each be the whole name. Single words are one name only if no run is longer."""
+    long_runs = [run for run in runs if len(run) > 1]
+    if not long_runs:
+        words = [word for run in runs for word in run]
+        return [words] if any(len(word.folded) > 3 for word in words) else []  # AB 1985 AH is a plate
+    return [
+        run for run in long_runs if any(is_surname(word.folded) or word.role != "name" for word in run)
+    ] or long_runs
+
+
+# -- from the words to surname and given name ---------------------------------------------------------
+
+
+def _pair_up(run: Sequence[NameWord]) -> tuple[list[NamePair], list[NamePair]]:
+    """Return the plausible pairs in a run, and the unlikely ones that are worth trying too."""
+    names = _drop_non_names([word for word in run if word.role == "name"])
+    if len(names) < 2:
+        return _pair_with_father(run, names[0]) if names else [], []
+    if len(names) == 2:
+        first, second = names
+        is_given_first = not is_surname(first.folded) and (
+            is_surname(second.folded) or (is_given_name(first.folded) and not is_given_name(second.folded))
+        )
+        return [NamePair(second, first) if is_given_first else NamePair(first, second)], []
+    surnames = [index for index, word in enumerate(names) if is_surname(word.folded)]
+    if 0 < len(surnames) < len(names):
+        return [NamePair(names[at], given) for at in surnames for given in _find_given_names(names, at, surnames)], []
+    return _pair_without_endings(names) if len(names) <= _UNMARKED_WORDS_MAX else ([], [])
+
+
+def _drop_non_names(words: list[NameWord]) -> list[NameWord]:
+    """Leave out a leading title, and lower-case words among capitalised ones, as long as two names remain."""
+    capitalised = [word for word in words if not word.typed.islower() or is_surname(word.folded)]
+    words = capitalised if len(capitalised) >= 2 and any(not word.typed.islower() for word in capitalised) else words
+    return words[1:] if len(words) > 2 and words[0].folded in name_words.TITLES else words
+
+
+def _pair_with_father(run: Sequence[NameWord], name: NameWord) -> list[NamePair]:
+    """Return the pair for somebody whose surname is the father's name, or looks like a patronymic; or none."""
+    if fathers := [word for word in run if word.role == "father"]:
+        return [NamePair(fathers[0], name)]
+    patronymics = [word for word in run if word.role == "patronymic"]
+    position = run.index(name)
+    if len(patronymics) > 1 and position + 1 < len(run):  # the real one follows the given name
+        return [NamePair(word, name) for word in patronymics if word is not run[position + 1]][:1]
+    for word in patronymics:
+        father = name_words.PATRONYMIC.sub(r"\1\2", word.folded)
+        if not is_given_name(father) and not is_surname(name.folded):
+            return [NamePair(word, name)]
+    return []
+
+
+def _find_given_names(names: Sequence[NameWord], surname_at: int, surnames: Sequence[int]) -> list[NameWord]:
+    """Return the words that may be the given name that goes with the surname at this position."""
+    before = [word for index, word in enumerate(names[:surname_at]) if index not in surnames]
+    after = [word for index, word in enumerate(names) if index > surname_at and index not in surnames]
+    if not before or (after and surnames[0] == 0):
+        return after[:1]
+    if not after:  # an unknown first word may be a title
+        is_doubtful = not is_given_name(before[0].folded) and before[-1].folded not in name_words.SECOND_HALVES
+        return [before[0], before[-1]] if is_doubtful else before[:1]
+    neighbours = [after[0], before[-1]]
+    return [word for word in neighbours if is_given_name(word.folded)] or neighbours
+
+
+def _pair_without_endings(names: Sequence[NameWord]) -> tuple[list[NamePair], list[NamePair]]:
+    """Pair up three or four words of which none looks like a surname. It is then the first or the last."""
+    surname_first, surname_last = NamePair(names[0], names[1]), NamePair(names[-1], names[0])
+    is_given = [is_given_name(word.folded) for word in names]
+    if all(is_given[:-1]) and not is_given[-1]:
+        return [surname_last], []
+    if not is_given[0] and all(is_given[1:]):
+        return [surname_first], [] if names[-1].folded in name_words.SECOND_HALVES else [surname_last]
+    return [surname_last if names[1].folded in name_words.SECOND_HALVES else surname_first, surname_last], []
+
+
+def _respell(pair: NamePair, run: Sequence[NameWord]) -> Iterator[NamePair]:
+    """Yield the other ways in which the names of a pair are written: joined to the next word, or without an ending."""
+    surname, given = pair
+    for following in run[run.index(given) + 1 :][:1]:
+        is_half = given.folded in name_words.FIRST_HALVES or following.folded in name_words.SECOND_HALVES
+        if is_half and following.role == "name" and following != surname:
+            yield NamePair(surname, NameWord(given.typed + following.typed.lower(), given.folded + following.folded))
+    if surname.stem is not None and (run[0] == given or surname.stem.typed == surname.typed):
+        yield NamePair(surname.stem, given)
+    if _ARTICLE.match(given.folded):
+        spelling = _ARTICLE.sub("abdu", given.folded)
+        yield NamePair(surname, NameWord(spelling.title(), spelling))

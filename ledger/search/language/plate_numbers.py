@@ -1,0 +1,61 @@
+"""Reads a plate that was typed by itself: after a label, with O for 0, with or without its country's letters."""
+
+import re
+from itertools import combinations
+from typing import Final
+
+from ledger.records.lookalikes import compact_number
+from ledger.search.language.labels import split_label
+from ledger.search.language.selectors import plates
+
+_COUNTRY: Final = "UZB?|KZ|KAZ|KGZ?|TJK?|TM|TKM|RUS?|AFG?"
+_WITH_COUNTRY: Final = (re.compile(rf"(?:{_COUNTRY})(.+)"), re.compile(r"(.+?)(?:" + _COUNTRY + ")"))
+_KYRGYZ: Final = re.compile(r"(0[1-9])(KG)?(\d{3}[A-Z]{2,3})")  # its regions are 01 to 09
+_LENGTH_MIN, _LENGTH_MAX = 6, 13  # letters and digits, with those of a country
+
+
+def read_plate(text: str) -> str | None:
+    """Return the plate of a known shape that the whole text means, or None.
+
+    >>> read_plate("гос. номер O1 A 777 BC uz")
+    '01A777BC'
+    """
+    key = compact_number(split_label(text).value)
+    if not _LENGTH_MIN <= len(key) <= _LENGTH_MAX or not key.isascii() or key.isdigit():
+        return None
+    candidates = [key, *(match[1] for pattern in _WITH_COUNTRY if (match := pattern.fullmatch(key)))]
+    exact = next(filter(_is_plate, candidates), None)
+    return exact or next(filter(None, map(_replace_letter_o, candidates)), None)
+
+
+def plate_readings(text: str) -> list[str]:
+    """Return the plates that a text may mean, the likeliest first; [] if it has no known shape.
+
+    These are good for searching and comparing, but only `read_plate` is certain enough to be signed. A Kyrgyz plate
+    without its letters KG looks like that of an Uzbek company, and a zero may have been typed for the letter O.
+    """
+    plate, key = read_plate(text), compact_number(split_label(text).value)
+    if kyrgyz := _KYRGYZ.fullmatch(plate or key):
+        with_letters, without = f"{kyrgyz[1]}KG{kyrgyz[3]}", kyrgyz[1] + kyrgyz[3]
+        return [without, with_letters] if plate == without else [with_letters, without]
+    if plate is not None:
+        return [plate]
+    zeros = [index for index, sign in enumerate(key) if sign == "0"] if len(key) <= _LENGTH_MAX else []
+    return [] if key.isdigit() else list(filter(_is_plate, (f"{key[:at]}O{key[at + 1 :]}" for at in zeros)))
+
+
+def _is_plate(key: str) -> bool:
+    return plates(key) == [key]
+
+
+def _replace_letter_o(key: str) -> str | None:
+    """Return the one plate that results from reading as few letters O as possible as zeros, or None."""
+    positions = [index for index, sign in enumerate(key) if sign == "O"] if re.search(r"\d", key) else []
+    for count in range(1, min(len(positions), 5) + 1):
+        spellings = (
+            "".join("0" if index in chosen else sign for index, sign in enumerate(key))
+            for chosen in combinations(positions, count)
+        )
+        if found := list(filter(_is_plate, spellings)):
+            return found[0] if len(found) == 1 else None
+    return None
