@@ -9,6 +9,7 @@
 9. What is sealed opens for its readers and for nobody else, and says the same to all of them
 (`sim/checks/access_judge.py`).
 10. A text that two keys of its agency erased is on no disk.
+11. Lists merge to what their writers meant (`sim/checks/merged_lists.py`).
 7. What was signed by a right clock is shown with its time, however far that clock was ahead before.
 """
 
@@ -27,6 +28,7 @@ from protocol.message import Fork
 from sim.actors.erasures import still_held
 from sim.checks.access_judge import Judge
 from sim.checks.attesters import check_attested
+from sim.checks.merged_lists import wrong_merges
 from sim.checks.model import Found, judge_world, naive_root
 from sim.checks.withheld_bodies import kept_back
 from sim.machines.disk import MemoryStorage
@@ -93,6 +95,9 @@ def check(world: World, *, converged: bool) -> list[str]:
             if (disk.root(), disk.heads.fingerprint()) != (machine.ledger.root(), machine.ledger.heads.fingerprint()):
                 problems.append(f"invariant 1: machine {machine.number} finds another ledger on its disk")
         problems += _check_any_order(world, world.seed)
+        if world.editors is not None:
+            wrong = wrong_merges(world.editors, writers.signed, model, world.machines)
+            problems += [f"invariant 11: {sentence}" for sentence in wrong]
         if world.sealing is not None and not problems:
             problems += Judge(world, world.writers, world.sealing, world.agencies.staff, model).problems()
     return list(dict.fromkeys(problems))

@@ -34,6 +34,7 @@ from sim.actors.agencies import Agencies
 from sim.actors.erasures import ErasurePlan
 from sim.actors.hostile import Hostile
 from sim.actors.liar import Liar
+from sim.actors.list_editors import ListEditors
 from sim.actors.sealed_writers import SealedWriters
 from sim.actors.writers import Writers
 from sim.checks.attesters import Attesters
@@ -73,6 +74,7 @@ class World(Stage):
             SealedWriters(self, self.writers, self.agencies, self.founding) if weather.sealed_every_s else None
         )
         self.erasing = ErasurePlan(self, self.writers, self.agencies)
+        self.editors = ListEditors(self, self.writers) if weather.edit_every_s else None
         self.attesters = Attesters(self, self.writers, self.founding.charter)
         self.liar = Liar(self, liar)
         for machine in self.machines:

@@ -55,7 +55,7 @@ class MergedField:
 
     def conflicts(self) -> dict[str, tuple[Option, ...]]:
         """Return the options of the elements in conflict, by names such as "items[1]" or "handling.tlp"."""
-        return {self._name_of(path): options for path, options in self.elements if len(options) > 1}
+        return {self.name_of(path): options for path, options in self.elements if len(options) > 1}
 
     def fields(self, choose: Chooser | None = None) -> dict[str, Value]:
         """Return the field's value, and for `items` their words too. An empty value is None.
@@ -63,7 +63,7 @@ class MergedField:
         `choose` answers each conflict. By default, the option that counts is taken.
         """
         return self._assemble(
-            (path, choose(self._name_of(path), options) if choose and len(options) > 1 else options[0])
+            (path, choose(self.name_of(path), options) if choose and len(options) > 1 else options[0])
             for path, options in self.elements
         )
 
@@ -81,7 +81,8 @@ class MergedField:
             option._replace(value=self.fields(choose_number(index))[self.name]) for index, option in enumerate(widest)
         ]
 
-    def _name_of(self, path: ElementPath) -> str:
+    def name_of(self, path: ElementPath) -> str:
+        """Return an element's name as it is typed in a command."""
         return self.name + "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in path)
 
     def _assemble(self, chosen: Iterable[tuple[ElementPath, Option]]) -> dict[str, Value]:

@@ -76,6 +76,7 @@ class Weather:
     erase_every_s: int = 0  # an agency erases a text (`sim/actors/erasures.py`); released nodes stop before the hole
     replace_every_s: int = 0  # a machine gets a new disk that holds only the founding entries
     lists_every_s: int = 0  # with `sealed_every_s`: two officers change a named list at the same moment
+    edit_every_s: int = 0  # an officer corrects the items of a shared seizure; see `sim/actors/list_editors.py`
     burst_bytes: int = 0  # with `bytes_per_s`: a token bucket passes so many at once, and no machine can see its rate
     break_after_bytes: int = 0  # a link breaks when it has carried so many in one direction
 

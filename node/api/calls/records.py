@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from typing import NotRequired, TypedDict, final
 
 from node.api.arguments import RequiredText
+from node.api.calls.element_conflicts import PartlyMergedField
 from node.api.calls.rows import (
     Author,
     EntryView,
@@ -128,6 +129,7 @@ class ShowAnswer(EntryView, ReviewState):
     withdrawn: NotRequired[bool | None]  # a sealed record whose agency has hidden its text from other readers
     summary: NotRequired[str]
     conflicts: NotRequired[dict[str, list[FieldVersion]]]  # the fields that have several values
+    element_conflicts: NotRequired[dict[str, PartlyMergedField]]  # those of them that differ only in some elements
     proposals: NotRequired[list[ProposedChange]]
     tags: NotRequired[list[str]]
     links: NotRequired[list[LinkRow]]
@@ -180,6 +182,8 @@ class HistoryRequest(NodeRequest[HistoryAnswer | UnopenedRecord | None]):
 class OpenProposal(TypedDict):
     set: Fields
     agency: str
+    # For each list or map that has changed since, its packed `MergedField` with the proposal; None if there is none.
+    merged: NotRequired[dict[str, FieldValue]]
 
 
 @final
@@ -197,6 +201,7 @@ class RecordAnswer(Validity):
     values: Fields
     live: dict[str, list[str]]  # for each slot, the operations that hold its current values
     conflicting: dict[str, list[list[FieldValue]]]  # for each field with several values, [operation, value] pairs
+    merged: NotRequired[dict[str, FieldValue]]  # for each field whose values merge, its packed `MergedField`
     proposals: dict[str, OpenProposal]  # by operation
     amendments: NotRequired[list[str]]  # that an acknowledgement or an answer must name (SPEC.md 11.2)
 

@@ -3,6 +3,7 @@
 from typing import NotRequired, TypedDict
 
 from node.api.arguments import AnyText
+from node.api.calls.element_conflicts import PartlyMergedField
 from node.api.calls.rows import FieldVersion, Maskable, ProposedChange, SealedCoverage, SummaryRow
 from node.api.request import NodeRequest
 
@@ -14,6 +15,7 @@ class ConflictRow(Maskable):
     agency: str
     summary: str
     conflicts: dict[str, list[FieldVersion]]
+    element_conflicts: NotRequired[dict[str, PartlyMergedField]]  # the conflicts that concern only some elements
     proposals: list[ProposedChange]
     sealed: NotRequired[bool]
 

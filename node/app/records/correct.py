@@ -1,6 +1,6 @@
 """Corrects a record: works out which fields change, shows that to the officer, and signs it."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from keys.errors import UsageError
 from node.app.core.interaction import can_ask, notify
@@ -8,6 +8,7 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.amounts import confirm_large_changes
 from node.app.forms.questions import Answers, Question
+from node.app.merging.list_edits import check_conflicts_answered, plain_field_names
 from node.app.records.write import Target, warn_of_plain_step, write_changes
 from node.text.changes import change_lines
 from node.text.labels import is_bookkeeping
@@ -16,13 +17,20 @@ from protocol.codec import Value
 
 
 def correct_record(
-    session: Session, target: Target, changed: Mapping[str, Value], *, is_reviewed: bool = False
+    session: Session,
+    target: Target,
+    changed: Mapping[str, Value],
+    *,
+    is_reviewed: bool = False,
+    assigned: Collection[str] | None = None,
 ) -> WriteResult:
     """Sign a correction, in which None removes a field. From another agency's officer it is a proposal.
 
     First ask about amounts that change a hundredfold, and say what changes and who will read it. `is_reviewed` means
-    that the caller has done both already. Raises UsageError if nothing is left to sign.
+    that the caller has done both already. `assigned` is as for `write_changes`; by default the correction comes from a
+    form, which edits lists and maps. Raises UsageError if nothing is left to sign, or a conflict must be settled first.
     """
+    check_conflicts_answered(target, changed, plain_field_names(changed) if assigned is None else assigned)
     must_ask = can_ask() and not is_reviewed
     if not changed or (must_ask and not confirm_large_changes(target.values, changed)):
         raise UsageError("nothing was changed; nothing was written")

@@ -60,11 +60,16 @@ def load_entry(
 
 
 def displayed_fields(record: ShowAnswer, *, with_bookkeeping: bool = False) -> Fields:
-    """Return the fields that are worth showing. That a seizure is counted by its own agency is not."""
+    """Return the fields that are worth showing. That a seizure is counted by its own agency is not.
+
+    Of a list or map with a conflict, they include the elements that are not in conflict.
+    """
+    merged_fields = record.get("element_conflicts") or {}
+    agreed = {name: merged["agreed"] for name, merged in merged_fields.items() if merged["agreed"] is not None}
     own_count = ("counting_agency", record["author"]["agency"])
     return {
         name: value
-        for name, value in record["fields"].items()
+        for name, value in (record["fields"] | agreed).items()
         if (with_bookkeeping or not is_bookkeeping(name)) and (name, value) != own_count
     }
 

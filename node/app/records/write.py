@@ -1,9 +1,9 @@
 """Writes records and steps. Each is checked against its type's schema before it is signed."""
 
 import re
-from collections.abc import Container, Iterator, Mapping, Sequence
+from collections.abc import Collection, Container, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import compress
 from typing import TYPE_CHECKING, Final, cast
 
@@ -12,6 +12,7 @@ from keys.translatable import translatable
 from ledger.records.amendments import RESPONSE_STEPS
 from ledger.records.document import FIELD
 from ledger.records.field_values import names
+from ledger.records.merged_field import MergedField
 from node.api.calls.records import OpenProposal, RecordAnswer, RecordRequest
 from node.api.request import as_value, send
 from node.app.core.input_errors import as_usage_error, parse_id_prefix
@@ -20,7 +21,8 @@ from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.plain_text_rules import Readers, is_sealed, refuse_mark
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.forms.normalize import derive, fill_record, fill_step, fit, keep_words
+from node.app.forms.normalize import derive, fill_record, fill_step, fit
+from node.app.merging.list_edits import check_conflicts_answered, fields_to_check, with_words
 from node.app.reading.purpose import ask_to_write, prompt_for_purpose
 from node.app.reading.record_ids import whole_ids
 from node.app.records.addressees import ADDRESSED, check_units
@@ -63,6 +65,7 @@ class Target:
     to: Sequence[str] = ()  # the units that it is for
     state: str = ""  # such as CANCELLED, in the reader's language
     amendments: Sequence[str] = ()  # that an acknowledgement or an answer names, to show which text it is about
+    merged: Mapping[str, MergedField] = field(default_factory=dict)  # the lists and maps whose values merge
 
     @property
     def is_secret(self) -> bool:
@@ -303,14 +306,26 @@ def _to_target(answer: RecordAnswer) -> Target:
         unit=answer.get("author", {}).get("unit", ""),  # a node of an older release leaves it out
         to=names(as_value(answer.get("to"))),
         state=state_word(answer),
+        merged={name: MergedField.unpack(name, packed) for name, packed in answer.get("merged", {}).items()},
         amendments=answer.get("amendments", ()),
     )
 
 
 def write_changes(
-    session: Session, target: Target, step_name: str, changed: Mapping[str, Value], proposal: str = ""
+    session: Session,
+    target: Target,
+    step_name: str,
+    changed: Mapping[str, Value],
+    proposal: str = "",
+    *,
+    assigned: Collection[str] | None = None,
 ) -> WriteResult:
-    """Write an operation that sets these fields (None removes one), replacing all their current values."""
+    """Write an operation that sets these fields (None removes one), replacing all their current values.
+
+    If some new values are edited copies of the old ones, `assigned` names the fields and the parts of fields that were
+    set outright. A conflict in any other part is then a UsageError.
+    """
+    check_conflicts_answered(target, changed, changed if assigned is None else assigned)
     if target.mine is None:
         refuse_mark(target.values, changed)
     if target.type in type_names():
@@ -318,9 +333,8 @@ def write_changes(
         set_fields = derive(target.type, fit(type_schema(target.type), set_fields, wall_ms()))
         set_fields = whole_ids(session, target.type, set_fields)
         changed = {**dict.fromkeys(name for name, value in changed.items() if value is None), **set_fields}
-        changed = keep_words(target.values, changed)
-        merged = {name: value for name, value in {**target.values, **changed}.items() if value is not None}
-        check_named_fields(target.type, merged, changed)
+        changed = with_words(target, changed)
+        check_named_fields(target.type, fields_to_check(target, changed), changed)
     fields: dict[str, Value] = {"set": dict(changed)} | ({"proposal": proposal} if proposal else {})
     refs = target.refs([FIELD + name for name in changed], *([proposal] if proposal else []))
     with as_usage_error():

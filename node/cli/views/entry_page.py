@@ -5,7 +5,8 @@ from collections.abc import Iterable
 from textwrap import wrap
 
 from node.api.calls.records import ShowAnswer
-from node.api.calls.rows import EntryView, Fields, FieldValue, FieldVersion, ProposedChange, SealedAccess
+from node.api.calls.rows import EntryView, Fields, FieldVersion, ProposedChange, SealedAccess
+from node.app.merging.conflict_choices import worded_conflicts
 from node.cli.terminal.output import (
     _STYLES,
     bold,
@@ -162,15 +163,15 @@ def _print_readers(sealed: SealedAccess, indent: str) -> None:
 
 
 def _print_conflicts(entry: ShowAnswer, indent: str) -> None:
-    for name, versions in (entry.get("conflicts") or {}).items():
-        _print_warning(indent, _("{field}: IN CONFLICT").format(field=format_field_name(name)))
-        for version in versions:
-            _print_value(name, version.get("value"), version, indent, removed=bool(version.get("removed")))
+    for conflict in worded_conflicts(entry):
+        _print_warning(indent, _("{field}: IN CONFLICT").format(field=conflict.title))
+        for text, version in conflict.choices:
+            _print_value(text, version, indent)
     proposals = entry.get("proposals")
     for proposal in proposals if isinstance(proposals, list) else ():
         for name, value in proposed_values(proposal).items():
             say(indent + "  " + _one_line(_("{field}: proposed").format(field=format_field_name(name))))
-            _print_value(name, value, proposal, indent, removed=value is None)
+            _print_value(_("removed") if value is None else format_field_value(name, value), proposal, indent)
 
 
 def proposed_values(proposal: ProposedChange) -> Fields:
@@ -180,15 +181,19 @@ def proposed_values(proposal: ProposedChange) -> Fields:
     return {name: value for name, value in new_values.items() if name not in typed_words}
 
 
-def _print_value(name: str, value: FieldValue, version: FieldVersion, indent: str, *, removed: bool) -> None:
-    """Print one of a field's competing values, with who set it when."""
-    text = _("removed") if removed else format_field_value(name, value)
-    value, origin = _one_line(text), f"({who_of(version)}, {when(version['time_ms'])}, {version['short']})"
-    if sys.stdout.isatty() and len(indent) + 8 + len(value) + len(origin) > terminal_width():
-        for part in [*wrap(value, terminal_width() - len(indent) - 6), origin]:
-            say_row(f"{indent}      {part}")
-    else:
-        say_row(f"{indent}      {value}  {origin}")
+def _print_value(text: str, version: FieldVersion, indent: str) -> None:
+    origin = f"({who_of(version)}, {when(version['time_ms'])}, {version['short']})"
+    print_competing_value(f"{indent}      ", text, origin)
+
+
+def print_competing_value(start: str, text: str, origin: str) -> None:
+    """Print one of several values after `start`, and who set it when. A terminal gets it wrapped, and never cut."""
+    text = _one_line(text)
+    if not sys.stdout.isatty() or len(start) + len(text) + 2 + len(origin) <= terminal_width():
+        say_row(f"{start}{text}  {origin}")
+        return
+    for number, part in enumerate([*wrap(text, max(terminal_width() - len(start), 20)), origin]):
+        say_row(f"{' ' * len(start) if number else start}{part}")
 
 
 def _list_values(value: Fields) -> list[str]:

@@ -12,6 +12,7 @@ from ledger.records.handling import document_mark, handling_level
 from ledger.records.view import short_id
 from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
+from ledger.search.merges import proposal_merges
 from ledger.search.operations import operation, step_operations
 from node.requests.views.alert_chain import validity
 from node.requests.views.boards import amendment_ids
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
     from node.api.calls.erasures import ErasureAnswer, ErasureRequest
     from node.api.calls.rows import EntryView
     from node.requests.views.sources import Sources
+    from protocol.codec import Value
     from protocol.entry import Entry
 
 
@@ -96,6 +98,7 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         raise UsageError("the record {record} is not here, disputed, or cannot be read", record=record_id.hex()[:12])
     creation, document = stored
     type_name = parse_record(creation.body or b"").type
+    merges = proposal_merges(sources.ledger, sources.index, document)
     answer: records.RecordAnswer = {
         **validity(sources.ledger, sources.index, type_name, document, sources.clock()),
         "record": record_id,
@@ -111,7 +114,8 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
             name or "retracted": [[version.op.hex(), version.value] for version in versions]
             for name, versions in document.conflicts().items()
         },
-        "proposals": {op.hex(): _open_proposal(changes) for op, changes in document.proposals.items()},
+        "merged": {name: merged.pack() for name, merged in document.merged.items()},
+        "proposals": {op.hex(): _open_proposal(changes, merges[op]) for op, changes in document.proposals.items()},
     }
     if type_name in CONTENT_FIELDS:
         answer["amendments"] = _amendments_of(sources, type_name, document)
@@ -122,11 +126,11 @@ def _amendments_of(sources: Sources, type_name: str, document: Document) -> list
     return amendment_ids(type_name, document, step_operations(sources.ledger, sources.index.steps_of(document.record)))
 
 
-def _open_proposal(changes: Sequence[SlotValue]) -> records.OpenProposal:
+def _open_proposal(changes: Sequence[SlotValue], merged: dict[str, Value]) -> records.OpenProposal:
     """Return the fields that a proposal would set, and its agency. The value of each change is [slot, new value]."""
     pairs = [change.value for change in changes if isinstance(change.value, list)]
     fields = {str(pair[0]).removeprefix(FIELD): pair[1] for pair in pairs if str(pair[0]).startswith(FIELD)}
-    return {"set": fields, "agency": changes[0].agency}
+    return {"set": fields, "agency": changes[0].agency, "merged": merged}
 
 
 def history(sources: Sources, request: records.HistoryRequest) -> records.HistoryAnswer | records.UnopenedRecord | None:

@@ -184,6 +184,7 @@ def conflicts(sources: Sources, request: ConflictsRequest) -> list[ConflictRow]:
                 "agency": document.agency,
                 "summary": state["summary"],
                 "conflicts": state["conflicts"],
+                "element_conflicts": state["element_conflicts"],
                 "proposals": state["proposals"],
                 "marked": state["marked"],
             }

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from ledger.entries.clock_check import ClockWarning
     from ledger.entries.ledger import Ledger
     from ledger.records.document import Document, Operation
+    from node.api.calls.element_conflicts import PartlyMergedField
     from node.api.calls.members import KeyStanding
     from node.api.calls.records import FileRow, HistoryRow
     from node.api.calls.rows import Author, EntryView, Fields, FieldVersion, LinkRow, ProposedChange
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
 
         fields: Fields
         conflicts: dict[str, list[FieldVersion]]
+        element_conflicts: dict[str, PartlyMergedField]
         proposals: list[ProposedChange]
         tags: list[str]
         links: list[LinkRow]

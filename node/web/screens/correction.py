@@ -49,7 +49,16 @@ def correct(call: PageCall) -> Response:
     def sign() -> WriteResult:
         move_plate_words(questions, after)
         changed = changed_fields(before.fields(questions), after.fields(questions))
-        target = replace(target_of(call.session, original.record.hex()), live=original.live, values=original.values)
+        current = target_of(call.session, original.record.hex())
+        # The step replaces only what the form showed, so only a conflict from that time can be lost by it.
+        unsettled = {
+            name: values
+            for name, values in original.conflicting.items()
+            if name in current.conflicting or current.marked
+        }
+        target = replace(
+            current, live=original.live, values=original.values, conflicting=unsettled, merged=original.merged
+        )
         return correct_record(call.session, target, changed)
 
     return refuse_open_line(after, questions, lines) or call.run(sign, lambda: f"/r/{parse_id_prefix(call.part('id'))}")

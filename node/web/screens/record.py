@@ -1,5 +1,8 @@
 """The screen of one record: its current state, its history, and the steps that the officer can take."""
 
+from itertools import groupby
+from operator import attrgetter
+
 from starlette.responses import Response
 
 from node.api.calls.records import ShowAnswer
@@ -7,6 +10,7 @@ from node.api.calls.rows import Fields
 from node.api.calls.teamwork import ProgressRequest
 from node.api.request import as_value, send
 from node.api.signed_reading import check_purpose
+from node.app.merging.conflict_choices import worded_conflicts
 from node.app.records.duplicates import TwinCheck
 from node.app.records.history import AUTOMATIC_STEPS, handover_warnings
 from node.app.records.show import displayed_fields, load_entry
@@ -36,6 +40,7 @@ def record(call: PageCall) -> Response:
         view=view,
         warnings=outcome.notices,
         fields=_order_fields(view),
+        conflicts={field: list(group) for field, group in groupby(worded_conflicts(view), attrgetter("field"))},
         is_ours=is_ours,
         history=[row for row in view["history"] if row["step"] not in AUTOMATIC_STEPS],
         handover_warnings=handover_warnings(view["steps"]),

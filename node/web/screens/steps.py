@@ -6,13 +6,14 @@ from typing import Final, NamedTuple
 from starlette.responses import Response
 
 from keys.errors import UsageError
+from ledger.records.document import FIELD
 from node.api.calls.records import ShowAnswer
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.forms.questions import Question, parse_grams, step_questions
 from node.app.records.erase import erase_texts
 from node.app.records.links import declare_same_seizure
-from node.app.records.proposals import accept, settle
+from node.app.records.proposals import accept, settle_target
 from node.app.records.steps import comment, retract
 from node.app.records.write import target_of, write_step
 from node.app.sealing.share import share_records
@@ -136,12 +137,19 @@ def _take(call: PageCall, id_: str) -> WriteResult:
 
 
 def _settle(call: PageCall, id_: str) -> WriteResult:
-    """Choose one value of a field. The form names the entry that set it, because its position may have changed."""
-    name = call.field("field")
-    entries = [version[0] for version in target_of(call.session, id_, content=True).conflicting.get(name, ())]
-    if call.field("entry") not in entries:
+    """Choose one value of a field, or of each of its elements that are in conflict.
+
+    Positions may have changed since the form was shown, so it names the entries whose values it offered.
+    """
+    name, target = call.field("field"), target_of(call.session, id_, content=True)
+    entries = [version[0] for version in target.conflicting.get(name, ())]
+    if call.field("entry") in entries:
+        return settle_target(call.session, target, [f"{name}={entries.index(call.field('entry')) + 1}"])
+    if not entries or name not in target.merged or call.field("sides").split() != list(target.live[FIELD + name]):
         raise UsageError("The record has changed meanwhile. Open it again.")
-    return settle(call.session, id_=id_, take=[f"{name}={entries.index(call.field('entry')) + 1}"])
+    elements = enumerate(target.merged[name].conflicts(), 1)
+    choices = [f"{element}={call.field(f'element {number}')}" for number, element in elements]
+    return settle_target(call.session, target, choices)
 
 
 def _review(call: PageCall, id_: str) -> WriteResult:

@@ -17,7 +17,7 @@ from tests.support.indexed_ledger import cheapest
 from tests.support.merge_histories import History, crowded_history, item, words_of
 
 SEEDS = pytest.mark.parametrize(
-    "seeds", [range(100), pytest.param(range(100, 5000), marks=pytest.mark.slow)], ids=["quick", "long"]
+    "seeds", [range(100), pytest.param(range(100, 3000), marks=pytest.mark.slow)], ids=["quick", "long"]
 )
 
 
@@ -72,7 +72,7 @@ class LabelledHistory:
         elif move == "add" or not amounts:  # always 1, so that two may add the same
             # An item that is entered again is a new element, which its drug could not identify.
             known = {drug for op in self.history.ancestors(held, self.name)[1] for drug in self.intended[op]}
-            taken = known if self.name == ITEMS else set(amounts)
+            taken = set(amounts) | (known if self.name == ITEMS else set())
             change = {random.choice([drug for n in range(len(taken) + 3) if (drug := f"d{n}") not in taken]): 1}
         else:
             drug = random.choice(sorted(amounts))

@@ -8,6 +8,7 @@ from node.app.core.plain_text_rules import refuse_editor
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.fields import amended_fields
+from node.app.merging.list_edits import assigned_names, plain_field_names
 from node.app.records.write import shown_target, target_of, write_changes
 from node.cli.parsing.arguments import Parser, add_id, add_key, add_why, list_of, runs
 from node.cli.terminal.editor import edited_fields, editor_hints, typed
@@ -44,7 +45,7 @@ def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | N
             if not changed:
                 text.forget()
                 raise UsageError("nothing was changed; nothing was written")
-            return write_changes(session, target, "amend", changed)
+            return write_changes(session, target, "amend", changed, assigned=plain_field_names(changed))
     else:
         changed = amended_fields(fields, target.values)
         for name, count in dropped(target.values, changed).items():
@@ -53,4 +54,4 @@ def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | N
         changed |= dict.fromkeys(unset or [])
     if not changed:
         raise UsageError("no fields; give FIELD=VALUE, --unset FIELD, or --edit")
-    return write_changes(session, target, "amend", changed)
+    return write_changes(session, target, "amend", changed, assigned=assigned_names([*fields, *(unset or [])]))

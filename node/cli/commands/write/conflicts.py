@@ -1,18 +1,21 @@
 """`hamkor conflicts`: fields with several values, and proposals; settle one with --take."""
 
+import shlex
+
 from keys.errors import UsageError
 from node.api.arguments import LIMIT_MAX
 from node.api.calls.status import StatusRequest
-from node.api.calls.upkeep import ConflictsRequest
+from node.api.calls.upkeep import ConflictRow, ConflictsRequest
 from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.merging.conflict_choices import worded_conflicts
 from node.app.reading.reader import open_reading
 from node.app.records.proposals import settle
 from node.cli.parsing.arguments import Parser, add_key, add_why, runs
 from node.cli.terminal.output import format_field_name, format_field_value, format_type, note, print_json, say, say_row
-from node.cli.views.entry_page import proposed_values
+from node.cli.views.entry_page import print_competing_value, proposed_values
 from node.cli.views.gaps import print_masked_notice, print_truncation_notice
 from node.text.formatting import masked_text, when, who_of
 from node.text.i18n import _
@@ -45,10 +48,10 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
         return 0 if rows else 1
     for row in rows:
         say_row(f"{row['short']}  {format_type(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
-        for name, versions in row["conflicts"].items():
-            for number, version in enumerate(versions, 1):
-                value = _("removed") if version.get("removed") else format_field_value(name, version.get("value"))
-                say_row(f"    {name}={number}: {value}  ({who_of(version)}, {when(version['time_ms'])})")
+        for conflict in worded_conflicts(row):
+            for number, (text, version) in enumerate(conflict.choices, 1):
+                origin = f"({who_of(version)}, {when(version['time_ms'])})"
+                print_competing_value(f"    {conflict.name}={number}: ", text, origin)
         for proposal in row["proposals"]:
             say(
                 "    "
@@ -62,6 +65,16 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
     print_masked_notice(rows)
     if rows:
         note(_("settle with: hamkor conflicts ID --take FIELD=NUMBER; answer a proposal with: hamkor accept PROPOSAL"))
+        if example := next(filter(None, map(_element_example, rows)), ""):
+            note(_("for single elements, for example: {command}").format(command=example))
     else:
         note(_("nothing is in conflict here"))
     return 0 if rows else 1
+
+
+def _element_example(row: ConflictRow) -> str:
+    """Return a command that settles the elements of one field, with N for each choice; "" if there are none."""
+    for merged in (row.get("element_conflicts") or {}).values():
+        options = (f"--take {shlex.quote(element['name'] + '=N')}" for element in merged["elements"])
+        return f"hamkor conflicts {row['short']} {' '.join(options)}"
+    return ""

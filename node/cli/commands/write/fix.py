@@ -2,9 +2,12 @@
 
 import re
 from collections.abc import Mapping, Sequence
-from typing import Final
+from contextlib import AbstractContextManager
+from dataclasses import replace
+from typing import Final, cast
 
 from keys.errors import UsageError
+from ledger.records.document import FIELD
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_of
 from node.app.core.interaction import agreed, can_ask
@@ -15,6 +18,7 @@ from node.app.forms.amounts import confirm_large_changes
 from node.app.forms.fields import amended_fields
 from node.app.forms.normalize import fit
 from node.app.forms.questions import questions_of
+from node.app.merging.list_edits import assigned_names
 from node.app.records.correct import changed_fields, correct_record, current_answers, show_changes
 from node.app.records.write import Target, shown_target, warn_of_plain_step
 from node.cli.commands.write.amend import amend
@@ -28,6 +32,7 @@ from protocol.codec import Value
 from protocol.schema import resolve, type_names, type_schema
 
 _LIST_EDIT: Final = re.compile(r"([A-Za-z_]\w*)([+-])=(.*)", re.DOTALL)
+_BASED_ON: Final = ":based on"  # a key in a saved correction that cannot be the name of a field
 
 
 def declare(parser: Parser) -> None:
@@ -57,18 +62,46 @@ def fix(session: Session, *, id_: str, fields: list[str], unset: list[str] | Non
         return _fix_by_questions(session, target)
     else:
         raise UsageError("no fields; give FIELD=VALUE, --unset FIELD, or --edit")
-    return correct_record(session, target, changed)
+    return correct_record(session, target, changed, assigned=assigned_names([*fields, *(unset or [])]))
 
 
 def _fix_by_questions(session: Session, target: Target) -> WriteResult:
     """Ask for the changes, or offer those that were not signed the last time, and sign them."""
     record_id = target.record.hex()
-    changed = unsigned(session, record_id)
-    if not isinstance(changed, dict) or not _confirm_unsent(session, target, changed):
+    changed, earlier_target = _load_unsent(session, target)
+    if changed and _confirm_unsent(session, earlier_target, changed):
+        target = earlier_target
+    else:
         keep_unsigned(session, record_id, None)
         changed = _ask_changes(session, target)
-    with kept_until_signed(session, record_id, changed, secret=target.is_secret or not changed):
+    with _kept_until_signed(session, target, changed):
         return correct_record(session, target, changed, is_reviewed=True)
+
+
+def _kept_until_signed(session: Session, target: Target, changed: dict[str, Value]) -> AbstractContextManager[None]:
+    """Save a correction until it is signed, together with the values that it replaces."""
+    slots = [FIELD + name for name in changed]
+    based_on: Value = {
+        "live": {slot: list(target.live.get(slot, ())) for slot in slots},
+        "values": {name: target.values.get(name) for name in changed},
+    }
+    content = changed | {_BASED_ON: based_on}
+    return kept_until_signed(session, target.record.hex(), content, secret=target.is_secret or not changed)
+
+
+def _load_unsent(session: Session, target: Target) -> tuple[dict[str, Value], Target]:
+    """Return the correction that was not signed the last time, and the record as its author saw it then.
+
+    Signed on that basis, it merges with what colleagues have written since, instead of replacing it.
+    """
+    saved = unsigned(session, target.record.hex())
+    changed = dict(saved) if isinstance(saved, dict) else {}
+    match changed.pop(_BASED_ON, None):
+        case {"live": dict() as live, "values": dict() as values}:
+            old_live = {**target.live, **cast("dict[str, list[str]]", live)}
+            return changed, replace(target, live=old_live, values=target.values | values)
+        case _:
+            return changed, target
 
 
 def _confirm_unsent(session: Session, target: Target, changed: Mapping[str, Value]) -> bool:
@@ -163,7 +196,7 @@ def _ask_changes(session: Session, target: Target) -> dict[str, Value]:
             review(session, questions, answers, show_pending_changes, is_new=False)
     except (KeyboardInterrupt, EOFError):
         pending = changed_fields(current_fields, answers.fields(questions))
-        with kept_until_signed(session, target.record.hex(), pending, secret=target.is_secret or not pending):
+        with _kept_until_signed(session, target, pending):
             note("")
             raise KeyboardInterrupt from None
     return changed_fields(current_fields, answers.fields(questions))

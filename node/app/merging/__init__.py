@@ -1,0 +1,1 @@
+"""What officers see of merged lists and their conflicts, and the rules for correcting such lists."""
