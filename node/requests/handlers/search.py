@@ -16,6 +16,7 @@ from ledger.search.query import parse_query, wanted_authors
 from node.api.arguments import COUNTED_MAX, LIMIT_MAX
 from node.requests.handlers.record import marked_views
 from node.requests.views.alert_chain import later_alerts_of, validity_of
+from node.requests.views.caveats import add_caveats
 from node.requests.views.rows import author_row, document_state, entry_row
 from protocol.limits import SEQ_MAX
 
@@ -145,6 +146,7 @@ def _match_row(sources: Sources, current_states: CurrentStates, hit: Hit, *, wit
         if with_links:
             row["links"] = state["links"]
         _add_remarks(sources, row, sources.index.steps_of(hit.id) if view["type"] in ("rfi", "alert") else hit.matched)
+        add_caveats(sources.ledger, sources.index, view["type"], document, row.get("remarks", ()))
     if hit.alike:
         row["alike"] = True
     return row

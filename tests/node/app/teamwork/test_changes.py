@@ -54,7 +54,8 @@ def test_amended_question_is_due_until_it_is_answered_again(town: Town, sealed: 
     town.ok(f"rfi reply {question} 'No crossings'", "Tosheva")
     town.ok(f"fix {question} 'question=Crossings of 01D700DD?'", "Karimov")
     assert "CHANGED SINCE scc-hq responded" in town.ok("rfi due")
-    assert question in town.ok("find type:rfi status:unanswered --format ids")
+    (match,) = town.json("find type:rfi status:unanswered")["hits"]
+    assert [remark["caveat"] for remark in match["remarks"]] == ["changed_since"]
     assert "[the text has CHANGED SINCE]" in town.ok(f"history {question}")
     town.ok(f"reply {question} Three {sealed}", "Tosheva")
     assert row_of(town, "rfi list", question)["units"][0]["state"] == "replied"
