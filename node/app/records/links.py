@@ -6,12 +6,14 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.document import LINK
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT
+from node.api.calls.records import ShowRequest
 from node.api.calls.seizures import SeizureBrief, SeizureQuestionsAnswer, SeizureQuestionsRequest
 from node.api.request import send
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.reading.purpose import ask_to_write
 from node.app.records.duplicates import ask_same, report_text
-from node.app.records.write import target_of, write_step
+from node.app.records.write import Target, step_draft, target_of, write_step, write_steps
 from protocol.body import encode_step
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -20,13 +22,7 @@ from protocol.frame import Draft
 
 def write_link(session: Session, prefix: str, other: str, relation: str, *, remove: bool) -> WriteResult:
     """Write the step that links the record `prefix` to the record `other`, or removes that link."""
-    source = target_of(session, prefix, content=remove)
-    refusal = translatable("{id} is sealed, and this link would reveal it in plain", id=other)
-    target = target_of(session, other, sealed="" if source.mine is not None else refusal)
-    if source.record == target.record:
-        raise UsageError("a record cannot be linked to itself")
-    if relation == "same_event" and {source.type, target.type} != {"seizure"}:
-        raise UsageError("only seizures are counted, so only two seizures can be the same event")
+    source, target = _find_ends(session, prefix, other, relation, content=remove)
     fields: dict[str, Value] = {"to": target.record.hex(), "relation": relation}
     slot = f"{LINK}{relation}:{target.record.hex()}"
     if remove:
@@ -34,9 +30,61 @@ def write_link(session: Session, prefix: str, other: str, relation: str, *, remo
     return write_step(session, source, "link", fields, source.refs([slot] if remove else []))
 
 
+def _find_ends(session: Session, prefix: str, other: str, relation: str, *, content: bool) -> tuple[Target, Target]:
+    """Return the two records of a link. Raises UsageError if they cannot be linked in this way."""
+    source = target_of(session, prefix, content=content)
+    refusal = translatable("{id} is sealed, and this link would reveal it in plain", id=other)
+    target = target_of(session, other, sealed="" if source.mine is not None else refusal)
+    if source.record == target.record:
+        raise UsageError("a record cannot be linked to itself")
+    if relation == SAME_EVENT and {source.type, target.type} != {"seizure"}:
+        raise UsageError("only seizures are counted, so only two seizures can be the same event")
+    return source, target
+
+
 def declare_same_seizure(session: Session, *, id_: str, other: str, remove: bool, no: bool = False) -> WriteResult:
-    """Declare two seizures to be one event, or with `no` two. They count once when both agencies have said so."""
-    return write_link(session, id_, other, OTHER_EVENT if no else SAME_EVENT, remove=remove)
+    """Declare two seizures to be one event, or with `no` two. They count once when both agencies have said so.
+
+    The answer replaces the opposite one of the officer's agency, in whichever of the two records that stands. `remove`
+    takes the answer back. What other agencies have said is never touched.
+    """
+    relation, opposite = (OTHER_EVENT, SAME_EVENT) if no else (SAME_EVENT, OTHER_EVENT)
+    source, target = _find_ends(session, id_, other, relation, content=False)
+    withdrawn = relation if remove else opposite
+    # Only a yes changes a count, so a marked record is not read just to find an earlier no.
+    reads_marked = no or remove
+    drafts = _draft_withdrawal(session, source, target, withdrawn, reads_marked=reads_marked)
+    reverse_drafts = _draft_withdrawal(session, target, source, withdrawn, reads_marked=reads_marked)
+    if not remove or not (drafts or reverse_drafts):
+        answer: dict[str, Value] = {"to": target.record.hex(), "relation": relation}
+        drafts.insert(0, step_draft(source, "link", answer | ({"remove": True} if remove else {})))
+    steps_by_record = ((source, drafts), (target, reverse_drafts))
+    written = [write_steps(session, record, steps) for record, steps in steps_by_record if steps]
+    return WriteResult(tuple(step_id for result in written for step_id in result.ids))
+
+
+def _draft_withdrawal(
+    session: Session, source: Target, target: Target, relation: str, *, reads_marked: bool
+) -> list[Draft]:
+    """Return the step that removes the agency's own link from `source` to `target`; none if it has no such link."""
+    request, agency = ShowRequest(prefix=source.record.hex()), session.key[1].agency
+    if source.mine is not None:
+        record = request.answer_from(source.mine.desk.look_up({"op": request.op, **request.fields()}))
+    elif source.marked and not reads_marked:
+        return []
+    else:
+        with session.node() as node:
+            record = request.answer_from(ask_to_write(session, node, request.op, **request.fields(), plain=True))
+    link: dict[str, Value] = {"to": target.record.hex(), "relation": relation}
+    links = record.get("links", ()) if record is not None else ()
+    if record is None or not any(link.items() <= row.items() and agency in row["by"] for row in links):
+        return []
+    own_steps = [
+        step["id"]
+        for step in record["steps"]
+        if step["type"] == "link" and step["author"]["agency"] == agency and link.items() <= step["fields"].items()
+    ]
+    return [step_draft(source, "link", link | {"remove": True}, source.refs((), *reversed(own_steps)))]
 
 
 def find_open_pairs(session: Session) -> SeizureQuestionsAnswer:
