@@ -25,7 +25,7 @@ from ledger.search.language.folding import fold, other_keyboard, words_of
 from ledger.search.language.fragments import fragment_terms, name_tokens
 from ledger.search.language.gazetteer import concepts, is_kind
 from ledger.search.language.selectors import phone_written, plates
-from ledger.search.query import Query, all_of, any_of, parse_query, split_query
+from ledger.search.query import Query, all_of, any_of, find_name_words, parse_query, split_query
 
 _NUMBER_WEIGHT, _INITIAL_WEIGHT, _WORD_WEIGHT, _CONTEXT_WEIGHT = 5, 3, 2, 1
 _CLUES_MAX: Final = 7  # counting those that occur in some record; their combinations cost at most 127 searches
@@ -83,7 +83,9 @@ def find_partial_matches(
     def search(clues: Sequence[_Clue], most: int = 1) -> list[Hit]:
         """Return up to `most` records that match all of these clues, and the query's phrases and filters."""
         term = all_of([*required_terms, *(clue.term for clue in clues)])
-        return find(replace(query, exact="", coarse=term), most)
+        ordered_clues = sorted(clues, key=lambda clue: clue.places.start)
+        name_words = find_name_words(clue.text for clue in ordered_clues)
+        return find(replace(query, exact="", coarse=term, name_words=name_words), most)
 
     clues = [clue for clue in (*_find_clues(words), *numbers) if clue.term and search([clue])]
     if not clues and not full_matches:

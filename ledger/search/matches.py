@@ -1,9 +1,13 @@
-"""Selects the records that match a query, as they stand now."""
+"""Selects the records that match a query as they stand now: not by an earlier value, nor by a mix of two names."""
 
+from collections.abc import Iterable
+from dataclasses import replace
 from typing import Final
 
 from ledger.entries.ledger import Ledger
 from ledger.search.index import Index
+from ledger.search.one_name import NameCheck
+from ledger.search.operations import step_operations
 from ledger.search.query import Query, wanted_authors
 from protocol.entry import EntryId
 
@@ -15,10 +19,38 @@ def select_records(ledger: Ledger, index: Index, query: Query | None, now_ms: in
     if query is None:
         return [listing.record for listing in index.listed(limit=SELECTED_MAX, retracted=True)]
     authors = wanted_authors(query, ledger.authority)
-    return [hit.id for hit in index.find(query, SELECTED_MAX, now_ms=now_ms, authors=authors)]
+    ids = [hit.id for hit in index.find(replace(query, earlier=False), SELECTED_MAX, now_ms=now_ms, authors=authors)]
+    mixed = find_mixed_names(ledger, index, query, ids)
+    return [record for record in ids if record not in mixed]
 
 
 def select_seizures(ledger: Ledger, index: Index, query: Query, now_ms: int) -> list[EntryId]:
     """Return the ids of the seizures that statistics take for a query, including second reports of one seizure."""
     authors = wanted_authors(query, ledger.authority)
+    query = without_mixed_names(ledger, index, query, now_ms, authors)
     return index.counted(query, now_ms=now_ms, authors=authors, marked_only=False)
+
+
+def without_mixed_names(
+    ledger: Ledger, index: Index, query: Query, now_ms: int, authors: frozenset[bytes] | None
+) -> Query:
+    """Return a query for statistics that excludes the seizures which match only by a mix of two names."""
+    if not query.name_words:
+        return query
+    seizures = index.counted(query, now_ms=now_ms, authors=authors, marked_only=False)
+    return replace(query, excluded=find_mixed_names(ledger, index, query, seizures))
+
+
+def find_mixed_names(ledger: Ledger, index: Index, query: Query, records: Iterable[bytes]) -> frozenset[bytes]:
+    """Return those of the records that have the query's words only in the names of different people."""
+    if not query.name_words:
+        return frozenset()
+    check, mixed = NameCheck(query.name_words, is_name=query.is_name), set[bytes]()
+    for _type, entry, document in index.documents(ledger, records):
+        fields = document.fields()
+        if check.mixes_names(fields):
+            steps = step_operations(ledger, index.steps_of(entry.id))
+            remarks = [dict(step.fields) for step in steps if step.step not in ("amend", "accept")]
+            if not remarks or check.mixes_names(fields, [*remarks]):
+                mixed.add(entry.id)
+    return frozenset(mixed)

@@ -19,14 +19,23 @@ _PUBLIC_KEYS: Final = frozenset({  # what a row may say of a record whose conten
     "id", "short", "kind", "type", "seq", "time_ms", "header_ms", "author", "agency", "status", "marked", "arrival",
     "record", "to", "for_us", "urgency", "units", "open", "due_ms", "late", "lead_unit", "meets", "acknowledged",
     "missing", "named", "sealed", "new", "mine", "ours", "review_ms", "due", "closed", "followed_by",
-    "amendments",
+    "amendments", "change",
 })  # fmt: skip
 _PUBLIC_KEYS_OF_FOLLOWER: Final = _PUBLIC_KEYS | {
     "relation",
     "binding",
     "order_ms",
 }  # nobody may act on an alert that has ended
-_REVEALING_KEYS: Final = ("follows", "remarks", "remarks_more", "ended_ms", "until_ms", "counted_as")  # by being there
+_REVEALING_KEYS: Final = (
+    "follows",
+    "remarks",
+    "remarks_more",
+    "ended_ms",
+    "until_ms",
+    "counted_as",
+    "only_in",
+    "changed",
+)  # by being there
 _LINK_KEYS: Final = ("linked_from", "followed_by", "follows")  # lists in a row that hold rows of other records
 
 

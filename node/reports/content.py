@@ -4,7 +4,7 @@ from typing import TypedDict
 
 from node.api.calls.rows import FieldValue, SilentNode
 from node.api.calls.search import SearchMatch
-from node.api.calls.seizures import StatsRow, UncountedDrugs
+from node.api.calls.seizures import CreditedRow, StatsRow, UncountedDrugs
 
 
 class ReportTotals(StatsRow):
@@ -102,6 +102,7 @@ class ReportContent(TypedDict):
     substances: list[SubstanceTotals]
     months: list[MonthTotals]
     agencies: list[AgencyTotals]
+    credited: list[CreditedRow]  # the part of an agency's figures that another has reported
     double: DoubleCounts
     conflicts: list[ReportConflict]
     requests: list[ReportRfi]  # the unanswered ones

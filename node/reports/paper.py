@@ -11,7 +11,7 @@ from typing import Final
 from node.reports.content import ReportContent, ReportTotals
 from node.reports.html import escaped, marked_words, section, table, whole_page
 from node.reports.seizures import map_figure, month_figure, record_time, warning_not_searched
-from node.text.double_counting import uncounted_notes
+from node.text.double_counting import credited_lines, uncounted_notes
 from node.text.i18n import _, language
 from node.text.labels import type_label, unit_text
 from protocol.zone import local
@@ -142,6 +142,7 @@ def _notes(report: ReportContent) -> list[str]:
         (_("Restricted records that are left out: {count}."), report["marked_left_out"]),
     )
     notes = [text.format(count=count) for text, count in counts if count] + uncounted_notes(double)
+    notes += credited_lines(report.get("credited") or ())
     if silent := ", ".join(node.get("name") or "?" for node in report["not_heard"]):
         notes.append(_("The latest reports of these units may be missing: {units}.").format(units=silent))
     return notes if report["with_sealed"] else [*notes, _("Sealed records are not included.")]

@@ -12,7 +12,7 @@ from html import escape
 from typing import Final
 
 from node.api.calls.rows import FieldValue, SilentNode
-from node.api.calls.seizures import StatsRow
+from node.api.calls.seizures import CreditedRow, StatsRow
 from node.reports.content import (
     AgencyTotals,
     DoubleCounts,
@@ -26,7 +26,7 @@ from node.reports.content import (
 )
 from node.reports.html import MS_MAX, cleaned, escaped, marked_words, section, table, when_of, whole_page, zone_of
 from node.reports.map import MAP_REGIONS, Region, region_map
-from node.text.double_counting import uncounted_lines
+from node.text.double_counting import credited_lines, uncounted_lines
 from node.text.i18n import noted
 from node.text.labels import label, page_lines, type_label
 
@@ -54,7 +54,7 @@ def render_report(report: ReportContent, translate: Translate, lang: str) -> str
         (_("Seizures by region"), map_figure(report, _)),
         (_("Seizures by month"), month_figure(report.get("months") or (), _)),
         (_("Substances"), _substances(report.get("substances") or (), _)),
-        (_("Agencies"), _agencies(report.get("agencies") or (), report.get("double"), _)),
+        (_("Agencies"), _agencies(report.get("agencies") or (), report.get("credited") or (), report.get("double"), _)),
         (_("Open conflicts"), _conflicts(report.get("conflicts") or (), _)),
         (_("Unanswered requests"), _requests(report.get("requests") or (), _)),
     )
@@ -282,8 +282,10 @@ def _substances(rows: Sequence[SubstanceTotals], _: Translate) -> str:
     )
 
 
-def _agencies(rows: Sequence[AgencyTotals], double: DoubleCounts | None, _: Translate) -> str:
-    notes = []
+def _agencies(
+    rows: Sequence[AgencyTotals], credited: Sequence[CreditedRow], double: DoubleCounts | None, _: Translate
+) -> str:
+    notes = credited_lines(credited)
     if double and double.get("same"):
         notes.append(_("{count} reports left out: the same event is counted once").format(count=double["same"]))
     notes += uncounted_lines(double) if double else []

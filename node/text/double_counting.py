@@ -1,4 +1,4 @@
-"""Sentences about the drugs that figures lack because only one report of a joint seizure counts (SPEC.md 10.2)."""
+"""Sentences about how the reports of several agencies are counted, and the drugs that figures lack (SPEC.md 10.2)."""
 
 from typing import TYPE_CHECKING, Final
 
@@ -8,7 +8,9 @@ from node.text.labels import item_text
 from node.text.notices import Notice
 
 if TYPE_CHECKING:
-    from node.api.calls.seizures import StatsAnswer, UncountedDrugs
+    from collections.abc import Iterable
+
+    from node.api.calls.seizures import CreditedRow, StatsAnswer, UncountedDrugs
 
 _LISTED_MAX: Final = 5
 
@@ -23,6 +25,12 @@ def uncounted_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
         for row in rows[:_LISTED_MAX]
     ]
     return [*notices, *map(Notice, _count_unlisted(len(rows)) + _describe_uncompared(stats))]
+
+
+def credited_lines(rows: "Iterable[CreditedRow]") -> list[str]:
+    """Say which part of an agency's figures another agency has reported."""
+    text = _("Counted for {agency}, but reported by {reported_by}. Seizures: {count}, grams: {mass_g}.")
+    return [text.format(**row) for row in rows]
 
 
 def uncounted_lines(stats: "StatsAnswer | UncountedDrugs") -> list[str]:

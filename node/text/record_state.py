@@ -29,8 +29,24 @@ def has_ended(row: "Validity") -> bool:
 
 
 def is_alert_in_force(match: "SearchMatch") -> bool:
-    """Return whether a search match is an alert on which somebody still has to act."""
-    return match["type"] == "alert" and not has_ended(match) and match["fields"].get("kind") != "cancel"
+    """Return whether a search match is an alert that is still about those words, and must be acted on."""
+    is_alert = match["type"] == "alert" and match["fields"].get("kind") != "cancel"
+    return is_alert and not has_ended(match) and is_current_match(match)
+
+
+def is_current_match(match: "SearchMatch") -> bool:
+    """Return whether a record counts, and has the words of the search in what it says now."""
+    return match["status"] == "ok" and match.get("only_in") not in ("earlier", "proposal")
+
+
+def match_mark(match: "AnyRecordRow") -> str:
+    """Say where a record has the words of a search, if they are not among its present values; otherwise return ""."""
+    marks = {
+        "earlier": _("matches an earlier value"),
+        "proposal": _("matches a proposed value"),
+        "conflict": _("matches a value in conflict"),
+    }
+    return marks.get(str(match.get("only_in")), "")
 
 
 def state_word(row: "Validity") -> str:
@@ -105,8 +121,10 @@ def review_notices(entry: "EntryView | ShowAnswer") -> list[Notice]:
 
 
 def fault_notices(entry: "ShowAnswer") -> list[Notice]:
-    """Say if some steps on a record have no effect, or if the record of a step has not arrived."""
+    """Say if a seizure counts under another report, if some steps have no effect, or if a step's record is missing."""
     notices = []
+    if counted_id := entry.get("counted_as"):
+        notices.append(Notice(_("counted as {id}").format(id=counted_id[:7])))
     if count := entry.get("left_out"):
         text = _("{count} steps have no effect: their agency has reached its size limit in this record")
         notices.append(Notice(text.format(count=count), is_alarm=True))

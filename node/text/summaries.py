@@ -7,7 +7,7 @@ from node.text.entities import people_in
 from node.text.formatting import masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, summary_text
-from node.text.record_state import message_text
+from node.text.record_state import match_mark, message_text
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
@@ -45,6 +45,8 @@ def row_marks(row: "AnyRecordRow", *, with_ended: bool = False) -> list[str]:
         (row.get("proposals"), _("proposed")),
         (row.get("sealed"), _("sealed")),
         (row.get("alike"), _("similar spelling")),
+        (row.get("only_in"), match_mark(row)),
+        (row.get("counted_as"), _("counted as {id}").format(id=str(row.get("counted_as"))[:7])),
         (with_ended and row.get("retracted"), _("retracted")),
         (with_ended and row.get("ended_ms"), _("expired")),
     ]

@@ -1,6 +1,7 @@
 """Translates queries into SQL conditions on the records' table, `docs d`."""
 
 import sqlite3
+from collections import deque
 from collections.abc import Iterator, Sequence
 from math import cos, radians
 from typing import Final, TypeAlias
@@ -8,12 +9,18 @@ from typing import Final, TypeAlias
 from ledger.records.workflow import distance_m
 from ledger.search.index import Hit
 from ledger.search.query import Query
+from ledger.search.sqlite.current_words import IS_STEP_CURRENT
 from protocol.entry import EntryId
 
 Condition: TypeAlias = tuple[str, list[object]]  # an SQL condition and its parameters
-_MATCHED: Final = (  # a record, if its own entry or one of its steps matches
-    "d.arrival IN (SELECT rowid FROM words WHERE words MATCH ? UNION ALL"
-    " SELECT doc FROM steps WHERE arrival IN (SELECT rowid FROM words WHERE words MATCH ?))"
+_MATCHED: Final = (  # a record, if its present fields or one of its remarks match
+    "d.arrival IN (SELECT rowid FROM words WHERE words MATCH ? AND rowid NOT IN (SELECT doc FROM rewritten)"  # noqa: S608
+    " UNION ALL SELECT rowid FROM current_words WHERE current_words MATCH ?"
+    " UNION ALL SELECT s.doc FROM steps s CROSS JOIN docs d ON d.arrival = s.doc"
+    f" WHERE s.arrival IN (SELECT rowid FROM words WHERE words MATCH ?) AND {IS_STEP_CURRENT})"
+)
+_IS_ENTRY_CURRENT: Final = (
+    f"iif(s.id IS NULL, NOT EXISTS (SELECT 1 FROM rewritten WHERE doc = d.arrival), {IS_STEP_CURRENT})"  # noqa: S608
 )
 # For a marked record only the time of writing is public; the time that it states is hidden.
 _PUBLIC_TIME_MS: Final = "iif(marked_ms > 0, marked_ms, at_ms)"
@@ -46,22 +53,81 @@ def find_matching_entries(
         for arrival, record in db.execute(f"{sql} ORDER BY d.arrival DESC", (*values, after)):
             yield Hit(arrival, EntryId(record)), record
         return
-    column = "text" if expression == query.exact else "{text coarse}"
+    match = f"{'text' if expression == query.exact else '{text coarse}'} : ({expression})"
+    filters = "".join(f" AND {condition}" for condition in where)
+    corrected = _CorrectedMatches(db, match, filters, values, after)
     sql = (
-        "SELECT words.rowid, s.id, s.record, d.arrival, d.record FROM words"  # noqa: S608
+        f"SELECT words.rowid, s.id, s.record, d.arrival, d.record, {_IS_ENTRY_CURRENT} FROM words"  # noqa: S608
         " LEFT JOIN steps s ON s.arrival = words.rowid"
         " LEFT JOIN docs d ON d.arrival = CASE WHEN s.id IS NULL THEN words.rowid ELSE s.doc END"
-        " WHERE words MATCH ? AND words.rowid > ?"
-        + "".join(f" AND {condition}" for condition in where)
-        + " ORDER BY words.rowid DESC"
+        f" WHERE words MATCH ? AND words.rowid > ?{filters} ORDER BY words.rowid DESC"
     )
-    for arrival, step, step_record, doc, record in db.execute(sql, (f"{column} : ({expression})", after, *values)):
-        if step is None:
-            yield Hit(arrival, EntryId(record)), record
-        elif doc is None:
+    for arrival, step, step_record, doc, record, is_current in db.execute(sql, (match, after, *values)):
+        yield from corrected.take_hits_from(arrival)
+        if step is not None and doc is None:
             yield Hit(arrival, EntryId(step)), step  # its record is not here
+            continue
+        is_earlier = not is_current and not corrected.includes(doc)
+        if step is None:
+            yield Hit(arrival, EntryId(record), is_earlier=is_earlier), record
         else:
-            yield Hit(doc, EntryId(record), (EntryId(step),)), step_record
+            yield Hit(doc, EntryId(record), (EntryId(step),), is_earlier=is_earlier), step_record
+    yield from corrected.take_hits_from(0)
+
+
+class _CorrectedMatches:
+    """The corrected records whose present words match, newest first. They are read only as far as they are needed.
+
+    Such a record may match although none of its entries does: one word is from its creation, and one from a correction.
+    """
+
+    def __init__(self, db: sqlite3.Connection, match: str, filters: str, values: Sequence[object], after: int) -> None:
+        sql = (
+            "SELECT d.arrival, d.record, r.step FROM current_words CROSS JOIN docs d ON d.arrival = current_words.rowid"  # noqa: S608
+            " CROSS JOIN rewritten r ON r.doc = d.arrival"
+            f" WHERE current_words MATCH ?{filters} ORDER BY current_words.rowid DESC"
+        )
+        self._db, self._match, self._after = db, match, after
+        self._rows = db.execute(sql, (match, *values))
+        self._docs: set[int] = set()
+        self._oldest_read = float("inf")
+        self._untaken: deque[Hit] = deque()
+
+    def includes(self, doc: int) -> bool:
+        """Return whether the record with this arrival number is among them."""
+        self._read_down_to(doc)
+        return doc in self._docs
+
+    def take_hits_from(self, arrival: int) -> Iterator[tuple[Hit, bytes]]:
+        """Yield (hit, record id) for those that arrived at or after `arrival`, each only once."""
+        while True:
+            if not self._untaken and self._oldest_read > arrival:
+                self._read_one()
+            elif self._untaken and self._untaken[0].arrival >= arrival:
+                hit = self._untaken.popleft()
+                yield hit, hit.id
+            else:
+                return
+
+    def _read_down_to(self, doc: int) -> None:
+        while self._oldest_read > doc:
+            self._read_one()
+
+    def _read_one(self) -> None:
+        row = self._rows.fetchone()
+        if row is None:
+            self._oldest_read = -1
+            return
+        doc, record, last_step = row
+        self._oldest_read = doc
+        self._docs.add(doc)
+        if doc > self._after or (last_step > self._after and not self._has_always_matched(doc)):
+            self._untaken.append(Hit(doc, EntryId(record)))
+
+    def _has_always_matched(self, doc: int) -> bool:
+        """Return whether a record matched when it was created, so that a later step does not make it a new match."""
+        sql = "SELECT 1 FROM words WHERE words MATCH ? AND rowid = ?"
+        return self._db.execute(sql, (self._match, doc)).fetchone() is not None
 
 
 def seizure_conditions(
@@ -74,12 +140,15 @@ def seizure_conditions(
     where, values = _build_filters(query, now_ms, authors, db)
     if query.exact:
         where.append(_MATCHED)
-        values += [f"text : ({query.exact})"] * 2
+        values += [f"text : ({query.exact})"] * 3
         if closed[0]:
             where.append(closed[0])
             values += closed[1]
     if not query.marked:
         where.append("d.marked_ms = 0")
+    if query.excluded:
+        db.create_function("is_excluded", 1, query.excluded.__contains__)
+        where.append("NOT is_excluded(d.record)")
     return [*where, "d.counts", "d.type = 'seizure'", "d.retracted = 0"], values
 
 

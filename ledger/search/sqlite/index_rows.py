@@ -109,6 +109,15 @@ def batch_of(kept: Sequence[StoredEntry], ledger: Ledger, numbers: Mapping[Publi
     return batch
 
 
+def record_words(type_name: str, fields: Mapping[str, Value]) -> tuple[str, str]:
+    """Return the exact and the coarse words that a new record with these fields would have."""
+    (_at_ms, region, _counting_agency), items, _place = doc_row(fields, 0, "")
+    texts = [type_name]
+    _add_texts(fields.values(), texts)
+    codes = [region, *(item_row[1] for item_row in items)]
+    return index_words([SearchText(texts, codes, selector_tokens(fields))])[0]
+
+
 def _list_sealing_arrivals(rows: Sequence[StoredEntry], ledger: Ledger) -> list[tuple[int]]:
     """Return the arrival numbers of the entries about compartments, except those whose text is erased or closed."""
     sealing_rows = [row for row in rows if row.kind in SEALING]

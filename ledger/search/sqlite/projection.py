@@ -27,7 +27,7 @@ cannot be read is counted as malformed, and no search finds it.
 | `imports`   | import id            | its CRC-32, by which most new rows are known to be new; see `imports.py`     |
 | `authors`   | author of an entry   | its number in the other tables; the agency and unit by which they were read  |
 
-`index_rows.py` makes an entry's rows. The tables of `comparison.py` are in the same file.
+`index_rows.py` makes an entry's rows. The tables of `comparison.py` and `current_words.py` are in the same file.
 
 A record's state is a function of the set of its entries that count (`ledger/records/document.py`). A step waits for its
 record and for nothing else; one that comes after steps that name it is applied together with those. When an entry stops
@@ -65,6 +65,8 @@ from ledger.search.reviews import review_ms, terms_of
 from ledger.search.sqlite.comparison import SCHEMA as COMPARISON_SCHEMA
 from ledger.search.sqlite.comparison import CheckpointComparison
 from ledger.search.sqlite.connections import problem
+from ledger.search.sqlite.current_words import REWRITING_STEPS, delete_current_words, write_current_words
+from ledger.search.sqlite.current_words import SCHEMA as CURRENT_WORDS_SCHEMA
 from ledger.search.sqlite.docs_table import doc_of, state_of
 from ledger.search.sqlite.index_rows import (
     Arriving,
@@ -81,7 +83,7 @@ from ledger.search.sqlite.sqlite_index import Search
 from protocol.body import parse_record
 from protocol.entry import EntryId
 
-SCHEMA_VERSION: Final = 20
+SCHEMA_VERSION: Final = 21
 _BATCH_BYTES_MAX: Final = 16 * 1024 * 1024  # of bodies that one call of `catch_up` holds in memory
 _RESERVED_BYTES: Final = 256 * 1024 * 1024  # of the disk, for everything but the index; at most an eighth of it
 _DISK_BYTES_PER_BYTE: Final = 2  # at most, for each byte of a body: once in SQLite's log, and once in its file
@@ -336,7 +338,7 @@ class Projection(Search):
 
     def _make_tables(self, db: sqlite3.Connection) -> None:
         db.execute("PRAGMA journal_mode = WAL").fetchone()
-        tables = _SCHEMA + COMPARISON_SCHEMA
+        tables = _SCHEMA + COMPARISON_SCHEMA + CURRENT_WORDS_SCHEMA
         db.executescript(f"BEGIN IMMEDIATE; {tables} PRAGMA user_version = {SCHEMA_VERSION}; COMMIT;")
         self._authority = None
 
@@ -443,6 +445,9 @@ class _StepApplier:
         self._voices = voices
         self._documents: dict[bytes, tuple[int, str, Document]] = {}  # arrival, type, state
         self._sizes: dict[PublicKey, int] = {}
+        self._rewritten: dict[
+            bytes, int
+        ] = {}  # for each cached document whose words changed: by the step of which arrival
 
     def take_in(self, batch: Batch, first_arrival: int) -> None:
         """Apply the batch's steps, and the steps that waited for a record that arrived at or after `first_arrival`."""
@@ -510,6 +515,7 @@ class _StepApplier:
             batch = Batch()
             add_doc(row, parse_record(entry.body or b""), self._ledger, batch, doc.author)
             _delete_derived_rows(self._db, doc.arrival, record)
+            delete_current_words(self._db, doc.arrival)
             self._db.execute("DELETE FROM docs WHERE arrival = ?", (doc.arrival,))
             _insert(self._db, batch)
 
@@ -520,6 +526,8 @@ class _StepApplier:
             document = self._load_document(step.record) if op is not None else None
             if op is not None and document is not None:
                 document.apply(op, self._find_referring_steps(step))
+                if op.step in REWRITING_STEPS and not document.state_of(op):
+                    self._rewritten[step.record] = step.arrival
             if len(self._documents) >= _DOCUMENTS_MAX:
                 self._store_all()
         self._store_all()
@@ -529,6 +537,8 @@ class _StepApplier:
         for arrival, type_name, document in self._documents.values():
             document.merge(partial(self._read_operation_on, document.record))
             _store(self._db, self._ledger, arrival, type_name, document, self._voices)
+            if (step := self._rewritten.pop(document.record, None)) is not None:
+                write_current_words(self._db, arrival, type_name, document, step)
         self._documents.clear()
 
     def _read_operation(self, entry_id: EntryId) -> Operation | None:
@@ -663,6 +673,7 @@ def _delete_restored_rows(db: sqlite3.Connection, batch: Batch) -> None:
             db.execute("DELETE FROM items WHERE doc = ?", (old_arrival,))
             db.execute("DELETE FROM spots WHERE doc = ?", (old_arrival,))
             db.execute("DELETE FROM terms WHERE doc = ?", (old_arrival,))
+            delete_current_words(db, old_arrival)
 
 
 def _delete_derived_rows(db: sqlite3.Connection, arrival: int, record: bytes) -> None:

@@ -31,7 +31,7 @@ from protocol.entry import Entry, EntryId
 _IDS_PER_SCAN: Final = 30_000  # SQLite takes 32,766 parameters
 _IMPORTED: Final = (
     "SELECT d.record, d.marked_ms > 0 FROM words JOIN docs d ON d.arrival = words.rowid"
-    " WHERE words MATCH ? AND d.counts AND d.retracted = 0"
+    " WHERE words MATCH ? AND d.counts AND (? OR d.retracted = 0)"
 )
 
 
@@ -50,19 +50,24 @@ class Search(CheckpointTables):
 
         `Index.find` has the details.
         """
-        hits: dict[bytes, tuple[Hit, dict[EntryId, None]]] = {}
+        current: dict[bytes, tuple[Hit, dict[EntryId, None]]] = {}
+        earlier: dict[bytes, tuple[Hit, dict[EntryId, None]]] = {}
         closed = self._build_not_closed_condition(now_ms)
         with self.connection() as db:
             for expression in dict.fromkeys(filter(None, [query.exact, query.coarse])) or [""]:
-                if len(hits) >= limit:
+                if len(current) >= limit:
                     continue
                 for hit, record in find_matching_entries(db, query, expression, now_ms, authors, after, closed):
+                    hits = earlier if hit.is_earlier else current
                     if record not in hits and len(hits) >= limit:
+                        if hit.is_earlier:
+                            continue
                         break
                     matched = hits.setdefault(record, (replace(hit, alike=expression != query.exact), {}))[1]
                     if len(matched) < MATCHED_MAX:
                         matched |= dict.fromkeys(hit.matched)
-        return [replace(hit, matched=tuple(matched)) for hit, matched in hits.values()]
+        only_earlier = [found for record, found in earlier.items() if query.earlier and record not in current]
+        return [replace(hit, matched=tuple(matched)) for hit, matched in [*current.values(), *only_earlier][:limit]]
 
     def document(self, ledger: Ledger, record: bytes) -> tuple[Entry, Document] | None:
         """Return a record's creating entry and its state, or None if it is missing, disputed or unreadable."""
@@ -245,12 +250,15 @@ class Search(CheckpointTables):
         """Return those of the alphanumeric import ids that a valid, unretracted record has."""
         return set(self.imported_as(import_ids))
 
-    def imported_as(self, import_ids: Iterable[str]) -> dict[str, list[Imported]]:
-        """Return, by import id, the valid and unretracted records that have it. Unused ids are left out."""
+    def imported_as(self, import_ids: Iterable[str], *, with_retracted: bool = False) -> dict[str, list[Imported]]:
+        """Return, by import id, the valid and unretracted records that have it. Unused ids are left out.
+
+        With `with_retracted`, retracted records are included.
+        """
         records_by_id: dict[str, list[Imported]] = {}
         with self.connection() as db:
             for import_id in perhaps_imported(db, filter(str.isalnum, import_ids)):
-                if rows := db.execute(_IMPORTED, (f'"zqi{import_id}"',)).fetchall():
+                if rows := db.execute(_IMPORTED, (f'"zqi{import_id}"', with_retracted)).fetchall():
                     records_by_id[import_id] = [Imported(EntryId(record), bool(marked)) for record, marked in rows]
         return records_by_id
 
@@ -263,7 +271,7 @@ class Search(CheckpointTables):
         """Return the valid, unretracted records that contain `text` as a phrase, in any spelling."""
         phrase = " ".join(words_of(fold(text)))
         with self.connection() as db:
-            rows = db.execute(_IMPORTED, (f'text : "{phrase}"',)).fetchall() if phrase else []
+            rows = db.execute(_IMPORTED, (f'text : "{phrase}"', False)).fetchall() if phrase else []
         return [Imported(EntryId(record), bool(marked)) for record, marked in rows]
 
     def marked(self, type_name: str = "") -> int:
@@ -415,6 +423,7 @@ class Search(CheckpointTables):
             "substance": "i.substance",
             "region": "d.region",
             "agency": "d.counting",
+            "credit": "d.counting || ' ' || (SELECT agency FROM authors WHERE number = d.author)",
             "month": "strftime('%Y-%m', (d.at_ms / 1000) + 18000, 'unixepoch')",
         }[by]
         closed = self._build_not_closed_condition(now_ms)

@@ -131,6 +131,7 @@ class ShowAnswer(EntryView, ReviewState):
     conflicts: NotRequired[dict[str, list[FieldVersion]]]  # the fields that have several values
     element_conflicts: NotRequired[dict[str, PartlyMergedField]]  # those of them that differ only in some elements
     proposals: NotRequired[list[ProposedChange]]
+    counted_as: NotRequired[str]  # for a second report of a seizure: the report that statistics count
     tags: NotRequired[list[str]]
     links: NotRequired[list[LinkRow]]
     linked_from: NotRequired[list[BackLink]]

@@ -15,6 +15,8 @@ class SearchMatch(EntryView):
     arrival: int
     matched: list[str]  # the steps in which the words were found
     alike: NotRequired[bool | None]  # it matches only by a similar spelling
+    # The words are not in its present fields, but in an "earlier" value, a "proposal", or a side of a "conflict".
+    only_in: NotRequired[str]
     conflicts: NotRequired[dict[str, list[FieldVersion]]]
     proposals: NotRequired[int | None]
     tags: NotRequired[list[str]]
@@ -22,6 +24,10 @@ class SearchMatch(EntryView):
     remarks: NotRequired[list[EntryView]]  # the latest replies and comments
     remarks_more: NotRequired[int]
     counted_as: NotRequired[str]  # for a second report of a seizure: the report that statistics count
+    # Only in a watch, for a record that it has reported before:
+    change: NotRequired[str]  # "corrected", "marked", "restored", or a cause of `ledger/records/state.py`
+    reason: NotRequired[str]  # the words of whoever retracted, cancelled or erased it
+    changed: NotRequired[list[str]]  # the fields that were corrected
     # Only for a partial match:
     fits: NotRequired[list[str]]  # the words of the query that it matches
     fit: NotRequired[int | None]  # their weight
@@ -56,6 +62,8 @@ class FindRequest(NodeRequest[FindAnswer]):
     total: bool = False  # also count the matches beyond the limit
     partly: bool = False  # fill the list with records that match only some of the words
     links: bool = False  # include each record's links
+    earlier: bool = True  # also list the records that have the words only in values that do not count now
+    is_name: bool = False  # the words are one person's name, so they must stand together
 
 
 class IndexLag(TypedDict):
@@ -71,10 +79,11 @@ class IndexLagItem(TypedDict):
 
 
 class WatchRequest(StreamRequest[SearchMatch | IndexLagItem]):
-    """Follow the records and steps that match a query, as they arrive.
+    """Follow the records and steps that match a query, as they arrive, and the changes to those records.
 
     Only the client's wrapper that opens sealed records gives `unread_for`, the officer's key. It then also gets items
-    {"unread": arrivals}, which it replaces with the matches among those entries.
+    {"unread": arrivals}, which it replaces with the matches among those entries. An empty list says that
+    texts may have been erased, or have started or stopped counting.
     """
 
     op = "watch"

@@ -33,6 +33,15 @@ class UncountedDrugs(TypedDict):
     uncompared: int
 
 
+class CreditedRow(TypedDict):
+    """The seizures in one agency's figures that another agency has reported, and has named it as counting them."""
+
+    agency: str
+    reported_by: str
+    count: int
+    mass_g: str
+
+
 class StatsAnswer(SealedCoverage):
     by: str
     rows: list[StatsRow]
@@ -40,6 +49,7 @@ class StatsAnswer(SealedCoverage):
     possibly: list[list[str]]  # pairs of short ids that only one side calls the same seizure
     marked_left_out: int
     erased: int
+    credited: NotRequired[list[CreditedRow]]  # only by agency
     not_heard: list[SilentNode]
     not_searched: NotRequired[int]  # entries that the index lacks
     coming: NotRequired[IncomingEntries]

@@ -53,6 +53,22 @@ def country_written(text: str) -> str | None:
     return None
 
 
+def english_country(code: str) -> tuple[str, str] | None:
+    """Return the English name and the three-letter code of the country with this two-letter code, or None."""
+    import pycountry  # imported late: it takes 50 ms
+
+    country = pycountry.countries.get(alpha_2=code)
+    return None if country is None else (country.name, country.alpha_3)
+
+
+def iso_region_name(code: str) -> str | None:
+    """Return the name that ISO 3166-2 gives a region of any country, or None if it has no such code."""
+    import pycountry
+
+    region = pycountry.subdivisions.get(code=code)  # type: ignore[no-untyped-call]
+    return None if region is None else str(region.name)
+
+
 def _words(name: str) -> tuple[str, ...]:
     """Return the folded words of a name in alphabetical order, so that "Korea, Republic of" is "Republic of Korea"."""
     letters = "".join(letter for letter in normalize("NFD", fold(name)) if not combining(letter))

@@ -14,7 +14,7 @@ from node.app.reading.reader import describe_partial_match
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.text.notices import Notice
-from node.text.record_state import event_and_writing_days, sender_name, state_word
+from node.text.record_state import event_and_writing_days, is_current_match, sender_name, state_word
 from protocol.codec import Value
 
 _SUBJECT_FIELDS: Final = {  # what each field names
@@ -63,16 +63,21 @@ def known_as(session: Session, about: str, value: str) -> str | None:
 
 
 def _look_up(session: Session, about: str, value: str) -> list[_PriorRecord] | None:
-    """Search as `find` does, leaving out retracted records. Returns None if there is nothing to look for."""
+    """Search as `find` does, but only for the records that count and that name it now.
+
+    Returns None if there is nothing to look for.
+    """
     if about == "name":
         words = re.sub('[":]', " ", value) if re.search(r"\w{3}", value) else ""
     else:
         words = f"{about}:{phone_key(value) or value}" if about == "phone" else f"{about}:{value}"
     if not words:
         return None
-    matches = send(session, FindRequest(words=words, limit=_MATCHES_MAX, partly=True, **session.purpose()))["hits"]
+    request = FindRequest(words=words, limit=_MATCHES_MAX, partly=True, is_name=about == "name", **session.purpose())
+    matches = send(session, request)["hits"]
     cut_group = matches[-1].get("fits", []) if len(matches) >= _MATCHES_MAX else None
-    return [_PriorRecord(match, match.get("fits", []) == cut_group) for match in matches if not match.get("retracted")]
+    current = [match for match in matches if is_current_match(match) and not match.get("retracted")]
+    return [_PriorRecord(match, match.get("fits", []) == cut_group) for match in current]
 
 
 def _summarize(records: Sequence[_PriorRecord]) -> str:
@@ -89,8 +94,9 @@ def _describe_group(records: Sequence[_PriorRecord]) -> str:
     """Say how many records there are of each type, the day of the latest, and which units wrote them."""
     at_least = "+" if records[0].is_group_cut else ""
     matches = [record.match for record in records]
+    events = {match.get("counted_as", match["id"]): match for match in matches}  # a joint seizure counts once
     days_by_type: dict[str, list[str]] = {}
-    for match in sorted(matches, key=lambda match: (match["type"] not in _TYPES_LISTED_FIRST, match["type"])):
+    for match in sorted(events.values(), key=lambda match: (match["type"] not in _TYPES_LISTED_FIRST, match["type"])):
         type_name = f"{type_label(match['type'])} {state_word(match)}".strip()
         days_by_type.setdefault(type_name, []).append(event_and_writing_days(match)[0])
     counts = ", ".join(

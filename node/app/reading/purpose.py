@@ -111,10 +111,11 @@ def fetch_plain_twins(
         return []
 
 
-def consult(session: Session, records: Iterable[bytes], mark: str = "") -> bool:
+def consult(session: Session, records: Iterable[bytes], mark: str = "", *, has_searched: bool = False) -> bool:
     """Have the node log, durably, that these marked records are read. This is for commands that read the store.
 
     If no purpose was given, return False and log nothing; but with the records' `mark`, ask for a purpose first.
+    With `has_searched`, the command has searched marked records, which is logged even if none of them matched.
     """
     from node.api.calls.readings import ConsultRequest  # imported late: few commands need it
 
@@ -126,6 +127,9 @@ def consult(session: Session, records: Iterable[bytes], mark: str = "") -> bool:
                 send_signed(
                     session, node, ConsultRequest(records=ids[start : start + _RECORDS_PER_REQUEST_MAX], **purpose)
                 )
+    elif purpose and has_searched:
+        with session.node() as node:
+            send_signed(session, node, ConsultRequest(records=[], searched=True, **purpose))
     return bool(purpose)
 
 

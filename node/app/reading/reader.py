@@ -2,11 +2,12 @@
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 from keys.errors import UsageError
 from node.api.calls.rows import SealedCoverage
 from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
+from node.api.masking import content_rows, entry_id_of
 from node.api.request import send
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
@@ -17,7 +18,7 @@ from node.text.i18n import _
 from protocol.codec import Value
 
 if TYPE_CHECKING:
-    from node.api.calls.search import SearchMatch
+    from node.api.calls.search import FindAnswer, SearchMatch
     from protocol.frame import Run
 
 
@@ -47,7 +48,20 @@ class ReadingNode:
         joined_answer, own_entries = self._join_own_records({"op": op, **fields}, answer)
         if own_entries is not None:
             self.own_entries = {*(self.own_entries or ()), *own_entries}
+            self._guard_foreign_steps({"op": op, **fields}, joined_answer, own_entries)
         return joined_answer
+
+    def _guard_foreign_steps(self, request: Mapping[str, Value], answer: Value, own_entries: frozenset[bytes]) -> None:
+        """Mask the officer's own steps on records that the node knows to be marked. A search does not list them."""
+        from node.app.reading.foreign_steps import guard_foreign_steps  # imported late: few answers have own entries
+
+        own_rows = [row for row in content_rows(str(request["op"]), answer) if entry_id_of(row) in own_entries]
+        masked_ids = guard_foreign_steps(self._session, self._node, request, own_rows)
+        if masked_ids and request["op"] == "find":
+            search = cast("FindAnswer", answer)
+            if "total" in search:
+                search["total"] -= sum(match["id"] in masked_ids and "fits" not in match for match in search["hits"])
+            search["hits"] = [match for match in search["hits"] if match["id"] not in masked_ids]
 
     def _join_own_records(self, request: Mapping[str, Value], answer: Value) -> tuple[Value, frozenset[bytes] | None]:
         """Do what `sealed.join_own_records` does, but in a cheaper way if there is one.

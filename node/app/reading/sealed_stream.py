@@ -4,22 +4,33 @@ The key must be unlocked (`hamkor unlock`) or its passphrase given: a stream nev
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from typing import cast
+from typing import TYPE_CHECKING, cast
 
+from keys.errors import UsageError
 from keys.signing import SigningKey
 from ledger.compartments.ring import Ring
 from node.api.arguments import LIMIT_MAX
 from node.api.calls.sealed import UnreadForRequest
+from node.api.calls.search import SearchMatch
+from node.api.calls.states import StatesRequest
 from node.api.masking import hide_or_collect
-from node.api.request import send
+from node.api.request import as_value, send
 from node.app.core.session import Session
+from node.app.reading.foreign_steps import guard_foreign_steps
 from node.app.reading.sealed import note_reading
 from node.client import Node
 from node.client.sealed_access import DecryptedView, fetch
 from node.requests.sealed.index import DecryptedIndex
 from node.requests.sealed.merge import merge_answer
+from node.requests.watched_records import WatchedRecords
 from protocol.codec import Value
 from protocol.ids import EntryId
+
+if TYPE_CHECKING:
+    from node.api.calls.search import FindAnswer
+    from node.api.calls.states import StatesAnswer
+
+_Rows = list[dict[str, Value]]
 
 
 def following(
@@ -29,6 +40,8 @@ def following(
     decryptor = _StreamDecryptor(session, node, signer, asked)
     for streamed in told:
         match streamed:
+            case {"unread": []}:
+                yield from decryptor.check_watched()
             case {"unread": list() as arrivals}:
                 yield from decryptor.find_matches([number for number in arrivals if isinstance(number, int)])
             case {"kind": "sealed", "arrival": int() as arrival}:
@@ -47,16 +60,42 @@ class _StreamDecryptor:
         self._request = request
         self._arrivals: dict[EntryId, int] = {}  # of every entry that was fetched
         self._index: DecryptedIndex | None = None
+        self._watched = WatchedRecords(has_purpose=bool(request.get("why")))
 
     def find_matches(self, arrivals: Collection[int]) -> Iterator[Value]:
-        """Decrypt the entries with these arrivals, and yield those that match the watched query, oldest first."""
+        """Decrypt the entries with these arrivals, and yield those that match the watched query, oldest first.
+
+        Then yield the changes to the records that matched earlier.
+        """
         self._decrypt_older(arrivals)
         count_before = self._decrypt(arrivals)
-        # The stand-in purpose makes the index search marked records too. They are logged or hidden below.
-        search = {**self._request, "op": "find", "after": count_before - 1, "limit": LIMIT_MAX, "why": "own"}
-        answer = self._answer(search)
-        rows = [{**hit, "sealed": True} for hit in reversed(cast("list[dict[str, Value]]", answer["hits"]))]
-        yield from self._disclose(rows)
+        answer = self._answer({**self._request, "op": "find", "after": count_before - 1, "limit": LIMIT_MAX})
+        matches: list[SearchMatch] = [{**hit, "sealed": True} for hit in reversed(cast("FindAnswer", answer)["hits"])]
+        self._watched.add_matches(matches)
+        rows = cast("_Rows", [*matches, *self._find_changes()])
+        disclosed = list(self._disclose(rows))
+        masked_ids = guard_foreign_steps(self._session, self._node, self._request, rows)
+        yield from (shown for shown, row in zip(disclosed, rows, strict=True) if row["id"] not in masked_ids)
+
+    def check_watched(self) -> Iterator[Value]:
+        """Decrypt everything again after an erasure or a revocation, and yield the changes to the watched records."""
+        self._index = None
+        self._decrypt(self._fetch_unread_arrivals() & set(self._arrivals.values()))
+        yield from self._disclose(cast("_Rows", self._find_changes()))
+
+    def _find_changes(self) -> list[SearchMatch]:
+        """Return the changes to the watched records. Only the node knows which of them are gone."""
+        changes, ids = [], sorted(self._watched.all_ids())
+        for start in range(0, len(ids), LIMIT_MAX):
+            part = ids[start : start + LIMIT_MAX]
+            request = {**self._request, "op": StatesRequest.op, "records": as_value(part)}
+            try:
+                gone = send(self._node, StatesRequest(records=part, plain=True))
+            except UsageError:  # the node has not been restarted since the upgrade that added this request
+                gone = {"rows": []}
+            states = cast("StatesAnswer", merge_answer(request, as_value(gone), {"answer": self._answer(request)}))
+            changes += self._watched.find_changes(states["rows"])
+        return changes
 
     def decrypt_log_row(self, row: dict[str, Value], arrival: int) -> Value:
         """Return the row of a sealed log entry decrypted, or unchanged if this key cannot decrypt it."""
@@ -66,7 +105,10 @@ class _StreamDecryptor:
         self._decrypt([arrival])
         views = self._answer({"op": "entries", "ids": [row["id"]]})
         log_page = merge_answer({"op": "log"}, {"entries": [row]}, {"answer": views})
-        return next(self._disclose(cast("dict[str, list[dict[str, Value]]]", log_page)["entries"]))
+        rows = cast("dict[str, _Rows]", log_page)["entries"]
+        disclosed = next(self._disclose(rows))
+        guard_foreign_steps(self._session, self._node, self._request, rows)
+        return disclosed
 
     def _disclose(self, rows: list[dict[str, Value]]) -> Iterator[Value]:
         """Yield the rows, after logging the reading of the marked ones or hiding them."""

@@ -11,7 +11,7 @@ from node.api.arguments import COUNTED_MAX
 from node.api.calls.records import ShowRequest
 from node.api.calls.rows import Fields
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
-from node.api.calls.seizures import StatsAnswer, StatsRequest, StatsRow
+from node.api.calls.seizures import CreditedRow, StatsAnswer, StatsRequest, StatsRow
 from node.api.calls.status import StatusRequest
 from node.api.calls.teamwork import RfiRow, RfisRequest
 from node.api.calls.upkeep import ConflictRow, ConflictsRequest
@@ -106,6 +106,7 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
             "uncounted": doubles.get("uncounted", []),
             "uncompared": doubles.get("uncompared", 0),
         },
+        "credited": [_with_titles(row, titles) for row in stats["agency"].get("credited", ())],
         "conflicts": [_conflict_row(row, field) for row in conflicts for field in row["conflicts"]],
         "requests": [_rfi_row(row) for row in rfis],
         "not_heard": status.get("not_heard") or [],
@@ -119,8 +120,14 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
     }
 
 
+def _with_titles(row: CreditedRow, titles: Mapping[str, str]) -> CreditedRow:
+    """Return the row with the agencies' titles in place of their codes."""
+    agency, reported_by = (titles.get(code, code) for code in (row["agency"], row["reported_by"]))
+    return {**row, "agency": agency, "reported_by": reported_by}
+
+
 def _find(node: Node, words: str, scope: _Scope) -> FindAnswer:
-    return send(node, FindRequest(words=words, limit=_REPORT_ROWS_MAX, total=True, **scope))
+    return send(node, FindRequest(words=words, limit=_REPORT_ROWS_MAX, total=True, earlier=False, **scope))
 
 
 def _only_seizures(search: FindAnswer, node: Node, words: str, scope: _Scope) -> FindAnswer:

@@ -11,7 +11,7 @@ from node.app.core.session import Session
 from node.app.reading.gaps import unread_notices
 from node.client import Node
 from node.system.clock import wall_ms
-from node.text.double_counting import uncounted_notices
+from node.text.double_counting import credited_lines, uncounted_notices
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -45,8 +45,11 @@ def count_seizures(session: Session, node: Node, words: str, *, by: str) -> Stat
 
 
 def double_count_notices(answer: StatsAnswer) -> list[Notice]:
-    """Say what the figures count once although it was reported twice, and what they may count twice."""
-    notices = []
+    """Say what the figures count once although it was reported twice, and what they may count twice.
+
+    Figures by agency also say what one agency has reported in another's name.
+    """
+    notices = [Notice(line) for line in credited_lines(answer.get("credited", ()))]
     if count := answer["same"]:
         notices.append(Notice(_("{count} reports left out: the same event is counted once").format(count=count)))
     notices += uncounted_notices(answer)

@@ -12,8 +12,11 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from datetime import datetime
 from decimal import Decimal
+from io import BytesIO
 from itertools import count
 from pathlib import Path
+from tempfile import TemporaryDirectory
+from traceback import clear_frames
 from typing import IO, Final, TypeAlias
 
 from keys.errors import UsageError
@@ -84,11 +87,27 @@ def join_long(cells: Iterable[tuple[str, str]]) -> dict[str, str]:
 def open_workbook_writer(out: IO[bytes], folder: Path) -> Iterator[Callable[[Sequence[Cell]], None]]:
     """Yield a function that appends a row to a new xlsx workbook with one sheet. Temporary files go into `folder`.
 
-    The function raises UsageError if a cell would be truncated.
+    They are removed however this ends. Raises OSError if the disk fails. The function raises UsageError if a cell would
+    be truncated.
     """
     import xlsxwriter  # imported late: few commands write a workbook
 
-    with xlsxwriter.Workbook(out, {"constant_memory": True, "tmpdir": str(folder)}) as book:
+    packed = BytesIO()  # a zip file on a full disk could not be closed
+    try:
+        with TemporaryDirectory(dir=folder, prefix=".hamkor-") as scratch, _open_sheet(packed, scratch) as append:
+            yield append
+    except xlsxwriter.exceptions.FileCreateError as error:
+        cause: OSError = error.args[0]
+        clear_frames(cause.__traceback__)  # xlsxwriter has left its zip file open; this closes it
+        raise cause from None
+    out.write(packed.getbuffer())
+
+
+@contextmanager
+def _open_sheet(out: IO[bytes], scratch: str) -> Iterator[Callable[[Sequence[Cell]], None]]:
+    import xlsxwriter
+
+    with xlsxwriter.Workbook(out, {"constant_memory": True, "tmpdir": scratch}) as book:
         sheet, lines = book.add_worksheet("hamkor"), count()
         date_format, text_format = (
             book.add_format({"num_format": number_format}) for number_format in ("yyyy-mm-dd hh:mm", "@")

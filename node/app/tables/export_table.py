@@ -1,35 +1,36 @@
-"""Exports records as CSV, JSON lines or GeoJSON, each with its mark. `write_workbook.py` has the office formats."""
+"""Exports the current state of records to a file. `export_formats.py` lists the formats."""
 
-import csv
-import json
-from collections.abc import Container, Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
+from itertools import chain
 from pathlib import Path
-from typing import IO, Any, Final, TextIO
+from typing import Final
 
 from keys.errors import LocalError
 from keys.files import written_file
 from ledger.entries.ledger import Ledger
-from ledger.records.handling import document_mark, strictest
-from ledger.records.view import author_view, document_view
-from ledger.records.workflow import position
-from ledger.search.query import Query, parse_query, wanted_authors
-from ledger.search.sqlite.sqlite_index import Search
+from ledger.records.handling import document_mark
+from ledger.search.current import CurrentStates
+from ledger.search.index import Index
+from ledger.search.matches import SELECTED_MAX, select_records, select_seizures
+from ledger.search.query import Query, parse_query, with_period
+from node.api.calls.states import StateRow
 from node.app.core.files import check_target
 from node.app.core.session import Session
-from node.app.reading.gaps import left_out_notices
+from node.app.reading.gaps import left_out_notices, unread_notices
 from node.app.reading.purpose import consult
 from node.app.reading.store import damage_notices, open_reader
-from node.app.tables.cells import cell_text
-from node.app.tables.write_workbook import HEAD, columned, text_into, write_excel, write_i2, write_i2_xlsx, write_xlsx
+from node.app.tables.export_formats import FORMATS, ExportOptions, WrittenTable
+from node.app.tables.export_rows import SealedPart, count_sealed, export_row, read_plain, read_sealed
+from node.app.tables.write_workbook import Rows
 from node.client.offline import up_to_date
 from node.system.clock import wall_ms
-from node.text.formatting import bytes_as_hex
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.entry import EntryId
 
-ROWS_MAX: Final = 1_000_000
+ROWS_MAX: Final = SELECTED_MAX
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,155 +39,126 @@ class TableExport:
 
     records: int
     without_position: int  # records that a map leaves out
+    sealed_left_out: int  # matching sealed records that could be read here, but were not asked for
     notices: tuple[Notice, ...]  # about records that were left out on purpose
     warnings: tuple[Notice, ...]  # the file is incomplete: there are too many records, or the store is damaged
     is_store_damaged: bool
 
 
-def export_records(session: Session, file: Path, query_text: str, format_: str) -> TableExport:
+@dataclass(frozen=True, slots=True)
+class _Selection:
+    """The plain records of an export."""
+
+    records: list[EntryId]
+    marked: list[EntryId]  # those that are marked, if there is a purpose for reading them
+    alerts: list[EntryId]  # those that a sealed alert may have ended, if sealed records are exported
+    marked_searched: int  # how many marked records the query covers, if there is a purpose; or else leaves out
+    has_sealed_entries: bool
+
+
+def export_records(
+    session: Session, file: Path, query_text: str, format_: str, *, sealed: bool = False, released: bool = False
+) -> TableExport:
     """Write the current state of the records that match a query, or of all records if it is empty.
 
-    `format_` is "csv", "jsonl", "geojson", "xlsx", "excel" or "i2". Marked records have no content unless a purpose is
-    given. With one, the node first logs the reading.
+    `format_` is a key of `FORMATS`. `sealed` includes the sealed records that can be read here. `released` leaves out
+    the columns that versions 0.1 and 0.2 cannot import. Marked records have no content unless a purpose is given. With
+    one, the node first logs the reading.
     """
-    home = session.home
     check_target(file)
-    write = write_i2_xlsx if (format_, file.suffix.lower()) == ("i2", ".xlsx") else _WRITERS[format_]
-    now_ms = wall_ms()
-    query = replace(parse_query(query_text, now_ms), marked=bool(session.purpose())) if query_text.strip() else None
-    with open_reader(home) as ledger:
-        search = up_to_date(home, ledger)
-        marked = (
-            _marked_records(ledger, search, _matching_records(ledger, search, query, now_ms))
-            if session.purpose()
-            else []
+    export_format, now_ms, has_purpose = FORMATS[format_], wall_ms(), bool(session.purpose())
+    counted = export_format.counts_seizures
+    words = with_period(query_text, now_ms) if counted else query_text
+    query = replace(parse_query(words, now_ms), marked=has_purpose)
+    # The store is closed again before the node is asked: a stopped node opens it in this process.
+    with open_reader(session.home) as ledger:
+        index = up_to_date(session.home, ledger)
+        selection = _select(ledger, index, query, now_ms, is_all=not words.strip(), counted=counted, sealed=sealed)
+    consult(session, selection.marked, has_searched=bool(selection.marked_searched))
+    if not selection.has_sealed_entries:
+        sealed_part = SealedPart({"rows": [], "marked_left_out": 0})
+    elif sealed:
+        sealed_part = read_sealed(session, words, selection.alerts, counted=counted)
+    else:
+        sealed_part = count_sealed(session, words, counted=counted)
+    gone = Counter[str]()
+    with open_reader(session.home) as ledger:
+        states, may_show = CurrentStates(ledger, index, now_ms, marked=has_purpose), frozenset(selection.marked)
+
+        def read_rows(records: Iterable[bytes], more: Iterable[StateRow], gone: Counter[str]) -> Rows:
+            plain = read_plain(ledger, index, states, records, may_show, sealed_part.later_alerts)
+            listed = _drop_gone(chain(plain, more), gone, keeps_unreviewed=counted)
+            return (export_row(state, ledger.charter.exercise or "") for state in listed)
+
+        options = ExportOptions(
+            folder=file.resolve().parent,
+            is_workbook=file.suffix.lower() == ".xlsx",
+            with_state=not released,
+            substances=query.substances,
+            look_up=lambda ids: read_rows(map(bytes.fromhex, ids), (), Counter()),
         )
-        unsearched_marked = search.marked() if query is not None and query.asks_content and not query.marked else 0
-    consult(session, marked)
-    with open_reader(home) as ledger:
         try:
-            with written_file(file, mode=0o600 if marked else 0o666) as stream:
-                rows = _current_rows(
-                    ledger, search, _matching_records(ledger, search, query, now_ms), frozenset(marked)
-                )
-                count, without_position = write(rows, stream, file.resolve().parent)
+            with written_file(file, mode=0o600 if selection.marked or sealed_part.rows else 0o666) as stream:
+                table = export_format.write(read_rows(selection.records, sealed_part.rows, gone), stream, options)
         except OSError as error:
             raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
-    notices, warnings = [], []
-    if without_position:
-        notices.append(
-            Notice(_("{count} records without a position are not on the map").format(count=without_position))
-        )
-    notices += left_out_notices(unsearched_marked)
-    if count + without_position >= ROWS_MAX:
+    sealed_left_out = 0 if sealed else len(sealed_part.listing["rows"])
+    marked_left_out = 0 if has_purpose else selection.marked_searched
+    marked_left_out += sealed_part.listing["marked_left_out"] if sealed else 0
+    notices = _describe_omissions(table, sealed_part, sealed_left_out, marked_left_out, gone["unreviewed"])
+    warnings = damage_notices(ledger.damage, file)
+    if not counted and len(selection.records) >= ROWS_MAX:
         text = _("only the newest {count} records were taken; export the others with until:")
-        warnings.append(Notice(text.format(count=ROWS_MAX)))
-    warnings += damage_notices(ledger.damage, file)
-    return TableExport(count, without_position, tuple(notices), tuple(warnings), is_store_damaged=bool(ledger.damage))
+        warnings.insert(0, Notice(text.format(count=ROWS_MAX)))
+    counts = (table.records, table.without_position, sealed_left_out)
+    return TableExport(*counts, notices, tuple(warnings), is_store_damaged=bool(ledger.damage))
 
 
-def _matching_records(ledger: Ledger, search: Search, query: Query | None, now_ms: int) -> list[EntryId]:
-    """Return the ids of the records that match, newest first; without a query, of all records."""
-    if query is None:
-        return [listing.record for listing in search.listed(limit=ROWS_MAX, retracted=True)]
-    authors = wanted_authors(query, ledger.authority)
-    return [match.id for match in search.find(query, ROWS_MAX, now_ms=now_ms, authors=authors)]
+def _select(
+    ledger: Ledger, index: Index, query: Query, now_ms: int, *, is_all: bool, counted: bool, sealed: bool
+) -> _Selection:
+    """Select the plain records. With `counted`, they are the seizures that statistics take."""
+    if counted:
+        records, marked_searched = select_seizures(ledger, index, query, now_ms), index.marked("seizure")
+    else:
+        records = select_records(ledger, index, None if is_all else query, now_ms)
+        marked_searched = index.marked() if query.asks_content else 0
+    marked, alerts = [], []
+    for type_name, entry, document in index.documents(ledger, records if query.marked or sealed else ()):
+        if query.marked and document_mark(document):
+            marked.append(entry.id)
+        if type_name == "alert":
+            alerts.append(entry.id)
+    return _Selection(records, marked, alerts, marked_searched, bool(index.sealed(0, 1)))
 
 
-def _marked_records(ledger: Ledger, search: Search, records: list[EntryId]) -> list[EntryId]:
-    """Return those of `records` that are marked."""
-    documents = search.documents(ledger, records)
-    return [entry.id for _type, entry, document in documents if document_mark(document)]
+def _drop_gone(states: Iterable[StateRow], gone: Counter[str], *, keeps_unreviewed: bool) -> Iterator[StateRow]:
+    """Yield the records that are not gone, and count the others by their cause.
+
+    A record that is closed to searches still counts in statistics (SPEC.md 10.3), hence `keeps_unreviewed`.
+    """
+    for state in states:
+        if state["state"] != "gone" or (keeps_unreviewed and state["cause"] == "unreviewed"):
+            yield state
+        else:
+            gone[state["cause"]] += 1
 
 
-def _current_rows(
-    ledger: Ledger, search: Search, records: list[EntryId], may_show: Container[EntryId]
-) -> Iterator[dict[str, Any]]:
-    """Yield each record's current state. `may_show` has the marked records whose content may be shown."""
-    for type_name, entry, document in search.documents(ledger, records):
-        author = author_view(ledger.authority, entry.key)
-        view = document_view(ledger, document)
-        row: dict[str, Any] = {
-            "id": entry.id.hex(),
-            "type": type_name,
-            "time_ms": document.time_ms,
-            "agency": author["agency"],
-            "unit": author["unit"],
-            "author": author["name"],
-            "retracted": view["retracted"],
-            "conflicts": view["conflicts"],
-            "tags": view["tags"],
-            "links": view["links"],
-            "fields": document.fields(),
-            "marked": view["marked"],
-        }
-        if row["marked"] and entry.id not in may_show:
-            row |= {"retracted": None, "conflicts": {}, "tags": [], "links": [], "fields": {}, "masked": True}
-        if ledger.charter.exercise:  # the table's later readers must see that it is from an exercise
-            row["fields"] = {"exercise": ledger.charter.exercise} | row["fields"]
-        yield row
-
-
-def _write_csv(rows: Iterator[dict[str, Any]], out: IO[bytes], folder: Path) -> tuple[int, int]:
-    """Write CSV with a dotted column name for each field. Return the rows written and left out, as all writers do."""
-    with text_into(out) as file:
-        writer = csv.writer(file)
-
-        def write_rows(columns: list[str], buffered_rows: Iterator[tuple[list[Any], dict[str, str]]]) -> None:
-            writer.writerow(map(cell_text, columns))
-            for head, fields in buffered_rows:
-                rest = (fields.get(name, "") for name in columns[len(HEAD) :])
-                writer.writerow([cell_text(cell) for cell in [*head, *rest]])
-
-        return columned(rows, folder, write_rows), 0
-
-
-def _write_jsonl(rows: Iterator[dict[str, Any]], out: IO[bytes], _folder: Path) -> tuple[int, int]:
-    count = 0
-    with text_into(out) as file:
-        for row in rows:
-            count += 1
-            file.write(json.dumps(row, ensure_ascii=False, sort_keys=True, default=bytes_as_hex) + "\n")
-    return count, 0
-
-
-def _write_geojson(rows: Iterator[dict[str, Any]], out: IO[bytes], _folder: Path) -> tuple[int, int]:
-    """Write GeoJSON (RFC 7946), with a feature for each record that has a position."""
-    with text_into(out) as file:
-        return _write_features(rows, file)
-
-
-def _write_features(rows: Iterator[dict[str, Any]], out: TextIO) -> tuple[int, int]:
-    """Write the feature collection. Its member "marked" is the strictest mark of any feature."""
-    count = without_position = 0
-    mark = ""
-    out.write('{"type": "FeatureCollection", "features": [')
-    for row in rows:
-        fields = row.pop("fields")
-        area = fields.get("area")
-        place = position(fields.get("position") or (area.get("point") if isinstance(area, dict) else None))
-        if place is None:
-            without_position += 1
-            continue
-        feature = {
-            "type": "Feature",
-            "id": row["id"],
-            "geometry": {"type": "Point", "coordinates": [place[1], place[0]]},
-            "properties": fields | row,  # a record's fields cannot override its author or mark
-        }
-        text = json.dumps(feature, ensure_ascii=False, sort_keys=True, default=bytes_as_hex)
-        out.write((",\n" if count else "\n") + text)
-        count += 1
-        mark = strictest(mark, row["marked"])
-    out.write(f'\n], "marked": {json.dumps(mark)}}}\n')
-    return count, without_position
-
-
-_WRITERS: Final = {
-    "csv": _write_csv,
-    "jsonl": _write_jsonl,
-    "geojson": _write_geojson,
-    "xlsx": write_xlsx,
-    "excel": write_excel,
-    "i2": write_i2,
-}
+def _describe_omissions(
+    table: WrittenTable, sealed_part: SealedPart, sealed_count: int, marked_count: int, unreviewed_count: int
+) -> tuple[Notice, ...]:
+    """Say which records are not in the file, and that it holds sealed ones if it does."""
+    notices = [*table.notices, *left_out_notices(marked_count)]
+    if unreviewed_count:
+        text = _("closed to searches, as nobody has reviewed them: {count}")
+        notices.append(Notice(text.format(count=unreviewed_count), command="hamkor review"))
+    if sealed_count:
+        text = _("sealed records left out: {count}")
+        notices.append(Notice(text.format(count=sealed_count), _("--sealed includes them")))
+    if not sealed_part.is_counted:
+        notices.append(Notice(_("Sealed records are not included.")))
+    notices += unread_notices(sealed_part.listing)
+    if sealed_part.rows:
+        text = _("The file is not encrypted. Give it only to those who may read every sealed record in it.")
+        notices.append(Notice(text))
+    return tuple(notices)

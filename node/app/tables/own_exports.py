@@ -8,14 +8,15 @@ from keys.errors import UsageError
 from node.app.forms.fields import put_field
 from node.app.tables.cells import join_long
 from node.app.tables.column_formats import cleaned
+from node.app.tables.export_rows import STATE_COLUMNS
 from node.app.tables.sheet import Sheet
 from node.app.tables.table_rows import ImportedRow, Table
 from node.app.tables.write_workbook import HEAD, field_kind
 from node.text.i18n import _, translate
 from protocol.codec import Value
 
-_METADATA_KEYS: Final = frozenset({*HEAD, "links", "masked"})
-_TRUE_TEXTS: Final = frozenset({"True", "true"})
+_METADATA_KEYS: Final = frozenset({*HEAD, *STATE_COLUMNS, "links", "masked"})
+_FALSE_TEXTS: Final = frozenset({"", "none", "false", "ложь"})
 
 
 def is_export(names: Sequence[str]) -> bool:
@@ -44,7 +45,7 @@ def exported_rows(sheet: Sheet) -> Iterator[ImportedRow]:
         fields: dict[str, Value] = {}
         try:
             for name in names[len(HEAD) :]:
-                if cells.get(name):
+                if cells.get(name) and name not in STATE_COLUMNS:
                     # as `write_excel` writes numbers
                     has_decimal_comma = sheet.separator == ";" and field_kind(name) == "number"
                     put_field(fields, name, cells[name].replace(",", ".") if has_decimal_comma else cells[name])
@@ -77,9 +78,14 @@ def _refusal_reason(head: Mapping[str, Any], fields: Mapping[str, Value], proble
     """Return why an exported record must not be imported, or "" if it may be. `problem` is any fault in its row."""
     if fields.get("exercise") or head.get("exercise"):
         return _("it is from an exercise")
-    if str(head.get("retracted")) in _TRUE_TEXTS:
+    if _is_set(head.get("retracted")):
         return _("it was retracted")
     return problem or ("" if fields else _("its content was left out when it was exported, since it is marked"))
+
+
+def _is_set(cell: object) -> bool:
+    """Return whether a cell, or a value in JSON, is neither empty nor false."""
+    return str(cell).casefold() not in _FALSE_TEXTS
 
 
 def _exported_row(

@@ -1,4 +1,4 @@
-"""Exports records for office programs: xlsx, CSV for Excel, and the rows that IBM i2 imports.
+"""Exports records for office programs: xlsx, and CSV for Excel.
 
 In xlsx, dates are dates and amounts are numbers. Everything else is text, so that nothing is run as a formula. Excel
 reads CSV by the rules of its language, so for Uzbek and Russian it has decimal commas, and semicolons between cells.
@@ -8,7 +8,7 @@ import csv
 import json
 import re
 import tempfile
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from datetime import datetime
 from decimal import Decimal
@@ -17,16 +17,15 @@ from io import TextIOWrapper
 from pathlib import Path
 from typing import IO, Any, Final, TextIO
 
+from keys.moved import keep_moved_names
 from ledger.records.field_values import decimal, time_ms
-from node.app.core.interaction import notify
-from node.app.tables.cells import Cell, cell_text, guard_cell, open_workbook_writer, split_long, would_change
+from node.app.tables.cells import Cell, cell_text, guard_cell, open_workbook_writer, split_long
 from node.app.tables.column_maps import schema_of
-from node.text.entities import entities_in
+from node.app.tables.export_rows import STATE_COLUMNS
 from node.text.field_lines import lines_of
-from node.text.i18n import _, language
-from node.text.notices import Notice
+from node.text.i18n import language
 from protocol.charter import exercise_name
-from protocol.schema import happened, resolve, type_names
+from protocol.schema import resolve, type_names
 from protocol.zone import local as local_time
 
 Rows = Iterator[dict[str, Any]]
@@ -36,45 +35,33 @@ _NUMBERS: Final = ("amount", "decimal", "count")
 _DIGITS_MAX: Final = 15  # of a number that a spreadsheet keeps exactly
 _COLUMNS_MAX: Final = 10_000  # a sheet has 16,384; further fields share one column, and long texts need more
 _PLAIN: Final = re.compile(r"-?[0-9]+(\.[0-9]+)?")
-_IDENTIFYING_FIELDS: Final = {
-    "vehicle": "plate",
-    "phone": "msisdn",
-    "person": "names",
-}  # type -> the field with its name
-_I2_COLUMNS: Final = (
-    "Entity 1 type",
-    "Entity 1",
-    "Link",
-    "Date",
-    "Details",
-    "Entity 2 type",
-    "Entity 2",
-    "Agency",
-    "Record",
-    "Marked",
-)
 
 
 def columned(rows: Rows, folder: Path, put: Callable[[list[str], Waiting], None], *, sheet: bool = False) -> int:
     """Call `put` with the names of all columns and with the rows. Return the number of rows.
 
     The columns are known only at the end, so the rows are buffered in a temporary file in `folder`. With `sheet`, cells
-    and the number of columns stay within the limits of a spreadsheet.
+    and the number of columns stay within the limits of a spreadsheet. The columns of the state come last.
     """
     columns: dict[str, None] = {}
+    state_cells: dict[str, str] = {}
     count = 0
     with tempfile.TemporaryFile("w+", encoding="utf-8", dir=folder) as buffer:
         for row in rows:
-            fields = dict(lines_of(row["fields"], ""))
+            # No field of a record may pass for its state.
+            fields = {
+                f"fields.{name}" if name in STATE_COLUMNS else name: text for name, text in lines_of(row["fields"], "")
+            }
+            state_cells = {name: str(row[name] or "") for name in STATE_COLUMNS if name in row}
             joined_cells = [" ".join(row["conflicts"]), " ".join(row["tags"]), row["marked"]]
             head = [row[name] for name in HEAD[:7]] + joined_cells
             if sheet:
                 head, fields = _within_limits(head, fields, columns)
             columns.update(dict.fromkeys(fields))
-            buffer.write(json.dumps([head, fields]) + "\n")
+            buffer.write(json.dumps([head, fields | state_cells]) + "\n")
             count += 1
         buffer.seek(0)
-        put([*HEAD, *columns], (tuple(json.loads(line)) for line in buffer))
+        put([*HEAD, *columns, *state_cells], (tuple(json.loads(line)) for line in buffer))
     return count
 
 
@@ -128,7 +115,7 @@ def _typed_cell(name: str, text: str) -> Cell:
 
 
 def write_xlsx(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
-    """Write a workbook with one sheet. Return the rows written and left out. Memory: one row."""
+    """Write a workbook with one sheet. Return the rows written and left out. Memory: the compressed file."""
     with open_workbook_writer(out, folder) as append:
 
         def write_rows(columns: list[str], buffered_rows: Waiting) -> None:
@@ -167,70 +154,9 @@ def write_excel(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
         return columned(rows, folder, write_rows, sheet=True), 0
 
 
-def write_i2(rows: Rows, out: IO[bytes], _folder: Path) -> tuple[int, int]:
-    """Write CSV for IBM i2 Analyst's Notebook: a row "entity, link, entity" for each thing that a record names.
-
-    Return the records written and left out. Warn if a spreadsheet would change one of the cells.
-    """
-    at_risk = ""
-    with text_into(out, "utf-8-sig") as file:
-        writer = csv.writer(file)
-
-        def append(cells: Sequence[str]) -> None:
-            nonlocal at_risk  # i2 would take ="…" for a part of the name, so these cells stay bare
-            at_risk = at_risk or next(filter(would_change, (cells[1], cells[4], cells[6])), "")
-            writer.writerow(map(cell_text, cells))
-
-        count = _append_i2_rows(rows, append)
-    if at_risk:
-        warning = _("This file is for i2. A spreadsheet would change {text}; for that, name a file that ends in .xlsx")
-        notify(Notice(warning.format(text=at_risk)))
-    return count, 0
+def mark_cell(row: Mapping[str, Any]) -> str:
+    """Return the name of a row's exercise and its handling mark, for a table that has no columns for the fields."""
+    return " · ".join(filter(None, (exercise_name(str(row["fields"].get("exercise", ""))), row["marked"])))
 
 
-def write_i2_xlsx(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
-    """Write the rows of `write_i2` as a workbook of text cells. The rest of a long text follows the last column."""
-    with open_workbook_writer(out, folder) as append:
-
-        def append_split(cells: Sequence[str]) -> None:
-            texts = [list(split_long("", cell).values()) for cell in cells]
-            append([parts[0] for parts in texts] + [part for parts in texts for part in parts[1:]])
-
-        return _append_i2_rows(rows, append_split), 0
-
-
-def _append_i2_rows(rows: Rows, append: Callable[[Sequence[str]], None]) -> int:
-    """Call `append` with the header and with each link of each record. Return the number of records."""
-    count = 0
-    append(_I2_COLUMNS)
-    for row in rows:
-        count += 1
-        fields = row["fields"]
-        identifying_field = _IDENTIFYING_FIELDS.get(row["type"], "")
-        own_entities = [(kind, text) for name, kind, _link, text in entities_in(fields) if name == identifying_field]
-        entity = own_entities[0] if own_entities else ("Event", f"{row['type']} {row['id'][:10]}")
-        link_cells = [str(_event_time(row)), " ".join(str(fields.get("narrative") or "").split())]
-        marks = (exercise_name(str(fields.get("exercise", ""))), row["marked"])
-        last_cells = [row["agency"] or "", _short_id(row["id"]), " · ".join(filter(None, marks))]
-        for _name, kind, relation, text in entities_in(fields):
-            if (kind, text) != entity:
-                append([*entity, relation, *link_cells, kind, text, *last_cells])
-        for link in row["links"]:
-            if isinstance(link, dict) and link.get("to"):
-                other = ("Event", f"record {str(link['to'])[:10]}")
-                append([*entity, str(link.get("relation") or "link"), *link_cells, *other, *last_cells])
-    return count
-
-
-def _short_id(record_id: str) -> str:
-    """Return ten digits of an id, or more if a spreadsheet would read those as a number, such as 2101406e90."""
-    return next(
-        (record_id[:size] for size in range(10, len(record_id)) if not re.fullmatch(r"\d+e?\d*", record_id[:size])),
-        record_id,
-    )
-
-
-def _event_time(row: Mapping[str, Any]) -> str:
-    """Return when a record's event happened, or else when the record was written."""
-    event_time = happened(row["fields"])
-    return event_time if isinstance(event_time, str) else local_time(row["time_ms"]).isoformat()
+keep_moved_names(__name__)

@@ -9,7 +9,7 @@ from typing import Any, Final, cast
 import trio
 
 from keys.errors import BusyError, IndexDamagedError, StorageError
-from node.api.arguments import LIMIT_MAX, Request
+from node.api.arguments import Request
 from node.api.calls.checkpoints import AttestAnswer, AttestRequest, NoteRequest
 from node.api.calls.files import ChunkRequest, FetchAnswer, FetchRequest
 from node.api.calls.hits import HitsAnswer, HitsRequest
@@ -30,20 +30,21 @@ from node.api.calls.operating import (
     UnlinkRequest,
 )
 from node.api.calls.sealed import SealedStateAnswer, SealedStateRequest, UnreadForAnswer, UnreadForRequest
-from node.api.calls.search import FindAnswer, WatchRequest
+from node.api.calls.search import WatchRequest
 from node.api.calls.status import DisagreeingNode, StatusAnswer, StatusRequest
 from node.api.calls.writing import SentAnswer, SentRequest, SubmitAnswer, SubmitRequest
 from node.api.incomplete import Partial, depends_on_coming, with_coming
-from node.api.request import Handler, as_value
+from node.api.request import Handler
 from node.api.submit import import_answer, submit_answer, submitted_run
 from node.api.table import RequestSpec
 from node.daemon.control.status import disagreements, list_peers, running_status
+from node.daemon.control.watch import MatchStream
 from node.daemon.driver import Driver
 from node.daemon.links.ping import heard_ms
 from node.daemon.signing.node_writer import submitted
 from node.engine.peer import Peer
 from node.home.health import may_be_swapped
-from node.requests.dispatch import SendItems, dispatch, merge_sealed_records
+from node.requests.dispatch import SendItems, dispatch
 from node.requests.handlers.router import RequestRouter
 from node.requests.handlers.stick import store_stick_reports, use_key_for_stick
 from node.requests.handlers.table import load_all_handlers
@@ -55,7 +56,6 @@ from protocol.codec import Value
 log = logging.getLogger("hamkor")
 _INDEX_WAIT_S: Final = 120.0  # for a request that needs the whole index
 _WRITER_WAIT_S: Final = 20.0  # for somebody who adds to a record that was written just now
-_WATCH_S: Final = 5.0  # how long the index may lag before watchers are warned
 _ARRIVALS_S: Final = 0.1  # between two counts, however many entries arrive
 _SLOW_REQUESTS_MAX: Final = 4  # at once, so that a commit always finds a free thread
 _STREAMS_MAX: Final = 48  # of the 64 clients that may be connected, so that the others still get through
@@ -333,50 +333,8 @@ class LiveRequests:
             cursor = page["cursor"]
 
     async def stream_matches(self, raw_request: Request, send_items: SendItems) -> None:
-        """Send the new records and steps that match a query, as they arrive."""
-        request, indexing = WatchRequest.parse(raw_request), self._driver.indexing
-        search: dict[str, Value] = {**raw_request, "op": "find", "limit": 1, "sealed_after": -1}
-        sealed_cursor = (await self._search(search)).get("sealed_cursor", 0)  # this also refuses a wrong query at once
-        cursor, has_warned = self._projection.cursor(), False
-        announced = await self._unread_arrivals(request)
-        while True:
-            indexed, arrived = indexing.indexed.next, self._ledger.arrival()
-            search |= {"after": cursor - 1, "sealed_after": sealed_cursor - 1, "limit": LIMIT_MAX}
-            answer = await self._search(search)
-            if answer.get("sealed_cursor", sealed_cursor) < sealed_cursor:
-                # The indexer has restarted, so every sealed record looks new to it.
-                answer["hits"] = [match for match in answer["hits"] if "sealed" not in match]
-            sealed_cursor = answer.get("sealed_cursor", sealed_cursor)
-            disclosed = self.desk.disclose(search, as_value(answer), follows=True)
-            if isinstance(disclosed, dict) and "to_sign" in disclosed:
-                await send_items([disclosed])
-            else:
-                await send_items([as_value(match) for match in reversed(answer["hits"])])
-            if new_arrivals := await self._unread_arrivals(request) - announced:
-                announced |= new_arrivals
-                await send_items([as_value({"unread": sorted(new_arrivals)})])
-            if answer["cursor"] == cursor:
-                with trio.move_on_after(_WATCH_S if arrived > cursor and not has_warned else float("inf")):
-                    await indexed.wait()
-                missing = indexing.missing(arrived)
-                if missing and request.tell_behind and not has_warned:
-                    await send_items([{"behind": {"missing": missing, "why": indexing.trouble()}}])
-                has_warned = missing > 0
-            cursor = answer["cursor"]
-
-    async def _search(self, request: Request) -> FindAnswer:
-        """Return the plain and sealed matches of a "find" request. Marked records are not yet logged or hidden."""
-        answer, _unopened = await merge_sealed_records(self, request, self.desk.look_up(request))
-        return cast("FindAnswer", answer)
-
-    async def _unread_arrivals(self, request: WatchRequest) -> set[int]:
-        """Return the arrivals that a watcher opens with its own key; none without one, or if the indexer is busy."""
-        if request.unread_for is None:
-            return set()
-        try:
-            return set((await self.on_unread_for(UnreadForRequest(key=request.unread_for)))["arrivals"])
-        except BusyError:
-            return set()
+        """Send the new records and steps that match a query as they arrive, and later changes to those records."""
+        await MatchStream(self, self._driver.indexing, raw_request, send_items).run()
 
 
 ACTIONS: Final[dict[str, Handler[LiveRequests]]] = dict(

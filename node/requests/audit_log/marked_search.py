@@ -8,15 +8,20 @@ are. A view of the past also hides the records that were marked since.
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Final
 
+from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.records.view import short_id
 from ledger.search.index import Hit, Index
 from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, find_alike_pairs
+from ledger.search.marked_records import record_marks
+from ledger.search.matches import find_mixed_names, without_mixed_names
 from ledger.search.query import Query
+from protocol.body import parse_step
 from protocol.codec import Value
 from protocol.entry import EntryId
+from protocol.limits import SEQ_MAX
 
 _RECORDS_PER_REQUEST_MAX: Final = 50_000  # that makes a request of 2 MB
 Marks = Callable[[Collection[EntryId]], Mapping[EntryId, str]]
@@ -38,19 +43,34 @@ class Searched:
         # In an index of sealed records: returns the plain report that counts in place of each sealed one.
         self.elsewhere: Callable[[bool], Mapping[bytes, bytes]] = lambda _: {}
 
-    def find(self, query: Query, limit: int, authors: Authors, after: int) -> list[Hit]:
-        """Return the matches of `Index.find`, without any that depend on the content of records marked since."""
-        needs_content = query.asks_content or query.since_ms is not None or query.until_ms is not None
+    def find(self, query: Query, limit: int, authors: Authors, after: int, *, named_max: int = SEQ_MAX) -> list[Hit]:
+        """Return the matches of `Index.find`, without those that must stay hidden or that only mix two names.
+
+        Names are checked in the first `named_max` matches, since each must be read for that.
+        """
         fetch_limit = limit
         while True:
             hits = self._search.find(query, fetch_limit, now_ms=self._now_ms(), authors=authors, after=after)
-            if self._marks is None or query.marked or not needs_content:
-                return hits
-            hidden = self._marked_by_now([hit.id for hit in hits])
-            visible = [hit for hit in hits if hit.id not in hidden]
+            hidden = self._find_hidden(query, [hit.id for hit in hits])
+            allowed_ids = [hit.id for hit in hits if hit.id not in hidden]
+            mixed = find_mixed_names(self._ledger, self._search, query, allowed_ids[:named_max])
+            visible = [hit for hit in hits if hit.id not in hidden and hit.id not in mixed]
             if len(visible) >= limit or len(hits) < fetch_limit:
                 return visible[:limit]
             fetch_limit *= 2
+
+    def _find_hidden(self, query: Query, ids: Sequence[EntryId]) -> frozenset[EntryId]:
+        """Return the matches that depend on the content of a record which this index does not know to be marked.
+
+        Those are the records that were marked since a view of the past, and the sealed steps on marked plain records.
+        """
+        if query.marked or not (query.asks_content or query.since_ms is not None or query.until_ms is not None):
+            return frozenset()
+        entries = map(self._ledger.opened, ids) if isinstance(self._ledger, InMemory) else ()
+        steps = {entry.id: parse_step(entry.body or b"").record for entry in entries if entry and entry.kind == "step"}
+        marks = record_marks(self._ledger, self._search, steps.values())
+        marked_since = self._marked_by_now([*ids, *steps.values()])
+        return marked_since | {step for step, record in steps.items() if marks[record] or record in marked_since}
 
     def left_out(self, query: Query) -> int:
         """Return how many marked records a search did not look into."""
@@ -68,6 +88,7 @@ class Searched:
         "counted" lists the marked records in them, for the reading log and not for the caller.
         """
         search, now_ms = self._search, self._now_ms()
+        query = without_mixed_names(self._ledger, search, query, now_ms, authors)
         all_seizures = search.counted(Query(), now_ms=now_ms, marked_only=False) if self._marks is not None else []
         marked_since = self._marked_by_now(all_seizures)
         elsewhere = frozenset(self.elsewhere(query.marked))
@@ -108,6 +129,7 @@ class Searched:
         return {
             "by": by,
             "rows": rows,
+            **({"credited": self._list_credited(query, authors, hidden)} if by == "agency" else {}),
             "same": len(repeated),
             "possibly": self._shorten_pairs(possible),
             **comparison,
@@ -116,6 +138,16 @@ class Searched:
             "erased": self._ledger.erased_records(),
             "searched": search.marked("seizure") + len(marked_since) if query.marked else 0,
         }
+
+    def _list_credited(self, query: Query, authors: Authors, hidden: Collection[bytes]) -> Value:
+        """Return the part of each agency's figures that another agency has reported, naming it `counting_agency`."""
+        rows: list[Value] = []
+        for total in self._search.totals("credit", query, now_ms=self._now_ms(), authors=authors, hidden=hidden):
+            agency, _, reported_by = total.key.rpartition(" ")
+            if agency != reported_by:
+                mass_g = f"{total.mass_g.normalize():f}"
+                rows.append({"agency": agency, "reported_by": reported_by, "count": total.count, "mass_g": mass_g})
+        return rows
 
     def _find_uncounted_items(self, pairs: Sequence[Pair], query: Query) -> tuple[list[Value], set[EntryId]]:
         """Return the drugs that only the second report of a seizure names, and the marked records that were compared.

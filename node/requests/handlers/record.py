@@ -14,7 +14,7 @@ from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
 from ledger.search.merges import proposal_merges
 from ledger.search.operations import operation, step_operations
-from node.requests.views.alert_chain import validity
+from node.requests.views.alert_chain import validity, validity_of
 from node.requests.views.boards import amendment_ids
 from node.requests.views.caveats import add_caveats
 from node.requests.views.erasures import check_there, erasure_view, gone_view
@@ -46,14 +46,17 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
         answer = {**marked_views(sources, [entry])[0], "steps": steps}
     else:
         row, document = entry_row(ledger, entry), stored[1]
+        state = sources.current_states(marked=bool(request.why)).of_document(row["type"], document)
         answer = {
             **row,
             **document_state(ledger, document),
             "linked_from": _back_links(sources, document),
             **sources.reviews.of(row["type"], document),
-            **validity(ledger, sources.index, row["type"], document, sources.clock()),
+            **validity_of(ledger, sources.index, state),
             "steps": steps,
         }
+        if state.counted_as is not None:
+            answer["counted_as"] = state.counted_as.hex()
         add_caveats(ledger, sources.index, row["type"], document, steps)
         if row["type"] in CONTENT_FIELDS:
             answer["amendments"] = _amendments_of(sources, row["type"], document)

@@ -23,6 +23,7 @@ from protocol.limits import SEQ_MAX
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
+    from ledger.records.document import Document
     from ledger.search.best_fit import PartialMatch
     from ledger.search.current import CurrentStates
     from ledger.search.index import Hit
@@ -42,11 +43,13 @@ _RECORD_ID: Final = re.compile("[0-9a-f]{64}")
 def find(sources: Sources, request: FindRequest) -> FindAnswer:
     """Return the records that match a query, newest first, followed by any partial matches that were asked for."""
     query, authors = _parse_words(sources, request)
+    query = replace(query, earlier=request.earlier, is_name=request.is_name)
     cursor = sources.index.cursor()  # read this first, so that an entry that arrives meanwhile is repeated, not missed
     after = request.after if request.after is not None and -1 <= request.after <= SEQ_MAX else -1
     search = partial(sources.searched.find, authors=authors, after=after)
     hits = search(query, request.limit)
-    total = len(search(query, COUNTED_MAX)) if request.total and len(hits) == request.limit else len(hits)
+    is_cut = request.total and len(hits) == request.limit
+    total = len(search(query, COUNTED_MAX, named_max=LIMIT_MAX)) if is_cut else len(hits)
     if after >= 0:
         hits += _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})
     partial_fits: dict[EntryId, PartialMatch] = {}
@@ -143,6 +146,8 @@ def _match_row(sources: Sources, current_states: CurrentStates, hit: Hit, *, wit
         }
         if current.counted_as is not None:
             row["counted_as"] = current.counted_as.hex()
+        if hit.is_earlier:
+            row["only_in"] = _locate_words(hit, document)
         if with_links:
             row["links"] = state["links"]
         _add_remarks(sources, row, sources.index.steps_of(hit.id) if view["type"] in ("rfi", "alert") else hit.matched)
@@ -150,6 +155,14 @@ def _match_row(sources: Sources, current_states: CurrentStates, hit: Hit, *, wit
     if hit.alike:
         row["alike"] = True
     return row
+
+
+def _locate_words(hit: Hit, document: Document) -> str:
+    """Return where a record has the words of a search, if its present fields do not: see `SearchMatch.only_in`."""
+    matching_ids = set(hit.matched or [hit.id])
+    if any(version.op in matching_ids for versions in document.conflicts().values() for version in versions):
+        return "conflict"
+    return "earlier" if matching_ids.isdisjoint(document.proposals) else "proposal"
 
 
 def _add_remarks(sources: Sources, row: SearchMatch, step_ids: Iterable[EntryId]) -> None:

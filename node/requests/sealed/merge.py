@@ -293,9 +293,12 @@ def _merge_matches(plain: list[SearchMatch], decrypted: list[SearchMatch]) -> li
     return list(merge(plain, separate_matches, key=_match_rank))
 
 
-def _match_rank(match: SearchMatch) -> tuple[bool, bool, int, int]:
-    """Return a sort key that puts full matches first, then the better partial matches, and the newest among equals."""
-    return "fits" in match, bool(match.get("weak")), -(match.get("fit") or 0), -match["arrival"]
+def _match_rank(match: SearchMatch) -> tuple[bool, bool, int, bool, int]:
+    """Return a sort key that puts full matches first, and then the better partial matches.
+
+    Among equals, present values come before earlier ones, and then the newest comes first.
+    """
+    return "fits" in match, bool(match.get("weak")), -(match.get("fit") or 0), "only_in" in match, -match["arrival"]
 
 
 def _merge_states(request: Request, plain: StatesAnswer, sealed: SealedResult) -> StatesAnswer:
@@ -318,7 +321,7 @@ def _merge_sealed_records(_request: Request, plain: SealedRecordsAnswer, sealed:
 def _merge_totals(request: Request, plain: StatsAnswer, sealed: SealedResult) -> StatsAnswer:
     """Add up the statistics. Of a sealed and a plain report of one event, the index has counted only the plain one."""
     summed_keys = ("same", "possibly", "alike", "repeated", "compared", "counted", "marked_left_out")
-    answer = _with_counts(plain, sealed, *summed_keys, "uncounted", "uncompared")
+    answer = _with_counts(plain, sealed, *summed_keys, "uncounted", "uncompared", "credited")
     decrypted: StatsAnswer | None = sealed.get("answer")
     rows = {row["key"]: row for row in plain["rows"]}
     for row in decrypted["rows"] if decrypted else ():

@@ -8,7 +8,7 @@ from starlette.responses import Response
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
 from node.text.labels import type_label
-from node.text.record_state import event_and_writing_days, state_word
+from node.text.record_state import event_and_writing_days, is_current_match, state_word
 from node.text.summaries import row_text
 from node.web.core.links import KINDS, POINTS_MAX, Entity, LinkGraph
 from node.web.core.request import PageCall
@@ -31,8 +31,10 @@ def chart(call: PageCall) -> Response:
         return call.go("/")
     graph, complete = LinkGraph(followed[0]), set()
     for entity in followed:
-        for hit in send(call, FindRequest(words=entity.query, limit=POINTS_MAX, links=True))["hits"]:
-            graph.add(entity, hit)
+        is_name = entity.kind == "Person"
+        for hit in send(call, FindRequest(words=entity.query, limit=POINTS_MAX, links=True, is_name=is_name))["hits"]:
+            if is_current_match(hit):
+                graph.add(entity, hit)
         if graph.left_out:
             break
         complete.add(entity)

@@ -5,8 +5,9 @@ from pathlib import Path
 from keys.errors import StorageError, UsageError
 from node.app.core.session import Session
 from node.app.reading.bundles import export_bundle
+from node.app.tables.export_formats import FORMATS
 from node.app.tables.export_table import export_records
-from node.cli.parsing.arguments import Parser, add_why, list_of, runs
+from node.cli.parsing.arguments import Parser, add_own_key, add_why, list_of, runs
 from node.cli.terminal.output import print_json, say
 from node.cli.terminal.prompter import print_notices
 from node.text.i18n import _
@@ -18,9 +19,15 @@ def declare(parser: Parser) -> None:
     list_of(parser, "words", str, "QUERY", nargs="*", text=_("with --format: which records; see hamkor find"))
     parser.add_argument(
         "--format",
-        choices=("bundle", "csv", "jsonl", "geojson", "xlsx", "excel", "i2"),
+        choices=("bundle", *FORMATS),
         default="bundle",
-        help=_("records as a table, or a map; excel: CSV for Excel in your language; i2: entity, link, entity"),
+        help=_(
+            "records as a table, or a map; excel: CSV for Excel in your language; i2: entity, link, entity;"
+            " unodc: seizures in the columns that UNODC publishes"
+        ),
+    )
+    parser.add_argument(
+        "--sealed", action="store_true", help=_("with --format: include the sealed records you can read")
     )
     parser.add_argument(
         "--for", dest="peer", type=Path, metavar="HEADS", help=_("only what the node of these heads lacks")
@@ -28,15 +35,30 @@ def declare(parser: Parser) -> None:
     parser.add_argument(
         "--released",
         action="store_true",
-        help=_("for a node of version 0.1: each log ends before the first text that is missing here"),
+        help=_(
+            "for an older node: a table has no columns for the state; in a bundle for version 0.1, each log ends before"
+            " the first text that is missing here"
+        ),
     )
     add_why(parser)
+    add_own_key(parser)
 
 
-def export(session: Session, *, file: Path, words: list[str], format_: str, peer: Path | None, released: bool) -> int:
+def export(
+    session: Session,
+    *,
+    file: Path,
+    words: list[str],
+    format_: str,
+    peer: Path | None,
+    released: bool,
+    sealed: bool = False,
+) -> int:
     """Write a bundle, or with --format a table of records. Exits with 6 if part of the store could not be read."""
     if format_ != "bundle":
-        return export_table(session, file=file, words=words, format_=format_)
+        return export_table(session, file=file, words=words, format_=format_, released=released, sealed=sealed)
+    if sealed:
+        raise UsageError("--sealed goes with --format; a bundle always holds the sealed records, still encrypted")
     if words:
         raise UsageError("a query goes with --format csv, xlsx or another table; a bundle holds whole logs")
     bundle = export_bundle(session, file, heads_file=peer, is_for_0_1=released)
@@ -57,11 +79,18 @@ def export(session: Session, *, file: Path, words: list[str], format_: str, peer
     return StorageError.exit_code if bundle.damage else 0
 
 
-def export_table(session: Session, *, file: Path, words: list[str], format_: str) -> int:
+def export_table(
+    session: Session, *, file: Path, words: list[str], format_: str, released: bool = False, sealed: bool = False
+) -> int:
     """Write the records that match a query. Exits with 1 if there are none, and with 6 if the store is damaged."""
-    table = export_records(session, file, " ".join(words), format_)
+    table = export_records(session, file, " ".join(words), format_, sealed=sealed, released=released)
     if session.json:
-        print_json({"file": str(file), "records": table.records, "left_out": table.without_position})
+        counts = {
+            "records": table.records,
+            "left_out": table.without_position,
+            "sealed_left_out": table.sealed_left_out,
+        }
+        print_json({"file": str(file), **counts})
     else:
         say(_("{file}: {count} records").format(file=file, count=table.records))
         print_notices(table.notices)

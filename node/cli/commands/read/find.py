@@ -160,5 +160,6 @@ def _format_heading(matches: Sequence[SearchMatch], total: int) -> str:
 
 
 def _is_over(match: SearchMatch) -> bool:
-    """Return whether a match is retracted, or is an alert on which nobody has to act."""
-    return bool(match.get("retracted")) or (match["type"] == "alert" and not is_alert_in_force(match))
+    """Return whether a match is retracted or corrected away, or is an alert on which nobody has to act."""
+    is_taken_back = bool(match.get("retracted")) or match.get("only_in") == "earlier"
+    return is_taken_back or (match["type"] == "alert" and not is_alert_in_force(match))

@@ -20,6 +20,7 @@ from node.app.records.find import expand_saved_searches
 from node.app.teamwork.inbox import InboxRow, OfficerInbox, inbox_row, load_inbox
 from node.cli.parsing.arguments import Parser, add_why, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say_lines, screen_height
+from node.cli.views.change_lines import change_lines
 from node.cli.views.news_lines import describe_unopened, news_line, news_lines, pressing_sections, print_sections
 from node.client import Node
 from node.system.clock import wall_ms
@@ -38,7 +39,7 @@ def declare(parser: Parser) -> None:
 
 
 def watch(session: Session, *, words: list[str]) -> int:
-    """Print new matches as they arrive, until interrupted."""
+    """Print new matches as they arrive, and later changes to them, until interrupted."""
     if not words and not session.json:
         return _watch_inbox(session)
     home = session.home
@@ -51,6 +52,8 @@ def watch(session: Session, *, words: list[str]) -> int:
                 note(told_behind(event["behind"]))
             elif session.json:
                 print_json(event)
+            elif "change" in event:
+                say_lines(change_lines(event))
             else:
                 _print_match(session, node, event)
     return 0

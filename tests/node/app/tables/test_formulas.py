@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from node.app.tables.export_table import _WRITERS
+from node.app.tables.export_formats import FORMATS, ExportOptions
 from node.app.tables.write_workbook import cell_text
 from node.cli.terminal.output import say_row
 
@@ -40,7 +40,7 @@ def test_other_text_stays_as_it_is(text: str) -> None:
 
 def written(form: str, tmp_path: Path, **fields: object) -> str:
     out = io.BytesIO()
-    _WRITERS[form](iter([row(**fields)]), out, tmp_path)
+    FORMATS[form].write(iter([row(**fields)]), out, ExportOptions(tmp_path))
     return out.getvalue().decode("utf-8-sig")
 
 

@@ -1,0 +1,111 @@
+"""Tells when the words of a query match a record only by mixing the names of different people.
+
+The index finds a record that has all the words anywhere. But a seizure from "Rasulov Botir" and "Boboyev Tohir" says
+nothing about a "Boboyev Botir". If in doubt, the match stays.
+"""
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from functools import cache
+from itertools import takewhile
+from typing import Final
+
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.sounds import sounds
+from protocol.codec import Value
+
+_PEOPLE_FIELDS: Final = ("suspects", "persons", "targets", "owner", "holder")  # each element is another person
+_OWN_NAME_FIELDS: Final = ("names", "aliases")  # all of these are one person's
+_CLAUSE_END: Final = re.compile(r"[,;:()/\n]|(?<=\w\w)[.!?]")
+_CONJUNCTIONS: Final = frozenset({"va", "hamda", "bilan", "i", "s", "and", "with"})  # they part two names
+_SURNAME_ENDINGS: Final = ("ov", "ev", "ova", "eva")
+_WORDS_BETWEEN_MAX: Final = 1  # in a text, among the words of one name; such as a patronymic
+
+
+class NameCheck:
+    """Judges records by the folded words of one query.
+
+    Only the words that occur in a person's name are judged, as the others may be about anything. With `is_name`, all
+    the words are known to be one name, and all are judged.
+    """
+
+    def __init__(self, words: Sequence[str], *, is_name: bool = False) -> None:
+        self._words = words
+        self._is_name = is_name
+        self._sounds = [frozenset(sounds(word)) for word in words]
+        self._find_in_word = cache(self._compare_word)
+
+    def mixes_names(self, fields: Mapping[str, Value], remarks: Iterable[Value] = ()) -> bool:
+        """Return whether a record has the words only in the names of different people.
+
+        `remarks` are the fields of its comments and replies.
+        """
+        people = list(_list_people(fields))
+        if len(people) < 2 and not self._is_name:
+            return False
+        in_people = [self._find_in(_words_in(person)) for person in people]
+        in_names = frozenset[str]().union(*in_people)
+        if not self._is_name and self._is_harmless(in_names, in_people):
+            return False
+        other_values = [value for name, value in fields.items() if name not in _PEOPLE_FIELDS + _OWN_NAME_FIELDS]
+        texts = _list_texts([*other_values, *remarks])
+        clauses = [words_of(fold(clause)) for text in texts for clause in _CLAUSE_END.split(text)]
+        judged = in_names.union(*map(self._find_in, clauses)) if self._is_name else in_names
+        return not self._is_harmless(judged, in_people) and not any(
+            self._has_together(clause, judged) for clause in clauses
+        )
+
+    def _is_harmless(self, judged: Set[str], in_people: Sequence[Set[str]]) -> bool:
+        """Return whether the judged words are too few to be mixed, or are whole names one after another."""
+        words = [word for word in self._words if word in judged]
+        if len(words) < 2 or (not self._is_name and all(word.endswith(_SURNAME_ENDINGS) for word in words)):
+            return True  # with several surnames, somebody looks for a record that has all these people
+        starts = {0}  # where a name may begin, because the words before it are whole names
+        for end in range(2, len(words) + 1):
+            names = (set(words[start:end]) for start in starts if end - start >= 2)
+            if any(name <= person for name in names for person in in_people):
+                starts.add(end)
+        return len(words) in starts
+
+    def _has_together(self, clause: Sequence[str], judged: Set[str]) -> bool:
+        """Return whether a clause has all the judged words next to each other, in any order."""
+        size = len(judged) + _WORDS_BETWEEN_MAX
+        windows = (clause[start : start + size] for start, first in enumerate(clause) if self._find_in_word(first))
+        return any(
+            judged <= self._find_in(takewhile(lambda word: word not in _CONJUNCTIONS, window)) for window in windows
+        )
+
+    def _find_in(self, text_words: Iterable[str]) -> frozenset[str]:
+        """Return the query's words that occur among these."""
+        return frozenset[str]().union(*map(self._find_in_word, text_words))
+
+    def _compare_word(self, text_word: str) -> frozenset[str]:
+        """Return the query's words with which this one begins, or that sound like it."""
+        keys = sounds(text_word) if text_word.isalpha() else ()
+        return frozenset(
+            word
+            for word, word_keys in zip(self._words, self._sounds, strict=True)
+            if text_word.startswith(word) or not word_keys.isdisjoint(keys)
+        )
+
+
+def _list_people(fields: Mapping[str, Value]) -> Iterator[Value]:
+    """Yield, for each person whom the fields name, everything that they say of that person."""
+    for name in _PEOPLE_FIELDS:
+        if value := fields.get(name):
+            yield from value if isinstance(value, list) else [value]
+    if own_names := [fields[name] for name in _OWN_NAME_FIELDS if name in fields]:
+        yield own_names
+
+
+def _words_in(value: Value) -> list[str]:
+    return [word for text in _list_texts(value) for word in words_of(fold(text))]
+
+
+def _list_texts(value: Value) -> Iterator[str]:
+    """Yield every text in a value, at any depth."""
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, (list, dict)):
+        for element in value.values() if isinstance(value, dict) else value:
+            yield from _list_texts(element)

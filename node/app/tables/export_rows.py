@@ -1,0 +1,107 @@
+"""Reads the records of an export, and turns the current state of each into the row that every format starts from."""
+
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, Final, cast
+
+from keys.errors import UsageError
+from ledger.entries.ledger import Ledger
+from ledger.search.current import CurrentStates
+from ledger.search.index import Index
+from node.api.arguments import LIMIT_MAX
+from node.api.calls.rows import RelatedAlert
+from node.api.calls.states import SealedRecordsAnswer, SealedRecordsRequest, StateRow, StatesRequest
+from node.api.masking import hide
+from node.api.request import Purpose, send
+from node.api.row_state import update_state
+from node.app.core.session import Session
+from node.app.reading.reader import open_reading
+from node.client import Node
+from node.requests.views.states import state_row
+
+if TYPE_CHECKING:
+    from protocol.codec import Value
+
+# These keys of a row are the last columns of a table. Exports of versions 0.1 and 0.2 do not have them.
+STATE_COLUMNS: Final = ("record_state", "state_cause", "counted_as", "sealed")
+
+
+@dataclass(frozen=True, slots=True)
+class SealedPart:
+    """What the sealed entries add to an export."""
+
+    listing: SealedRecordsAnswer  # the sealed records that match
+    rows: Sequence[StateRow] = ()  # their states, if they are exported
+    later_alerts: Mapping[str, list[RelatedAlert]] = field(default_factory=dict)  # of plain alerts, sealed ones too
+    is_counted: bool = True  # False if the running node is too old to list them
+
+
+def count_sealed(session: Session, words: str, *, counted: bool) -> SealedPart:
+    """List the sealed records that an export leaves out. It never asks for a passphrase and reads no marked record."""
+    session.memory.asks_to_open = False
+    with open_reading(session) as node:
+        try:
+            return SealedPart(send(node, SealedRecordsRequest(words=words, counted=counted)))
+        except UsageError:  # the node has not been restarted since the upgrade that added this request
+            return SealedPart({"rows": [], "marked_left_out": 0}, is_counted=False)
+
+
+def read_sealed(session: Session, words: str, plain_alerts: Sequence[bytes], *, counted: bool) -> SealedPart:
+    """Read the matching records that the node or the officer's key decrypts. The node logs marked readings."""
+    with open_reading(session) as node:
+        listing = send(node, SealedRecordsRequest(words=words, counted=counted, **session.purpose()))
+        ids = [bytes.fromhex(row["id"]) for row in listing["rows"]]
+        rows = list(_fetch_states(node, ids, session.purpose()))
+        later_alerts = {row["id"]: row.get("followed_by", []) for row in _fetch_states(node, plain_alerts, {})}
+    return SealedPart(listing, rows, later_alerts)
+
+
+def _fetch_states(node: Node, ids: Sequence[bytes], purpose: Purpose) -> Iterator[StateRow]:
+    for start in range(0, len(ids), LIMIT_MAX):
+        yield from send(node, StatesRequest(records=ids[start : start + LIMIT_MAX], **purpose))["rows"]
+
+
+def read_plain(
+    ledger: Ledger,
+    index: Index,
+    states: CurrentStates,
+    records: Iterable[bytes],
+    may_show: Container[bytes],
+    later_alerts: Mapping[str, list[RelatedAlert]],
+) -> Iterator[StateRow]:
+    """Yield the state of each plain record. `may_show` has the marked records whose reading was logged."""
+    for state in states.of_records(records):
+        row = state_row(ledger, index, state)
+        if followers := later_alerts.get(row["id"]):
+            row["followed_by"] = followers
+            update_state(row)
+        if state.mark and state.id not in may_show:
+            hide(cast("dict[str, Value]", row))
+        yield row
+
+
+def export_row(state: StateRow, exercise: str) -> dict[str, Any]:
+    """Return a record as a line of the format "jsonl" has it. `exercise` is the charter's, or ""."""
+    author = state["author"]
+    row: dict[str, Any] = {
+        "id": state["id"],
+        "type": state["type"],
+        "time_ms": state["time_ms"],
+        "agency": author["agency"],
+        "unit": author["unit"],
+        "author": author["name"],
+        "retracted": state["retracted"],
+        "conflicts": state["conflicts"],
+        "tags": state["tags"],
+        "links": state["links"],
+        # The table's later readers must see that it is from an exercise.
+        "fields": {"exercise": exercise} | state["fields"] if exercise else state["fields"],
+        "marked": state["marked"],
+        "record_state": state["state"],
+        "state_cause": state["cause"],
+        "counted_as": state.get("counted_as", ""),
+        "sealed": bool(state.get("sealed")),
+    }
+    if state.get("masked"):
+        row["masked"] = True
+    return row

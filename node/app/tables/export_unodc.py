@@ -1,0 +1,110 @@
+"""Exports seizures in the columns of UNODC's published table of individual drug seizures.
+
+There is a row for each seized item, and a joint seizure appears once. No person, plate, phone or narrative is written.
+"""
+
+import csv
+from collections.abc import Iterator, Mapping, Sequence
+from decimal import Decimal
+from pathlib import Path
+from typing import IO, Any, Final
+
+from ledger.search.language.gazetteer import region_name, substance_name
+from ledger.search.sqlite.index_rows import doc_row
+from node.app.forms.countries import english_country, iso_region_name
+from node.app.tables.cells import cell_text, open_workbook_writer
+from node.app.tables.write_workbook import Rows, mark_cell, text_into
+from protocol.zone import written
+
+COLUMNS: Final = (
+    "Seizure Date",
+    "Country/Territory of Seizure",
+    "ISO3 Code",
+    "City",
+    "Administrative Region",
+    "Drug/Substance",
+    "Measurement Unit",
+    "Quantity Seized",
+    "Physical Seizure Location",
+    "Trafficking Mode of Transportation",
+)
+_NOT_AVAILABLE: Final = "Data not available"  # the last two columns take closed lists, which a seizure has no field for
+_DRUG_NAMES: Final = {  # where UNODC's name is not just the English one
+    "alprazolam": "Alprazolam (Xanax, Pranax, Ksalol)",
+    "buprenorphine": "Subutex (buprenorphine)",
+    "cannabis": "Cannabis herb (marijuana)",
+    "clonazepam": "Clonazepam (Rivotril)",
+    "cocaine": "Non-specified cocaine-type",
+    "hashish": "Cannabis resin (hashish)",
+    "mephedrone": "Mephedrone (4-methylmethcathinone, 4-MMC)",
+    "nps": "Other NPS",
+    "other": "Other-miscellaneous",
+    "poppy": "Poppy plants",
+    "synthetic_cannabinoid": "Other synthetic cannabinoids (spice)",
+}
+_UNIT_NAMES: Final = {"tablet": "tablet/pill", "l": "lt", "package": "unit"}
+_PLACE_CHARS_MAX: Final = 1000
+_Line = list[str | Decimal]
+
+
+def write_unodc(
+    rows: Rows, out: IO[bytes], folder: Path, substances: Sequence[str], *, is_workbook: bool
+) -> tuple[int, int]:
+    """Write the table as CSV or xlsx. Return the number of seizures written, and of second reports left out.
+
+    If `substances` are given, only their items are written, as `stats` adds up only those. If any seizure is marked or
+    sealed, or is from an exercise, one more column says so.
+    """
+    lines: list[_Line] = []
+    count = repeated = 0
+    for row in rows:
+        if row["counted_as"]:
+            repeated += 1
+        else:
+            count += 1
+            lines += _make_lines(row, substances)
+    has_marks = any(line[-1] for line in lines)
+    table: list[_Line] = [[*COLUMNS, "Marked"], *lines]
+    table = table if has_marks else [line[:-1] for line in table]
+    if is_workbook:
+        with open_workbook_writer(out, folder) as append:
+            for line in table:
+                append(line)
+    else:
+        with text_into(out, "utf-8-sig") as file:
+            csv.writer(file).writerows(map(_format_cell, line) for line in table)
+    return count, repeated
+
+
+def _make_lines(row: Mapping[str, Any], substances: Sequence[str]) -> Iterator[_Line]:
+    """Yield a line for each item of a seizure. The time and the amounts are read as they are for statistics."""
+    (at_ms, region, _counting_agency), items, _position = doc_row(row["fields"], row["time_ms"], row["agency"])
+    place = row["fields"].get("place")
+    city = place[:_PLACE_CHARS_MAX] if isinstance(place, str) else ""
+    country, country_code, region_text = _name_place(region)
+    where = [written(at_ms)[:10], country, country_code, city, region_text]
+    mark = " · ".join(filter(None, (mark_cell(row), "sealed" if row["sealed"] else "")))
+    for _number, substance, unit, amount, grams, nanograms in items:
+        if substances and substance not in substances:
+            continue
+        if grams is None:
+            quantity: _Line = [_UNIT_NAMES.get(unit, unit), Decimal(amount)]
+        else:
+            quantity = ["g", grams + Decimal(nanograms or 0).scaleb(-9)]
+        yield [*where, _name_drug(substance), *quantity, _NOT_AVAILABLE, _NOT_AVAILABLE, mark]
+
+
+def _name_place(region: str) -> tuple[str, str, str]:
+    """Return the English name of a region's country, that country's three-letter code, and the region's name."""
+    country, code = english_country(region.partition("-")[0]) or (_NOT_AVAILABLE, "")
+    name = region_name(region, "en")
+    return country, code, name if name != region else iso_region_name(region) or region
+
+
+def _name_drug(substance: str) -> str:
+    name = substance_name(substance, "en")
+    return _DRUG_NAMES.get(substance, name[:1].upper() + name[1:])
+
+
+def _format_cell(cell: str | Decimal) -> str:
+    return f"{cell.normalize():f}" if isinstance(cell, Decimal) else cell_text(cell)
