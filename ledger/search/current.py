@@ -31,7 +31,7 @@ class CurrentStates:
         now_ms: the time that decides what has expired or is closed to searches.
         marked: whether marked reports of a seizure take part in deciding which report counts. As in statistics, they
             do only for a reader who has a purpose.
-        elsewhere: for an index of sealed records, returns the plain report that counts for each sealed one.
+        elsewhere: for an index of sealed records, returns what counts for the reports that are joined to plain ones.
     """
 
     def __init__(

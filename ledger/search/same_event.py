@@ -8,18 +8,10 @@ from typing import NamedTuple
 from ledger.entries.ledger import Ledger
 from ledger.records.document import LINK, Document
 from ledger.records.handling import document_mark
-from ledger.search.index import Index
+from ledger.search.index import Index, SeizureReport
 from ledger.search.likeness import SAME_EVENT, SeizureFacts, sum_amounts
 
 _Pair = tuple[bytes, bytes]
-
-
-class SeizureReport(NamedTuple):
-    """What decides whether a report of a seizure is the one that counts."""
-
-    agency: str  # that wrote it
-    is_retracted: bool
-    is_by_counting_agency: bool
 
 
 class SeizureGroups(NamedTuple):
@@ -28,6 +20,7 @@ class SeizureGroups(NamedTuple):
     certain: list[frozenset[bytes]]  # groups of two or more reports that are not retracted
     possible: list[_Pair]
     counted_as: dict[bytes, bytes]  # each report of a group -> the one that counts, which maps to itself
+    components: list[frozenset[bytes]]  # the groups with their retracted reports
 
 
 def group_reports(links: Mapping[_Pair, Collection[str]], reports: Mapping[bytes, SeizureReport]) -> SeizureGroups:
@@ -45,9 +38,13 @@ def group_reports(links: Mapping[_Pair, Collection[str]], reports: Mapping[bytes
     certain = sorted((group - retracted for group in components if len(group - retracted) > 1), key=sorted)
     counted_as: dict[bytes, bytes] = {}
     for group in certain:
-        counted = min(group, key=lambda record: (not reports[record].is_by_counting_agency, record))
-        counted_as |= dict.fromkeys(group, counted)
-    return SeizureGroups(certain, sorted(possible), counted_as)
+        counted_as |= dict.fromkeys(group, choose_counted(group, reports))
+    return SeizureGroups(certain, sorted(possible), counted_as, components)
+
+
+def choose_counted(group: Iterable[bytes], reports: Mapping[bytes, SeizureReport]) -> bytes:
+    """Return the report that represents a seizure in statistics: its counting agency's, else that with the least id."""
+    return min(group, key=lambda record: (not reports[record].is_by_counting_agency, record))
 
 
 def find_counted_reports(ledger: Ledger, index: Index, seizure: Document, *, marked: bool) -> dict[bytes, bytes]:

@@ -129,7 +129,7 @@ def homes(release: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def names_in(source: Path, folder: Path, table: str) -> list[str]:
-    return run_program(source, folder, f"from node.api.table import {table}; print(*{table})").split()
+    return run_program(source, folder, f"from node.requests.table import {table}; print(*{table})").split()
 
 
 def ask_everything(source: Path, release: Path, homes: Path) -> dict:

@@ -145,6 +145,7 @@ class SearchSuite:
         assert index.same_events() == ([], [pair])
         assert index.said_same() == {pair: {"mia"}}
         assert index.seizures([office.first, office.case]) == {office.first: "mia"}
+        assert index.seizure_reports([office.first, office.case]) == {office.first: ("mia", False, True)}
         office.link(office.scc, office.same, office.first)
         office.follow(index)
         assert index.same_events() == ([frozenset(pair)], [])

@@ -15,7 +15,7 @@ from ledger.authority.units import Voices
 from ledger.compartments.teams import voices
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
-from ledger.search.index import MATCHED_MAX, STEPS_MAX, Due, Hit, Imported, Listed, Total
+from ledger.search.index import MATCHED_MAX, STEPS_MAX, Due, Hit, Imported, Listed, SeizureReport, Total
 from ledger.search.language.folding import fold, words_of
 from ledger.search.likeness import SAME_EVENT, SeizureFacts
 from ledger.search.operations import step_operations
@@ -392,19 +392,26 @@ class Search(CheckpointTables):
 
     def seizures(self, records: Iterable[bytes], *, marked: bool = True) -> dict[bytes, str]:
         """Return {record: agency} for those of the records that are valid, unretracted seizures."""
-        ids, agencies = list(records), dict[bytes, str]()
+        reports = self.seizure_reports(records, marked=marked)
+        return {record: report.agency for record, report in reports.items() if not report.is_retracted}
+
+    def seizure_reports(self, records: Iterable[bytes], *, marked: bool = True) -> dict[bytes, SeizureReport]:
+        """Return those of the records that are valid seizures, including retracted ones.
+
+        There is no index of ids, so this reads all seizures once for every _IDS_PER_SCAN records.
+        """
+        ids, reports = list(records), dict[bytes, SeizureReport]()
         with self.connection() as db:
-            for start in range(
-                0, len(ids), _IDS_PER_SCAN
-            ):  # there is no index of ids, so each query reads all seizures
+            for start in range(0, len(ids), _IDS_PER_SCAN):
                 part = ids[start : start + _IDS_PER_SCAN]
                 sql = (
-                    "SELECT record, agency FROM docs JOIN authors ON number = author WHERE type = 'seizure' AND counts"  # noqa: S608
-                    " AND NOT retracted AND agency != '' AND (? OR marked_ms = 0)"
+                    "SELECT record, agency, retracted, counting = agency FROM docs JOIN authors ON number = author"  # noqa: S608
+                    " WHERE type = 'seizure' AND counts AND agency != '' AND (? OR marked_ms = 0)"
                     f" AND record IN ({', '.join('?' * len(part))})"
                 )
-                agencies.update(db.execute(sql, (marked, *part)))
-        return agencies
+                for record, agency, is_retracted, is_by_counting_agency in db.execute(sql, (marked, *part)):
+                    reports[record] = SeizureReport(agency, bool(is_retracted), bool(is_by_counting_agency))
+        return reports
 
     def totals(
         self,

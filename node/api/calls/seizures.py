@@ -84,6 +84,8 @@ class SameSeizureRow(Maskable):
     agency: str
     same: list[list[Any]]  # [id of a sealed report, the agencies that call it the same seizure]
     counted_as: NotRequired[bytes | None]  # the plain report that counts in its place
+    group: NotRequired[bytes | None]  # the least id among the plain reports of the same seizure, if there are several
+    is_retracted: NotRequired[bool | None]
 
 
 class SameAnswer(TypedDict):
@@ -95,6 +97,7 @@ class SameRequest(NodeRequest[SameAnswer]):
 
     op = "same"
     records: Sequence[bytes] = ()
+    with_retracted: bool = False  # also list retracted reports, which still join the others
 
 
 class SeizureFactsAnswer(TypedDict):

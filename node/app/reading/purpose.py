@@ -106,7 +106,7 @@ def fetch_plain_twins(
 
     purpose = cast("Purpose", {name: request[name] for name in ("why", "command") if name in request})
     try:
-        return send_signed(session, node, SameRequest(records=sorted(records), **purpose))["rows"]
+        return send_signed(session, node, SameRequest(records=sorted(records), with_retracted=True, **purpose))["rows"]
     except UsageError:  # the node has not been restarted since the upgrade that added this request
         return []
 

@@ -40,7 +40,7 @@ class Searched:
         self._search = search
         self._now_ms = now_ms
         self._marks = marks
-        # In an index of sealed records: returns the plain report that counts in place of each sealed one.
+        # In an index of sealed records: returns the report that counts for each one that is joined to a plain report.
         self.elsewhere: Callable[[bool], Mapping[bytes, bytes]] = lambda _: {}
 
     def find(self, query: Query, limit: int, authors: Authors, after: int, *, named_max: int = SEQ_MAX) -> list[Hit]:

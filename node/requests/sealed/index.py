@@ -31,6 +31,7 @@ from node.api.calls.news import NewsRequest
 from node.api.request import as_value
 from node.requests.handlers.record import marked_views
 from node.requests.handlers.router import RequestRouter
+from node.requests.sealed.joint_seizures import count_with_plain
 from node.requests.sealed.open_records import DecryptedRecords
 from node.requests.views.alert_chain import later_alerts_of
 from node.requests.views.boards import receipts_due
@@ -179,9 +180,9 @@ class DecryptedIndex:
         return {name: count for name, count in self._index.counts().items() if name}
 
     def _counted_in_plain(self, marked: bool) -> dict[bytes, bytes]:  # noqa: FBT001  # `Searched` calls it so
-        """Return, for each sealed report of a seizure that also has a plain report, the plain one that counts.
+        """Return, for each sealed report of a seizure that also has a plain report, the other one that counts.
 
-        Every node counts the plain report (SPEC.md 10.2). `marked` says whether marked reports are considered.
+        `marked` says whether marked reports are considered.
         """
         links = self._index.said_same()
         if self.in_plain is None or not (links or self._may_have_links_from_plain()):
@@ -189,21 +190,8 @@ class DecryptedIndex:
         plain = self.in_plain({record for pair in links for record in pair}, marked)
         for pair, agencies in plain.said.items():
             links.setdefault(pair, set()).update(agencies)
-        sealed_agencies = self._index.seizures({record for pair in links for record in pair}, marked=marked)
-        counted_as = {
-            sealed_id: plain.counted_as.get(plain_id, plain_id)
-            for pair, agencies in sorted(
-                links.items(), reverse=True
-            )  # of several plain reports, the same one everywhere
-            for sealed_id, plain_id in (pair, pair[::-1])
-            if sealed_id in sealed_agencies
-            and plain_id in plain.seizures
-            and {sealed_agencies[sealed_id], plain.seizures[plain_id]} <= agencies
-        }
-        for group in self._index.same_events(marked=marked)[0] if counted_as else ():
-            if plain_ids := [counted_as[record] for record in group if record in counted_as]:
-                counted_as |= dict.fromkeys(group, min(plain_ids))
-        return counted_as
+        sealed = self._index.seizure_reports({record for pair in links for record in pair}, marked=marked)
+        return count_with_plain(links, sealed, plain)
 
     def _may_have_links_from_plain(self) -> bool:
         """Return whether a plain record may call a decrypted one the same seizure."""

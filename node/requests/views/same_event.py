@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from keys.moved import keep_moved_names
 from ledger.search.marked_records import record_marks
+from ledger.search.same_event import choose_counted, group_reports
 from node.api.errors import not_understood
 
 if TYPE_CHECKING:
@@ -28,7 +29,9 @@ class InPlain:
 
     said: Mapping[tuple[bytes, bytes], Collection[str]]  # for each pair of reports, the agencies that link them
     seizures: Mapping[bytes, str]  # the agency of each plain report that is in force
-    counted_as: Mapping[bytes, bytes] = field(default_factory=dict)  # for a second report: the one that counts
+    counted_as: Mapping[bytes, bytes] = field(default_factory=dict)  # for a second or retracted one: that which counts
+    retracted: Mapping[bytes, str] = field(default_factory=dict)  # the agency of each retracted report
+    groups: Mapping[bytes, bytes] = field(default_factory=dict)  # for each report of a group: the least id in it
 
 
 Events = Callable[[Collection[bytes], bool], InPlain]  # takes records, and whether to include marked ones
@@ -40,8 +43,16 @@ def indexed(search: Index) -> Events:
     def events(records: Collection[bytes], marked: bool) -> InPlain:  # noqa: FBT001  # `Events` fixes the signature
         links = search.said_same()
         linked_records = {record for pair in links for record in pair}
-        seizures = search.seizures({*records, *linked_records}, marked=marked)
-        return InPlain(links, seizures, search.counted_as(marked=marked))
+        reports = search.seizure_reports({*records, *linked_records}, marked=marked)
+        seizures = {record: report.agency for record, report in reports.items() if not report.is_retracted}
+        retracted = {record: report.agency for record, report in reports.items() if report.is_retracted}
+        counted_as, groups = dict[bytes, bytes](), dict[bytes, bytes]()
+        for component in group_reports(links, reports).components:
+            groups |= dict.fromkeys(component, min(component))
+            if standing := [record for record in component if record in seizures]:
+                counted = choose_counted(standing, reports)
+                counted_as |= dict.fromkeys(component - {counted}, counted)
+        return InPlain(links, seizures, counted_as, retracted, groups)
 
     return events
 
@@ -50,21 +61,24 @@ def list_same_seizures(ledger: Ledger, search: Index, request: SameRequest) -> S
     """Return the plain seizures that are among the request's records, or that are linked to a sealed report."""
     requested = set(request.records)
     reports = indexed(search)(requested, bool(request.why))
+    listed = {**reports.seizures, **(reports.retracted if request.with_retracted else {})}
     sealed_links: dict[bytes, list[list[Any]]] = defaultdict(list)
     for pair, agencies in sorted(reports.said.items()):
         for record, other in (pair, pair[::-1]):
-            if record in reports.seizures and other not in reports.seizures and _is_sealed(ledger, other):
+            if record in listed and other not in listed and _is_sealed(ledger, other):
                 sealed_links[record].append([other, sorted(agencies)])
-    records = sorted(sealed_links.keys() | (requested & reports.seizures.keys()))
+    records = sorted(sealed_links.keys() | (requested & listed.keys()))
     marks = record_marks(ledger, search, records)
     return {
         "rows": [
             {
                 "record": record,
-                "agency": reports.seizures[record],
+                "agency": listed[record],
                 "marked": marks[record],
                 "same": sealed_links[record],
                 "counted_as": reports.counted_as.get(record),
+                "group": reports.groups.get(record),
+                "is_retracted": record in reports.retracted,
             }
             for record in records
         ]
@@ -79,21 +93,23 @@ def _is_sealed(ledger: Ledger, entry_id: bytes) -> bool:
 def read_same(rows: Iterable[Mapping[str, object]]) -> InPlain:
     """Parse the rows of the answer to "same", skipping masked ones. Raises FormatError on any other shape."""
     links: Said = {}
-    seizures = {}
-    counted_as = {}
+    seizures, retracted = dict[bytes, str](), dict[bytes, str]()
+    counted_as, groups = dict[bytes, bytes](), dict[bytes, bytes]()
     for row in rows:
         match row:
             case {"masked": True}:
                 continue
             case {"record": bytes() as record, "agency": str() as agency, "same": list() as sealed_links}:
-                seizures[record] = agency
+                (retracted if row.get("is_retracted") else seizures)[record] = agency
                 if isinstance(counted := row.get("counted_as"), bytes):  # an older node does not say
                     counted_as[record] = counted
+                if isinstance(group := row.get("group"), bytes):
+                    groups[record] = group
                 for other, agencies in cast("list[tuple[bytes, list[str]]]", sealed_links):
                     links[min(record, other), max(record, other)] = set(agencies)
             case _:
                 raise not_understood()
-    return InPlain(links, seizures, counted_as)
+    return InPlain(links, seizures, counted_as, retracted, groups)
 
 
 keep_moved_names(__name__)

@@ -5,6 +5,7 @@ import json
 import os
 from collections.abc import Iterator
 from decimal import Decimal
+from itertools import pairwise
 from pathlib import Path
 from threading import Thread
 from typing import Any
@@ -137,6 +138,27 @@ def test_sealed_records_are_counted_or_included(office: Office, readers: tuple[s
     assert path.stat().st_mode & 0o077 == 0
     lines = export(office, path, "unodc", place, "--sealed", by=MIA)
     assert sum(Decimal(line["Quantity Seized"]) for line in lines) == total_grams(office, place, by=MIA) == 50_008
+
+
+@pytest.mark.parametrize("readers", [AT_THE_NODE, ONLY_FOR_ME], ids=["node", "officer"])
+@pytest.mark.parametrize("chain", ["spp", "pss", "sps", "spps"])
+def test_retracted_reports_still_join_plain_and_sealed_ones(
+    office: Office, readers: tuple[str, ...], chain: str, tmp_path: Path
+) -> None:
+    """Each report in `chain`, sealed or plain, is linked to the next. All but the first and the last are retracted."""
+    place = f"Chain{chain}{len(readers[1])}"
+    ids = [add_seizure(office, place, "opiy 5 g kukun", *(readers if kind == "s" else ())) for kind in chain]
+    for pair in pairwise(zip(chain, ids, strict=True)):
+        office.ok(0, "same", *(record for _kind, record in sorted(pair, reverse=True)), by=MIA)
+    for record in ids[1:-1]:
+        office.ok(0, "retract", record, "typed twice", by=MIA)
+    assert total_grams(office, place, by=MIA) == 5
+    rows = export(office, tmp_path / "table", "jsonl", place, "--sealed", by=MIA)
+    counted, second = sorted(
+        (row for row in rows if row["record_state"] == "stands"), key=lambda row: row["counted_as"]
+    )
+    assert (counted["counted_as"], second["counted_as"]) == ("", counted["id"])
+    assert counted["sealed"] == (chain[0] == chain[-1] == "s")
 
 
 def test_i2_has_one_entity_for_each_person_and_no_loose_link(office: Office, tmp_path: Path) -> None:
