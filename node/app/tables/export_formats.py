@@ -21,6 +21,8 @@ from node.text.formatting import bytes_as_hex
 from node.text.i18n import _
 from node.text.notices import Notice
 
+_NEWER_FIELDS: Final = ("import_key", "import_source")  # versions 0.1 and 0.2 do not know them
+
 
 @dataclass(frozen=True, slots=True)
 class ExportOptions:
@@ -138,10 +140,13 @@ def _write_unodc(rows: Rows, out: IO[bytes], options: ExportOptions) -> WrittenT
 
 
 def _select_columns(rows: Rows, options: ExportOptions) -> Iterator[dict[str, Any]]:
-    """Yield the rows; without their state if the table is for a released version."""
-    if options.with_state:
-        return rows
-    return ({name: value for name, value in row.items() if name not in STATE_COLUMNS} for row in rows)
+    """Yield the rows; for a released version, without the columns that it would refuse to import."""
+    for row in rows:
+        if options.with_state:
+            yield row
+        else:
+            fields = {name: value for name, value in row["fields"].items() if name not in _NEWER_FIELDS}
+            yield {name: value for name, value in row.items() if name not in STATE_COLUMNS} | {"fields": fields}
 
 
 def _to_json(document: Mapping[str, Any]) -> str:

@@ -16,6 +16,7 @@ from node.text.i18n import _, translate
 from protocol.codec import Value
 
 _METADATA_KEYS: Final = frozenset({*HEAD, *STATE_COLUMNS, "links", "masked"})
+_IMPORT_FIELDS: Final = ("import_id", "import_file", "import_key", "import_source")  # of the earlier import
 _FALSE_TEXTS: Final = frozenset({"", "none", "false", "ложь"})
 
 
@@ -80,6 +81,8 @@ def _refusal_reason(head: Mapping[str, Any], fields: Mapping[str, Value], proble
         return _("it is from an exercise")
     if _is_set(head.get("retracted")):
         return _("it was retracted")
+    if _is_set(head.get("sealed")):
+        return _("it is sealed, and would be signed unencrypted")
     return problem or ("" if fields else _("its content was left out when it was exported, since it is marked"))
 
 
@@ -93,7 +96,7 @@ def _exported_row(
 ) -> ImportedRow:
     """Return the row to import for an exported record. `head` has its metadata; its earlier import id is dropped."""
     problem = _refusal_reason(head, fields, problem)
-    own_fields = {name: value for name, value in fields.items() if name not in ("import_id", "import_file")}
+    own_fields = {name: value for name, value in fields.items() if name not in _IMPORT_FIELDS}
     return ImportedRow(
         line, cells, own_fields, problem, record=str(head.get("id") or ""), type=str(head.get("type") or "")
     )
