@@ -45,7 +45,14 @@ from protocol.codec import Value
 if TYPE_CHECKING:
     from node.api.calls.checkpoints import NoteRequest
     from node.api.calls.hits import HitsAnswer, HitsRequest
-    from node.api.calls.imports import ImportAnswer, ImportRequest, StickRequest
+    from node.api.calls.imports import (
+        ImportAnswer,
+        ImportNotesAnswer,
+        ImportNotesRequest,
+        ImportRequest,
+        NoteImportsRequest,
+        StickRequest,
+    )
     from node.api.calls.operating import HeardAnswer, HeardRequest, UnlinkAnswer, UnlinkRequest
     from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
     from node.api.calls.status import StatusAnswer, StatusRequest
@@ -168,6 +175,16 @@ class StoppedNode:
 
         store_stick_reports(self._home, request, load_heard(self._home), UnsentEntries(self._home, self.ledger))
 
+    def on_import_notes(self, request: ImportNotesRequest) -> ImportNotesAnswer:
+        from node.requests.handlers.table_imports import look_up_notes
+
+        return look_up_notes(self._home, request)
+
+    def on_note_imports(self, request: NoteImportsRequest) -> None:
+        from node.requests.handlers.table_imports import note_imports
+
+        note_imports(self._home, self.ledger, request)
+
     def on_unlink(self, request: UnlinkRequest) -> UnlinkAnswer:
         return {"unlinked": sorted(set_unlinked(self._home, self.ledger, request.fields()))}
 
@@ -275,6 +292,8 @@ def _load_actions() -> dict[str, Handler[StoppedNode]]:
             writing.SubmitRequest.answered_by(StoppedNode.on_submit),
             writing.SentRequest.answered_by(StoppedNode.on_sent),
             imports.ImportRequest.answered_by(StoppedNode.on_import),
+            imports.ImportNotesRequest.answered_by(StoppedNode.on_import_notes),
+            imports.NoteImportsRequest.answered_by(StoppedNode.on_note_imports),
             imports.StickRequest.answered_by(StoppedNode.on_stick),
             checkpoints.NoteRequest.answered_by(StoppedNode.on_note),
             hits.HitsRequest.answered_by(StoppedNode.on_hits),

@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from typing import TypeAlias
 
 from keys.entropy import system_entropy
 from keys.errors import BusyError, KeyFileError, MarkError
@@ -26,6 +27,9 @@ from protocol.acts import required_capability
 from protocol.entry import EntryId, NetworkId, Place
 from protocol.frame import Draft, Run, dated, sign_run
 
+# Called with each batch of drafts and their ids. If it raises, that batch is discarded.
+BeforeSubmit: TypeAlias = Callable[[Node, Sequence[Draft], Sequence[EntryId]], None]
+
 
 def write(
     node: Node,
@@ -37,6 +41,7 @@ def write(
     *,
     clock_is_right: bool = False,
     spaces: Sequence[bytes | None] = (),
+    before_submit: BeforeSubmit | None = None,
 ) -> list[EntryId]:
     """Sign `drafts` and submit them in batches. Return their ids once all are durable.
 
@@ -64,20 +69,26 @@ def write(
         }
         prepared = _flush_pending(node, mark, kind, sorted(capabilities))
         check_clock(prepared.doubt, prepared.now_ms, insisted=clock_is_right)
+
+        def submit(run: Run, batch_ids: Sequence[EntryId], start: int) -> None:
+            if before_submit is not None:
+                before_submit(node, drafts[start : start + len(batch_ids)], batch_ids)
+            _submit_run(node, mark, run, batch_ids)
+
         batches = _sign_batches(prepared, signer, drafts, spaces)
         run, ids = next(batches)
         if len(ids) == len(drafts):
-            _submit_run(node, mark, run, ids)
+            submit(run, ids, 0)
             if progress is not None:
                 progress(len(ids))
             return ids
         from concurrent.futures import ThreadPoolExecutor  # imported late: few commands write more than one batch
 
         with ThreadPoolExecutor(1) as submitter:
-            submission = submitter.submit(_submit_run, node, mark, run, ids)
+            submission = submitter.submit(submit, run, list(ids), 0)
             for run, batch_ids in batches:
                 submission.result()
-                submission = submitter.submit(_submit_run, node, mark, run, batch_ids)
+                submission = submitter.submit(submit, run, batch_ids, len(ids))
                 if progress is not None:
                     progress(len(ids))
                 ids += batch_ids

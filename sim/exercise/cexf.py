@@ -1,6 +1,7 @@
 """Converts an exercise in MISP's Common Exercise Format into a draft of our own file, to be finished by hand.
 
-Events, their order and their scores are taken over. The format has no teams and no expected records. So the draft has
+Events with their descriptions, order, times and scores are taken over, and whatever is not is named. The
+format has no teams and no expected records. So the draft has
 two teams, each inject goes to the first, and each search holds the words that were to be found.
 """
 
@@ -9,12 +10,20 @@ import binascii
 import json
 import re
 from collections.abc import Iterator, Mapping
-from typing import Any, Final
+from math import inf
+from typing import Any, Final, NamedTuple
 
 from keys.errors import FormatError
 
 _WITHIN: Final = "30m"
 _WORDS_MAX: Final = 5  # in one search, all of which must be in the record
+_MINUTES_MAX: Final = 20_160
+_PLACEHOLDER: Final = re.compile(r"\{\{[^{}]*\}\}")  # such as {{user_email}}, which MISP's own player fills in
+_CONVERTED_KEYS: Final = {  # or keys that say nothing about what happens
+    "exercise": {"name", "description", "total_duration", "uuid", "version"},
+    "injects": {"name", "description", "uuid", "action_payload_resource_uuid", "inject_evaluation"},
+    "inject_flow": {"inject_uuid", "description", "timing"},
+}
 _HEAD: Final = """\
 title = {title}
 about = {about}
@@ -32,8 +41,19 @@ agency = "mia"
 """
 
 
+class Conversion(NamedTuple):
+    text: str  # of our exercise file
+    unsearchable: list[str]  # the evaluations that are left out, because no search can find them
+    dropped: list[str]  # all other parts that are left out, by their keys in the CEXF file
+
+
 def draft(raw: bytes, source: str) -> tuple[str, list[str]]:
     """Convert a CEXF file, and return (the text of our exercise file, the evaluations left out). Raises FormatError."""
+    return convert(raw, source)[:2]
+
+
+def convert(raw: bytes, source: str) -> Conversion:
+    """Convert a CEXF file. Raises FormatError."""
     try:
         document = json.loads(raw)
     except (ValueError, RecursionError):
@@ -45,47 +65,77 @@ def draft(raw: bytes, source: str) -> tuple[str, list[str]]:
     ):
         raise FormatError("{source} is not an exercise in the Common Exercise Format", source=source)
     about = document["exercise"]
-    seconds = str(about.get("total_duration", ""))
-    minutes = min(20_160, max(1, int(seconds) // 60)) if seconds.isdecimal() and len(seconds) < 10 else 120
+    minutes = max(1, _minutes(about.get("total_duration"), default=120))
     title, description = (
         _stripped_text(about.get("name")) or "Exercise",
         _stripped_text(about.get("description")) or "-",
     )
-    parts, left_out = (
-        [_HEAD.format(title=_toml_string(title), about=_toml_string(description), minutes=minutes)],
-        list[str](),
-    )
+    parts = [_HEAD.format(title=_toml_string(title), about=_toml_string(description), minutes=minutes)]
+    unsearchable, dropped = list[str](), _unconverted_keys(document)
     payloads = {str(item.get("uuid")): item for item in _objects_under(document, "inject_payloads")}
-    flow = [str(item.get("inject_uuid")) for item in _objects_under(document, "inject_flow")]
-    injects = sorted(
-        _objects_under(document, "injects"),
-        key=lambda item: flow.index(str(item.get("uuid"))) if str(item.get("uuid")) in flow else len(flow),
-    )
-    previous_name = ""
+    flow = {str(step.get("inject_uuid")): (at, step) for at, step in enumerate(_objects_under(document, "inject_flow"))}
+    injects = sorted(_objects_under(document, "injects"), key=lambda item: flow.get(str(item.get("uuid")), (inf,))[0])
     for number, inject in enumerate(injects, 1):
-        name = f"inject-{number}"
-        text = "\n\n".join(filter(None, [_stripped_text(inject.get("name")), _payload_text(inject, payloads)])) or name
-        when = (
-            f'answered = "{previous_name}"\nlatest = "{minutes * number // (len(injects) + 1)}m"'
-            if previous_name
-            else 'at = "0m"'
-        )
+        name, step = f"inject-{number}", flow.get(str(inject.get("uuid")), (0, {}))[1]
+        payload = _payload_text(inject, payloads)
+        texts = [inject.get("name"), inject.get("description"), step.get("description")]
+        text = "\n\n".join(dict.fromkeys(filter(None, [*map(_stripped_text, texts), payload]))) or name
+        if inject.get("action_payload_resource_uuid") and not payload:
+            dropped.append(f"{name}: action_payload_resource_uuid")
+        timing = step["timing"] if isinstance(step.get("timing"), dict) else {}
+        at_minutes = _minutes(timing.get("triggered_at"), default=-1 if number > 1 else 0)
+        is_timed = 0 <= at_minutes <= minutes
+        dropped += [
+            f"{name}: timing.{key}" for key in timing if timing[key] and not (key == "triggered_at" and is_timed)
+        ]
+        when = f'answered = "inject-{number - 1}"\nlatest = "{minutes * number // (len(injects) + 1)}m"'
+        when = f'at = "{at_minutes if is_timed else 0}m"' if is_timed or number == 1 else when
         parts.append(f'[[inject]]\nname = "{name}"\n{when}\nto = "imt-1"\ntext = {_toml_string(text)}\n')
-        for index, evaluation in enumerate(_objects_under(inject, "inject_evaluation"), 1):
-            result_text, words = (
-                _stripped_text(evaluation.get("result")) or "?",
-                list(dict.fromkeys(_search_words(evaluation.get("parameters")))),
-            )
-            if not words:
-                left_out.append(result_text)
-                continue
-            parts.append(
-                f'[[expect]]\nname = "{name}-{index}"\nof = "{name}"\nby = "imt-1"\nsay = {_toml_string(result_text)}\n'
-                f'find = {_toml_string(" ".join(words[:_WORDS_MAX]))}\nwithin = "{_WITHIN}"\n'
-                f"points = {_max_points(evaluation)}\n"
-            )
-        previous_name = name
-    return "\n".join(parts), left_out
+        parts += _expectations(name, inject, unsearchable, dropped)
+    return Conversion("\n".join(parts), unsearchable, dropped)
+
+
+def _expectations(name: str, inject: Mapping[str, Any], unsearchable: list[str], dropped: list[str]) -> Iterator[str]:
+    """Yield an expectation for each evaluation of an inject, and add what they leave out to the two lists."""
+    for index, evaluation in enumerate(_objects_under(inject, "inject_evaluation"), 1):
+        result_text = _stripped_text(evaluation.get("result")) or "?"
+        texts, other_comparisons = [], []
+        for comparison, values in _comparisons(evaluation.get("parameters")):
+            if comparison in ("contains", "equals", "is") and values:
+                texts += values
+            else:
+                other_comparisons.append(comparison)
+        words = list(dict.fromkeys(re.findall(r"[^\s:\"]+", _PLACEHOLDER.sub(" ", " ".join(texts)))))
+        if not words:
+            unsearchable.append(result_text)
+            continue
+        lost = [
+            *_PLACEHOLDER.findall(" ".join(texts)),
+            *words[_WORDS_MAX:],
+            *(f"comparison {one}" for one in other_comparisons),
+        ]
+        if lost:
+            dropped.append(f"{name}-{index}: {', '.join(dict.fromkeys(lost))}")
+        yield (
+            f'[[expect]]\nname = "{name}-{index}"\nof = "{name}"\nby = "imt-1"\nsay = {_toml_string(result_text)}\n'
+            f'find = {_toml_string(" ".join(words[:_WORDS_MAX]))}\nwithin = "{_WITHIN}"\n'
+            f"points = {_max_points(evaluation)}\n"
+        )
+
+
+def _unconverted_keys(document: Mapping[str, Any]) -> list[str]:
+    """Return the keys with a value for which our file has no place, such as "injects.target_tool"."""
+    keys = [key for key in document if key not in (*_CONVERTED_KEYS, "inject_payloads") and document[key]]
+    for part, converted in _CONVERTED_KEYS.items():
+        for member in [document[part]] if part == "exercise" else _objects_under(document, part):
+            keys += [f"{part}.{key}" for key in member if key not in converted and member[key]]
+    return list(dict.fromkeys(keys))
+
+
+def _minutes(seconds: object, *, default: int) -> int:
+    """Convert seconds, which may be a number or a text, to whole minutes."""
+    text = str(seconds)
+    return min(_MINUTES_MAX, int(text) // 60) if text.isdecimal() and len(text) < 10 else default
 
 
 def _objects_under(document: Mapping[str, Any], name: str) -> list[dict[str, Any]]:
@@ -124,15 +174,14 @@ def _max_points(scored: Mapping[str, Any]) -> int:
     return min(1000, max([0, *scores]))
 
 
-def _search_words(value: object) -> Iterator[str]:
-    """Yield the words that an evaluation looks for as text, which a matching record would contain."""
-    if isinstance(value, list):
-        for member in value:
-            yield from _search_words(member)
-    elif isinstance(value, dict) and value.get("comparison") in ("contains", "equals", "is"):
-        for member in value.get("values") or ():
-            text = member.get("value") if isinstance(member, dict) else member
-            yield from re.findall(r"[^\s:\"]+", text) if isinstance(text, str) else ()
-    elif isinstance(value, dict):
-        for member in value.values():
-            yield from _search_words(member)
+def _comparisons(parameters: object) -> Iterator[tuple[str, list[str]]]:
+    """Yield each comparison in an evaluation's parameters, at any depth, with the texts that it looks for."""
+    rest = [parameters]
+    while rest:
+        value = rest.pop()
+        if isinstance(value, dict) and "comparison" in value:
+            members = value["values"] if isinstance(value.get("values"), list) else []
+            texts = [member.get("value") if isinstance(member, dict) else member for member in members]
+            yield str(value["comparison"]), [text for text in texts if isinstance(text, str)]
+        elif isinstance(value, dict | list):
+            rest += reversed(value.values() if isinstance(value, dict) else value)

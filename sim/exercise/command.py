@@ -234,19 +234,21 @@ def check_case(args: argparse.Namespace) -> int:
 
 def convert_case(args: argparse.Namespace) -> int:
     """Run `hamkor exercise convert`, which writes a draft case from a CEXF file."""
-    from sim.exercise.cexf import draft
+    from sim.exercise.cexf import convert
     from sim.exercise.file import parse_case, read_raw
 
     _refuse_existing(args.output)
-    text, left_out = draft(read_raw(args.file), args.file.name)
+    text, left_out, dropped = convert(read_raw(args.file), args.file.name)
     parse_case(text.encode(), args.output.name)
     args.output.write_text(text, encoding="utf-8")
     if args.json:
-        print_json({"file": str(args.output), "left_out": left_out})
+        print_json({"file": str(args.output), "left_out": left_out, "dropped": dropped})
         return 0
     say(_("{path}: a draft; name the teams, and who is to answer how").format(path=args.output))
     for evaluation in left_out:
         note(_("left out, because no search can find it: {what}").format(what=evaluation))
+    for part in dropped:
+        note(_("left out, because an exercise here has no place for it: {what}").format(what=part))
     return 0
 
 

@@ -15,7 +15,7 @@ from node.system.clock import Pace, set_clock
 from protocol.charter import exercise_name
 from sim.exercise.board import Deed
 from sim.exercise.case import LANGUAGES, Case, Text, spoken_in
-from sim.exercise.cexf import draft
+from sim.exercise.cexf import convert, draft
 from sim.exercise.command import case_of, shipped
 from sim.exercise.course import Course
 from sim.exercise.file import parse_case
@@ -293,6 +293,32 @@ def test_exercise_of_misp_becomes_a_draft() -> None:
     for bad in (b"{", b"[]", b'{"exercise": {}}', b"\xff", b"[" * 100_000):
         with pytest.raises(FormatError):
             draft(bad, "x.json")
+
+
+def test_converter_keeps_descriptions_and_times_and_names_all_that_it_drops() -> None:
+    looked_for = [
+        {"to": {"comparison": "contains", "values": ["invoice {{user_email}}"]}},
+        {"size": {"comparison": "count", "values": [">3"]}},
+    ]
+    whole = {
+        "exercise": {"name": "Border", "total_duration": "7200", "expanded": "More"},
+        "injects": [
+            {"uuid": "a", "name": "First", "description": "Stop the white truck", "target_tool": "MISP"},
+            {"uuid": "b", "name": "Second", "inject_evaluation": [{"result": "found", "parameters": looked_for}]},
+        ],
+        "inject_flow": [
+            {"inject_uuid": "a", "sequence": {"followed_by": ["b"]}},
+            {"inject_uuid": "b", "timing": {"triggered_at": 1800, "periodic_run_every": 60}},
+        ],
+    }
+    text, unsearchable, dropped = convert(json.dumps(whole).encode(), "x.json")
+    case = parse_case(text.encode(), "x.toml")
+    assert case.injects[0].text.in_("en") == "First\n\nStop the white truck"
+    assert (case.injects[1].when.at_ms, case.expected[0].find, unsearchable) == (30 * MINUTE_MS, "invoice", [])
+    assert dropped == [
+        "exercise.expanded", "injects.target_tool", "inject_flow.sequence", "inject-2: timing.periodic_run_every",
+        "inject-2-1: {{user_email}}, comparison count",
+    ]  # fmt: skip
 
 
 def test_simulator_plays_the_records_and_cuts_of_a_case(tmp_path: Path) -> None:

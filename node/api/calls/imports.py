@@ -1,7 +1,7 @@
 """Requests that serve the import of bundles and tables, and the exchange by USB stick."""
 
 from collections.abc import Sequence
-from typing import Annotated, TypedDict
+from typing import Annotated, Literal, NotRequired, TypedDict
 
 from keys.errors import LocalError
 from node.api.arguments import AnyText
@@ -40,6 +40,78 @@ class ImportedRequest(NodeRequest[list[str]]):
     ids: Sequence[str] = ()  # import ids; one of 64 hexadecimal digits is a record's own id
     file: str | None = None  # instead, list the ids of the records that were imported from this file
     agency: AnyText | None = None  # only this agency's records
+
+
+RecordStatus = Literal["stands", "retracted", "undone", "closed", "erased", "sealed"]
+
+
+class ImportedRecordRow(TypedDict):
+    """A record that an import wrote. "undone": an import retracted it. "sealed": only its readers can tell more."""
+
+    record: bytes
+    status: RecordStatus
+    import_id: NotRequired[str]  # if it was found by that
+
+
+class ImportedRecordsRequest(NodeRequest[list[ImportedRecordRow]]):
+    """Ask what has become of imported records. Those that are not here or do not count are left out.
+
+    Marked records are found by an import id only if a purpose is given.
+    """
+
+    op = "imported_records"
+    records: Sequence[bytes] = ()
+    ids: Sequence[str] = ()  # import ids
+    agency: AnyText | None = None  # whose records these ids may find
+
+
+class RowNoteRow(TypedDict):
+    at: int  # the index of the row's id in the request
+    record: bytes
+    is_same: bool | None  # its content is as it was last imported; None if that is not known
+    is_same_source: bool | None  # None if it came from no source
+
+
+class AlikeRecords(TypedDict):
+    digest: bytes
+    records: list[bytes]
+
+
+class OriginRow(TypedDict):
+    handle: int
+    record: bytes
+
+
+class ImportNotesAnswer(TypedDict):
+    is_empty: bool  # nothing was ever noted at this node
+    has_sealed: bool  # some notes are about sealed records
+    notes: list[RowNoteRow]
+    alike: list[AlikeRecords]  # for the digests of rows that are not noted with that digest
+    origin: list[OriginRow]  # a page; ask again until it is empty
+
+
+class ImportNotesRequest(NodeRequest[ImportNotesAnswer]):
+    """Look up what this node has noted about imported rows. All ids and digests are hashes of 16 bytes."""
+
+    op = "import_notes"
+    ids: Sequence[bytes] = ()
+    digests: Sequence[bytes] = ()  # of the content of each of those rows
+    source: bytes | None = None
+    origin: bytes | None = None  # list the rows that this source or sheet had
+    after: int = 0  # the last handle of the page before
+
+
+class NoteImportsRequest(NodeRequest[None]):
+    """Note durably which rows become which records. A client does so before it submits those records."""
+
+    op = "note_imports"
+    rows: Sequence[bytes] = ()  # each is the row's id, its record's id, and its digest unless that is unknown
+    origin: bytes | None = None
+    source: bytes | None = None
+    are_sealed: bool = False
+    detach: Sequence[int] = ()  # the handles of rows that their origin no longer has
+    supersede: Sequence[int] = ()  # likewise, and their records now say something else
+    records: Sequence[bytes] = ()  # unsealed records that are about to be erased; they say which rows they came from
 
 
 class ImportedByOldVersionRequest(NodeRequest[bool]):

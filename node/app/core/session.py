@@ -39,6 +39,7 @@ from protocol.ids import EntryId
 if TYPE_CHECKING:
     from node.api.request import Purpose
     from node.client.sealed_access import DecryptedView
+    from node.client.writing import BeforeSubmit
     from protocol.frame import Draft
 
 
@@ -54,6 +55,7 @@ class SessionMemory:
     readers_shown: str = ""  # the sentence on who will read, if the person has seen it already
     has_answers: bool = False  # the person has typed something that a failure would lose
     asks_to_open: bool = True  # whether to ask for a passphrase in order to read sealed records
+    before_submit: "BeforeSubmit | None" = None  # learns the ids of all that is signed meanwhile, before the node does
 
 
 @dataclass(slots=True, kw_only=True)
@@ -101,7 +103,17 @@ class Session:
         """Sign entries with an unlocked key and submit them to the node. Return their ids once they are durable."""
         from node.client.writing import write  # not above: most commands only read
 
-        return write(node, signer, key_path, kind, drafts, progress, clock_is_right=self.clock_is_right, spaces=spaces)
+        return write(
+            node,
+            signer,
+            key_path,
+            kind,
+            drafts,
+            progress,
+            clock_is_right=self.clock_is_right,
+            spaces=spaces,
+            before_submit=self.memory.before_submit,
+        )
 
     def write(self, kind: str, drafts: "Sequence[Draft]", *, show_progress: bool = True) -> list[EntryId]:
         """Sign unencrypted entries with the officer's key and submit them. Return their ids once they are durable."""

@@ -31,7 +31,8 @@ def all_questions(session: Session, type_name: str, now_ms: int, *, is_correctio
     lacks the TLP level, which is chosen together with its readers.
     """
     questions = [question for question in questions_of(type_name, now_ms) if question.name != "photos"]
-    covered = {question.name.partition(".")[0] for question in questions} | {"links", "import_id", "import_file"}
+    covered = {question.name.partition(".")[0] for question in questions} | {"links"}
+    covered |= {"import_id", "import_file", "import_key", "import_source"}
     covered |= {"region"} if type_name == "seizure" else set()
     names = [name for name in type_schema(type_name)["properties"] if name not in covered]
     for name in sorted(names, key=lambda name: _RARE_FIELDS.index(name) if name in _RARE_FIELDS else -1):

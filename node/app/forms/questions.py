@@ -31,6 +31,8 @@ _NEVER_ASKED: Final = frozenset(
         "tags",
         "import_id",
         "import_file",
+        "import_key",
+        "import_source",
         "position",
         "counting_agency",
         "participating_agencies",

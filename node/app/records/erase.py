@@ -16,6 +16,7 @@ from ledger.entries.rows import read_row_content
 from ledger.search.index import HISTORY_MAX
 from ledger.search.personal_words import find_personal_spans
 from node.api.calls.erasures import ErasureAnswer, ErasureRequest, VoidRequest
+from node.api.calls.imports import NoteImportsRequest
 from node.api.request import as_value, send
 from node.app.core.input_errors import as_usage_error, parse_id_prefix
 from node.app.core.interaction import confirmed, notify
@@ -251,7 +252,21 @@ def _sign_orders(
     with as_usage_error():
         drafts = [("erasure", encode_erasure(Erasure(batch, ground, reason)), ()) for batch in batches]
     with session.node() as node:
+        _note_imported_rows(node, [bytes.fromhex(row["id"]) for row in rows if row["kind"] == "record"])
         return tuple(session.sign(node, signer, path, "erasure", drafts))
+
+
+def _note_imported_rows(node: Node, records: Sequence[bytes]) -> None:
+    """Have the node note which rows these records came from while it can still read that, so that they are withheld.
+
+    It has noted that already unless an earlier program or another node imported them. A failure stops no erasure.
+    """
+    try:
+        if records:
+            send(node, NoteImportsRequest(records=records))
+    except HamkorError as error:
+        text = _("if one of these came from a table, the next import may write it again: {why}")
+        notify(Notice(text.format(why=notice_of(error).text)))
 
 
 def _remove_personal_words(session: Session, signer: SigningKey, rows: Sequence[ErasureAnswer], reason: str) -> str:

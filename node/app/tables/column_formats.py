@@ -3,17 +3,20 @@
 The whole column is examined before any of its values is read. `1,200` beside `24,350.5` is 1200, and `03/04/2026`
 beside `13/04/2026` is the third of April. If two formats fit and give different values, the person is asked once for
 the column. If nobody can be asked, the value stays as it is, and is later refused with both readings.
+A workbook's number cells have no format: they neither follow that of the text cells, nor help to detect it.
 """
 
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
 from ledger.search.language.moments import moments
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.tables.cells import unguard_cell
+from node.app.tables.read_workbook import NumberCell
 from node.text.i18n import _
 
 ORDERS: Final = ("dmy", "mdy")
@@ -21,10 +24,15 @@ _EMPTY: Final = frozenset((
     "-", "--", "—", "–", "?", "n/a", "#n/a", "null", "none", "нет", "нет данных", "не имеется", "отсутствует", "yo‘q",
     "yo'q", "yo`q", "yoʻq", "yo’q", "yoq", "йўқ", "неизвестно", "не известно", "неизвестен", "не установлен",
     "не установлены", "не установлено", "noma’lum", "noma'lum", "noma‘lum", "nomalum", "aniqlanmagan", "номаълум",
+    "#н/д", "unknown", "not known", "not available", "data not available", "not applicable",
 ))  # fmt: skip
 _EMPTY_CHARS_MAX: Final = max(map(len, _EMPTY))
 _SPACES: Final = re.compile(r"[ '’\u00a0\u202f\u2009]")
 _PLAIN: Final = re.compile(r"-?\d+(\.\d+)?")
+_ONE_READING: Final = re.compile(r"\d+([.,])\d{1,2}")  # as most amounts are written; a shortcut
+_PLAIN_DATE: Final = re.compile(
+    r"\d\d\.\d\d\.\d{4}(?: \d\d:\d\d)?|\d{4}-\d\d-\d\d(?: \d\d:\d\d(?::\d\d)?)?"
+)  # likewise
 _NUMBER_BY_SEPARATOR: Final = {
     ".": re.compile(r"-?(?:\d+|\d{1,3}(?:[, '’\u00a0\u202f\u2009]\d{3})+)(?:\.\d+)?"),
     ",": re.compile(r"-?(?:\d+|\d{1,3}(?:[. '’\u00a0\u202f\u2009]\d{3})+)(?:,\d+)?"),
@@ -33,11 +41,14 @@ _SLASHED_DATE: Final = re.compile(r"(\d{1,2})([/-])(\d{1,2})\2(\d{4})(?!\d)(.*)"
 _SPAN: Final = re.compile(r"(.*[ ,]\d{1,2}:\d{2}) ?([-\u2013\u2014]) ?(\d{1,2}):\d{2}", re.DOTALL)
 _WEST_HOURS_MAX: Final = 12  # the most that a time zone is behind UTC
 _SCIENTIFIC: Final = re.compile(r"\d([.,]\d+)?E[+-]?\d+", re.IGNORECASE)  # a number that was too wide for its column
+_SMALL_FLOAT: Final = re.compile(r"\d(\.\d{1,17})?e-0\d", re.ASCII)  # as programs write it, with all its digits
 _SERIAL_DATE: Final = re.compile(r"[1-9]\d{4}([.,]\d+)?")  # days since 1900, or since 1904
 
 
 def cleaned(text: str) -> str:
     """Return a cell without surrounding spaces, and without the guard that keeps it from being run as a formula."""
+    if type(text) is NumberCell:
+        return text
     text = text.replace("\u00a0", " ").strip(" \t\r\n\ufeff\u200b")
     return unguard_cell(text) if "'" in text or "=" in text else text
 
@@ -78,11 +89,16 @@ class Column:
     def see(self, text: str) -> None:
         """Drop the formats that do not fit this value. A value that fits no format is ignored."""
         if self.kind == "number":
-            if text.isdigit():
+            if text.isdigit() or type(text) is NumberCell or _SMALL_FLOAT.fullmatch(text):
                 return
-            fitting_formats = {mark for mark in _NUMBER_BY_SEPARATOR if number_in(text, mark) is not None}
+            if simple := _ONE_READING.fullmatch(text):
+                fitting_formats = {simple[1]}
+            else:
+                fitting_formats = {mark for mark in _NUMBER_BY_SEPARATOR if number_in(text, mark) is not None}
             self.plain = self.plain and _PLAIN.fullmatch(text) is not None
         else:
+            if _PLAIN_DATE.fullmatch(text):
+                return
             if (span := _SPAN.fullmatch(text)) and (span[2] != "-" or int(span[3]) > _WEST_HOURS_MAX):
                 self.spans = True
             slashed = _SLASHED_DATE.fullmatch(text)
@@ -99,7 +115,16 @@ class Column:
 
         Raises UsageError if a spreadsheet has altered the value beyond recovery.
         """
+        if self.kind == "date":
+            if _PLAIN_DATE.fullmatch(text):
+                return text
+        elif type(text) is NumberCell:
+            return str(text)
+        elif (simple := _ONE_READING.fullmatch(text)) and simple[1] in self.ways:
+            return text.replace(",", ".")
         if _SCIENTIFIC.fullmatch(text):
+            if self.kind == "number" and _SMALL_FLOAT.fullmatch(text):
+                return f"{Decimal(text):f}"
             raise UsageError(
                 "{text}: a spreadsheet has shortened this number; make its column wider, and save the table again",
                 text=text,
@@ -168,11 +193,13 @@ class Column:
 def is_total(cells: Sequence[str], width: int) -> bool:
     """Return whether a row holds totals: a label that says so, and otherwise only numbers. `width` is the header's."""
     values = [cleaned(cell) for cell in cells if cell.strip()]
-    numbers = [cell for cell in values if any(number_in(cell, mark) is not None for mark in _NUMBER_BY_SEPARATOR)]
-    words = [cell for cell in values if cell not in numbers]
-    if len(words) == 1 and numbers:
-        return _TOTAL.match(words[0]) is not None and len(values) < max(3, width)
-    return False
+    words = [cell for cell in values if all(number_in(cell, mark) is None for mark in _NUMBER_BY_SEPARATOR)]
+    return len(words) == 1 and is_total_label(words[0]) and 1 < len(values) < max(3, width)
+
+
+def is_total_label(text: str) -> bool:
+    """Return whether a text says that its row or column is a total."""
+    return _TOTAL.match(text) is not None
 
 
 _TOTAL: Final = re.compile(r"(?:итого|всего|жами|jami|hammasi|total|sum|summa|сумма)\b[^\d]{0,24}$", re.IGNORECASE)

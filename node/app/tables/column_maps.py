@@ -1,23 +1,6 @@
 """Reads and writes column maps: TOML files that say which column of a table fills which field of a record.
 
-[fields]
-seized_at = "Дата"                                 # a column by its name, or by its place: "#3"
-region = { column = "Обл.", values = { Сурх = "UZ-SU" }, default = "UZ-TK" }
-place = { columns = ["Район", "Село"], with = ", " }
-suspects = { column = "Задержанные", split = "," }
-"items[0].form" = { value = "powder" }             # the same in all rows
-"items[0].amount" = { column = "кг", grams = "гр" } # a weight in two columns; the unit is then kg
-
-[options]
-encoding = "cp866"      # if it is neither UTF-8, UTF-16 nor Windows-1251
-delimiter = ";"         # if it cannot be detected
-sheet = "2026"          # of a workbook with several
-header = false          # the table begins with its first row; columns are "#1", "#2"
-decimal = ","           # the decimal separator, if the column is ambiguous
-dates = "dmy"           # or "mdy", likewise
-key = "№"               # a column that identifies each record, even if the rest of its row changes
-ignore = ["#5"]         # columns of numbers that are left out on purpose
-group = "№ протокола"   # rows in which it is the same, or empty, are one record with several items
+docs/tables.md lists what a map can say. A map without [fields] only sets options for the map that is proposed.
 """
 
 import json
@@ -36,7 +19,10 @@ from protocol.schema import Schema, resolve, type_schema
 
 AMOUNT: Final = "items[0].amount"
 UNIT: Final = "items[0].unit"
+SUBSTANCE: Final = "items[0].substance"
 _BYTES_MAX: Final = 1024 * 1024
+_DEEP_KEY: Final = re.compile(r"""(?:\.[ \t]*+(?:[\w-]++|"[^"\n]*+"|'[^'\n]*+')[ \t]*+){32}""")  # slow to parse
+_POSITION: Final = re.compile(r"#[1-9]\d{0,3}", re.ASCII)
 _OPTIONS: Final = {
     "delimiter": str,
     "encoding": str,
@@ -47,6 +33,10 @@ _OPTIONS: Final = {
     "key": str,
     "group": str,
     "ignore": list,
+    "hidden": bool,
+    "country": str,
+    "places": dict,
+    "unknown_regions": bool,
 }
 _SOURCE_KEYS: Final = frozenset({"column", "columns", "with", "value", "values", "default", "split", "grams"})
 
@@ -87,28 +77,44 @@ class Map:
     def wanted(self) -> tuple[str, ...]:
         """Return every column that the map names, each once."""
         columns = [column for source in self.sources for column in (*source.columns, source.grams) if column]
-        return tuple(dict.fromkeys([*columns, *filter(None, (self.option("key"), self.option("group")))]))
+        return tuple(dict.fromkeys([*columns, *filter(None, map(self.option, ("key", "group", "country")))]))
+
+    def with_options(self, **options: Any) -> "Map":
+        """Return this map with further or changed options."""
+        return Map(self.sources, {**self.options, **options}, self.name)
+
+
+def position_of(column: str) -> int | None:
+    """Return the index of a column that is given by its place, such as "#3"; None if it is given by name."""
+    return int(column[1:]) - 1 if _POSITION.fullmatch(column) else None
 
 
 def read_map(path: Path) -> Map:
     """Read a map from a file. Raises LocalError or UsageError."""
     try:
         with path.open("rb") as file:
-            text = decoded(file.read(_BYTES_MAX))
-    except OSError as error:
+            raw = file.read(_BYTES_MAX + 1)
+        text = decoded(raw)
+    except (OSError, UnicodeError) as error:
         raise LocalError("{file} cannot be read: {why}", file=path, why=error) from None
+    if len(raw) > _BYTES_MAX:
+        raise UsageError("{file} is larger than a map can be: {count} bytes", file=path, count=_BYTES_MAX)
     return parse_map(text or "", str(path))
 
 
 def parse_map(text: str, name: str) -> Map:
     """Parse the TOML text of a map. `name` is its file's name, for messages. Raises UsageError."""
     try:
-        document = tomllib.loads(text.replace("\r\n", "\n"))
-    except tomllib.TOMLDecodeError as error:
+        document = None if _DEEP_KEY.search(text) else tomllib.loads(text.replace("\r\n", "\n"))
+    except ValueError as error:
         raise UsageError("{file} is not TOML: {why}", file=name, why=error) from None
-    fields, options = document.get("fields"), document.get("options", {})
-    if not isinstance(fields, dict) or not fields or set(document) - {"fields", "options"}:
-        raise UsageError('{file} has a table [fields]: FIELD = "COLUMN", and may have [options]', file=name)
+    except RecursionError:
+        document = None
+    if document is None:
+        raise UsageError("{file} is nested too deeply for a map", file=name)
+    fields, options = document.get("fields", {}), document.get("options", {})
+    if not isinstance(fields, dict) or not (fields or options) or set(document) - {"fields", "options"}:
+        raise no_fields_error(name)
     if not _are_valid_options(options):
         raise UsageError("{file}: [options] may have: {names}", file=name, names=", ".join(_OPTIONS))
     sources = {field_name: _parse_source(name, field_name, definition) for field_name, definition in fields.items()}
@@ -118,18 +124,23 @@ def parse_map(text: str, name: str) -> Map:
     return Map(tuple(sources.values()), options, name)
 
 
+def no_fields_error(name: str) -> UsageError:
+    return UsageError('{file} has a table [fields]: FIELD = "COLUMN", and may have [options]', file=name)
+
+
 def _are_valid_options(options: object) -> bool:
     return (
         isinstance(options, dict)
         and all(name in _OPTIONS and isinstance(setting, _OPTIONS[name]) for name, setting in options.items())
         and options.get("decimal", ".") in (".", ",")
         and options.get("dates", "dmy") in ORDERS
+        and all(isinstance(text, str) for text in (*options.get("ignore", ()), *options.get("places", {}).values()))
     )
 
 
 def _parse_source(file: str, name: str, definition: object) -> FieldSource:
     """Parse the entry for the field `name` in a map's [fields] table. Raises UsageError."""
-    if isinstance(definition, str):
+    if isinstance(definition, str) and definition.strip():
         return FieldSource(name, (definition,))
     if (
         isinstance(definition, dict)
@@ -146,6 +157,9 @@ def _parse_source(file: str, name: str, definition: object) -> FieldSource:
             isinstance(columns, list)
             and isinstance(values, dict)
             and all(isinstance(text, str) for text in (*columns, *texts, separator))
+            and all(column.strip() for column in columns)
+            and (columns or ("value" in definition and not texts[3]))
+            and not any(isinstance(value, dict | list) for value in values.values())
         ):
             value_map = {str(cell): str(value) for cell, value in values.items()}
             constant, default, split, grams = texts
@@ -162,22 +176,36 @@ def written_map(found: Map) -> str:
     lines = ["[fields]"]
     for source in found.sources:
         name = source.field if re.fullmatch("[A-Za-z0-9_-]+", source.field) else _quoted(source.field)
-        if source.grams:
-            lines.append(f"{name} = {{ column = {_quoted(source.columns[0])}, grams = {_quoted(source.grams)} }}")
-        elif source.values:
-            values = ", ".join(f"{_quoted(text)} = {_quoted(value)}" for text, value in source.values.items())
-            lines.append(f"{name} = {{ column = {_quoted(source.columns[0])}, values = {{ {values} }} }}")
-        elif source.columns:
-            lines.append(f"{name} = {_quoted(source.columns[0])}")
-        else:
-            lines.append(f"{name} = {{ value = {_quoted(source.value)} }}")
+        lines.append(f"{name} = {_written_source(source)}")
     if found.options:
-        lines += ["", "[options]", *(f"{name} = {json.dumps(value)}" for name, value in found.options.items())]
+        lines += ["", "[options]", *(f"{name} = {_written(value)}" for name, value in found.options.items())]
     return "\n".join(lines) + "\n"
 
 
+def _written_source(source: FieldSource) -> str:
+    if not source.columns:
+        return _written({"value": source.value})
+    parts: dict[str, object] = (
+        {"column": source.columns[0]} if len(source.columns) == 1 else {"columns": source.columns}
+    )
+    parts |= {"with": source.joined} if source.joined != " " else {}
+    optional = {"grams": source.grams, "values": source.values, "default": source.default, "split": source.split}
+    parts |= {name: part for name, part in optional.items() if part}
+    return _written(source.columns[0] if list(parts) == ["column"] else parts)
+
+
+def _written(value: object) -> str:
+    """Return a text, a boolean, a list or a table as TOML on one line."""
+    if isinstance(value, Mapping):
+        keys = [key if key in _SOURCE_KEYS else _quoted(key) for key in value]
+        return (
+            "{ " + ", ".join(f"{key} = {_written(part)}" for key, part in zip(keys, value.values(), strict=True)) + " }"
+        )
+    return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")
+
+
 def _quoted(text: str) -> str:
-    return json.dumps(text, ensure_ascii=False)  # TOML reads a JSON string the same way
+    return _written(text)  # TOML reads a JSON string the same way
 
 
 def schema_of(type_name: str, name: str) -> Schema | None:

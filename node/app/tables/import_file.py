@@ -1,63 +1,84 @@
-"""Imports the records in a table (CSV, xlsx, xls, ods) or a JSON file, and undoes such an import.
+"""Previews and imports the records in a table (CSV, xlsx, xls, ods) or a JSON file, and undoes such an import.
 
-Unless the person gives a column map, one is proposed from the header and shown with the first record. The person
-confirms or changes it, and it is remembered for the next table with the same header. `import_rows.py` then signs.
+Unless the person gives a column map, one is proposed from the header. They see the preview, answer what it leaves open,
+and confirm or change the map, which is remembered for the next table with the same header.
 """
 
-import csv
-import json
-import tempfile
-from collections import Counter
-from collections.abc import Iterator, Sequence
-from dataclasses import replace
-from hashlib import sha256
-from itertools import islice
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from ledger.records.imported import undo_reason
 from node.api.calls.imports import ImportedRequest
 from node.api.request import send
 from node.app.core.interaction import Unranked, agreed, can_ask, choose, notify
-from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
-from node.app.forms.fields import read_json, without_nothing
+from node.app.forms.fields import read_json
 from node.app.reading.purpose import to_write
-from node.app.tables.change_map import ask_for_change, field_label, first_value
-from node.app.tables.column_maps import Map, parse_map, read_map, written_map
-from node.app.tables.complete_map import complete_map, decide_unread_numbers
-from node.app.tables.import_rows import (
-    BATCH_ROWS,
-    ImportOptions,
-    ImportResult,
-    check_rows,
-    has_rows_of_0_1,
-    import_rows,
-    show_first,
+from node.app.tables.column_maps import Map, no_fields_error, read_map
+from node.app.tables.import_rows import check_rows, has_rows_of_0_1, import_source, plan_rows, show_preview, sign_plan
+from node.app.tables.importing.change_map import ask_for_change
+from node.app.tables.importing.complete_map import ask_about_places, complete_map, decide_unread_numbers
+from node.app.tables.importing.header_rows import find_header, with_one_header
+from node.app.tables.importing.json_rows import as_csv_file, is_exported_json, is_json, object_rows
+from node.app.tables.importing.map_choice import (
+    MapChoice,
+    ask_about_guesses,
+    choose_map,
+    refuse_doubtful_guesses,
+    remember_map,
+    unknown_type_error,
 )
+from node.app.tables.importing.options import ImportOptions, ImportResult
+from node.app.tables.importing.plan import ImportPlan, RowSource
+from node.app.tables.importing.preview import ImportPreview, PreviewBuilder
+from node.app.tables.importing.preview_text import guess_notice, problem_notice, set_aside_notice
+from node.app.tables.importing.record_facts import RecordReader
+from node.app.tables.importing.signing import retract_records
 from node.app.tables.own_exports import exported_objects, exported_rows, is_export, with_records
-from node.app.tables.propose_map import HEADER_ROWS, likeliest, with_one_header
-from node.app.tables.sheet import Sheet, is_workbook, sheet_of
-from node.app.tables.table_rows import ImportedRow, Table, same_name
-from node.system.encodings import decoded
+from node.app.tables.propose_map import Guess, likeliest
+from node.app.tables.read_workbook import SheetChoiceError, forget_workbook
+from node.app.tables.sheet import Row, Sheet, sheet_of
+from node.app.tables.table_rows import FROM, ImportedRow, Table
 from node.text.i18n import _
-from node.text.labels import type_label
 from node.text.notices import Notice
-from protocol.body import encode_step
-from protocol.codec import Value
 from protocol.entry import EntryId
-from protocol.frame import Draft
 from protocol.schema import type_schema
 
 _EXAMPLE_CHARS: Final = 24
-_REMEMBERED_MAPS_MAX: Final = 100
+_SOURCE_CHARS_MAX: Final = 100
+_ROWS_BEFORE_CONFIRMING: Final = 3  # refused, withheld or changed rows that are shown with the question
 
 
-class _MapChoice(NamedTuple):
-    type_name: str
-    map: Map
-    is_confirmed: bool  # a person wrote the map, or agreed to it for an earlier table
+@dataclass(frozen=True, slots=True)
+class _OpenTable:
+    """A table with the map that was found for it."""
+
+    table: Table
+    header: Row
+    choice: MapChoice
+
+
+def preview_import(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportPreview:
+    """Describe what importing a file would do. It asks nothing, shows nothing but progress, and writes nothing.
+
+    To decide a guess, preview again with a changed `preview.map` as `options.map`, or with a map that only ignores a
+    column. `import_records` with the map and type of a preview signs what that showed.
+
+    Raises:
+        SheetChoiceError: `options.sheet` must name one of its `sheets`.
+        TypeChoiceError: `options.type` must name one of its `types`.
+        UsageError, LocalError, FormatError: the file cannot be read.
+    """
+    options = replace(options, dry_run=True, refused=None)
+    with _opened(session, path, file_name, options, may_ask=False) as opened:
+        if isinstance(opened, RowSource):
+            return plan_rows(session, opened, options, PreviewBuilder(), may_ask=False)[1]
+        return _plan_table(session, opened.table, opened.choice.guesses, options, may_ask=False)[1]
 
 
 def import_records(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportResult:
@@ -65,18 +86,27 @@ def import_records(session: Session, path: Path, file_name: str, options: Import
 
     `path` is read several times. `file_name` is shown, and stored with each record so that the import can be undone.
     """
-    return (_import_json if _is_json(path) else _import_table)(session, path, file_name, options)
+    with _opened(session, path, file_name, options, may_ask=True) as opened:
+        if isinstance(opened, RowSource):
+            return import_source(session, opened, options)
+        return _import_table(session, opened, options)
 
 
 def import_with_map(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportResult:
     """Import a table by the type and the map in `options`. Nothing is proposed, confirmed or remembered."""
     assert options.type is not None
-    assert options.map is not None
     type_schema(options.type)
-    column_map = read_map(options.map)
-    sheet = _open_sheet(path, file_name, column_map)
-    table = Table(sheet, column_map, options.type, by_0_1=has_rows_of_0_1(session))
-    return _import_table_rows(session, table.with_map(decide_unread_numbers(table, is_users_map=True)), options)
+    column_map = _users_map(options)
+    assert column_map is not None
+    if not column_map.sources:
+        raise no_fields_error(column_map.name)
+    _check_options(options, column_map)
+    try:
+        sheet = _open_sheet(path, file_name, column_map, options, may_ask=False)
+        table = Table(sheet, column_map, options.type, by_0_1=has_rows_of_0_1(session))
+        return _import_unseen(session, table.with_map(decide_unread_numbers(table, is_users_map=True)), options)
+    finally:
+        forget_workbook()
 
 
 def retract_import(session: Session, file_name: str, *, is_dry_run: bool) -> list[EntryId]:
@@ -85,217 +115,200 @@ def retract_import(session: Session, file_name: str, *, is_dry_run: bool) -> lis
     The list is empty if there are no such records, or if the person declines.
     """
     request = ImportedRequest(file=file_name, agency=session.key[1].agency).with_purpose(to_write(session))
-    records = [EntryId(bytes.fromhex(record)) for record in send(session, request)]
+    reader = RecordReader(session, includes_sealed=True)
+    with session.node() as node:
+        records = [bytes.fromhex(record) for record in send(node, request)] + reader.sealed_from_file(node, request)
     if records and not session.yes and can_ask():
         question = _("Take back {count} records that came from {file}?").format(count=len(records), file=file_name)
         if not agreed(question, default=False):
             return []
     if not is_dry_run:
-        fields: dict[str, Value] = {"reason": f"import of {file_name} undone"}
-        drafts: list[Draft] = [("step", encode_step(record, "retract", fields), (record,)) for record in records]
-        for start in range(0, len(drafts), BATCH_ROWS):
-            session.write("step", drafts[start : start + BATCH_ROWS], show_progress=False)
-    return records
+        retract_records(session, reader, records, undo_reason(file_name))
+    return list(map(EntryId, records))
 
 
-def _unknown_type() -> UsageError:
-    return UsageError("which type of record is it?", hint=translatable("say --type; see: hamkor types"))
+# -- opening a file -----------------------------------------------------------------------------------
 
 
-# -- JSON ---------------------------------------------------------------------------------------------
+@contextmanager
+def _opened(
+    session: Session, path: Path, file_name: str, options: ImportOptions, *, may_ask: bool
+) -> Iterator[RowSource | _OpenTable]:
+    """Yield a table with its map, or the rows of a file that needs none: an export, or JSON with a type's fields."""
+    if options.type is not None:
+        type_schema(options.type)
+    users_map = _users_map(options)
+    _check_options(options, users_map)
+    with ExitStack() as stack:
+        stack.callback(forget_workbook)
+        if is_json(path):
+            objects = list(read_json(str(path)))
+            if is_exported_json(objects, file_name):
+                rows = list(exported_objects(iter(objects)))
+                yield RowSource(rows, len(rows), file_name)
+                return
+            if not objects or (users_map is None and (options.type or not likeliest(list(objects[0])))):
+                if options.type is None:
+                    raise unknown_type_error()
+                yield RowSource(object_rows(objects, file_name), len(objects), file_name, _origin_sheet(file_name, ""))
+                return
+            path = stack.enter_context(as_csv_file(objects, file_name))
+        sheet = _open_sheet(path, file_name, users_map, options, may_ask=may_ask)
+        header = find_header(sheet, options.type or "")
+        if is_export(header.cells) and not (users_map and (users_map.sources or users_map.option("key"))):
+            yield RowSource(_exported_rows(sheet, users_map), sum(1 for _row in sheet.rows()) - 1, file_name)
+            return
+        choice = choose_map(session, sheet, header, users_map, options.type, may_ask=may_ask)
+        yield _OpenTable(Table(sheet, choice.map, choice.type, by_0_1=has_rows_of_0_1(session)), header, choice)
 
 
-def _is_json(path: Path) -> bool:
-    if is_workbook(path):
-        return False
-    with path.open("rb") as file:
-        start = decoded(file.read(4096).rsplit(b"\n", 1)[0]) or ""
-    return start.lstrip()[:1] in ("{", "[")
+def _users_map(options: ImportOptions) -> Map | None:
+    return read_map(options.map) if isinstance(options.map, Path) else options.map
 
 
-def _import_json(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportResult:
-    """Import JSON objects: an export of hamkor's, rows with column names as keys, or the fields of one type."""
-    objects = list(read_json(str(path)))
-    if objects and (is_export(list(objects[0])) or objects[0].get("type") == "FeatureCollection"):
-        rows = list(exported_objects(iter(objects)))
-        return import_rows(session, rows, file_name, options, row_count=len(rows))
-    if objects and (options.map is not None or (options.type is None and likeliest(list(objects[0])))):
-        return _import_as_table(session, objects, file_name, options)
-    if options.type is None:
-        raise _unknown_type()
-    type_schema(options.type)
-    return import_rows(session, _object_rows(objects, file_name), file_name, options, row_count=len(objects))
+def _check_options(options: ImportOptions, users_map: Map | None) -> None:
+    """Raise UsageError if the options for following a source are incomplete."""
+    if options.whole and options.source is None:
+        raise UsageError("which source is this the whole of?", hint=translatable("--whole goes with --source NAME"))
+    if options.source is None:
+        return
+    if not options.source.strip() or len(options.source) > _SOURCE_CHARS_MAX or not options.source.isprintable():
+        raise UsageError("the name of a source has 1 to {count} characters", count=_SOURCE_CHARS_MAX)
+    if users_map is None or not users_map.option("key"):
+        raise UsageError(
+            "to follow a source, each row needs a key",
+            hint=translatable('give a map with [options] key = "COLUMN"'),
+        )
 
 
-def _import_as_table(
-    session: Session, objects: Sequence[dict[str, Value]], file_name: str, options: ImportOptions
-) -> ImportResult:
-    """Import objects whose keys are column names, as other programs export them, by way of a temporary CSV file."""
-    columns = list(dict.fromkeys(column for row in objects for column in row))
-    with tempfile.NamedTemporaryFile("w", encoding="utf-8", newline="", prefix="hamkor-", suffix=".csv") as file:
-        writer = csv.writer(file)
-        writer.writerow(columns)
-        for row in objects:
-            writer.writerow(["" if row.get(column) is None else str(row[column]) for column in columns])
-        file.flush()
-        return _import_table(session, Path(file.name), file_name, options)
-
-
-def _object_rows(objects: Sequence[dict[str, Value]], file_name: str) -> Iterator[ImportedRow]:
-    """Yield a row for each object. It is identified by its file, its hash, and how often that hash has occurred."""
-    occurrences: Counter[str] = Counter()
-    for line, fields in enumerate(objects, 1):
-        digest = sha256(json.dumps(fields, ensure_ascii=True, sort_keys=True).encode()).hexdigest()[:32]
-        occurrences[digest] += 1
-        row_id = json.dumps(["row", file_name, digest, occurrences[digest]], ensure_ascii=False)
-        yield ImportedRow(line, [], without_nothing(fields), known_as=row_id)
-
-
-# -- tables -------------------------------------------------------------------------------------------
-
-
-def _import_table(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportResult:
-    users_map = read_map(options.map) if options.map is not None else None
-    is_users_map = users_map is not None
-    sheet = _open_sheet(path, file_name, users_map)
-    header = _find_header(sheet, options.type or "")
-    if is_export(header) and not is_users_map:
-        row_count = sum(1 for _row in sheet.rows()) - 1
-        return import_rows(session, exported_rows(sheet), file_name, options, row_count=row_count)
-    type_name, first_map, is_confirmed = _choose_map(session, header, users_map, file_name, options.type)
-    table = Table(sheet, first_map, type_name, by_0_1=has_rows_of_0_1(session))
-    options = replace(options, type=type_name)
-    while True:
-        table = complete_map(session, table, is_users_map=is_users_map)
-        is_confirmed = is_confirmed and (table.map == first_map or not can_ask())
-        unread_examples = _unread_examples(table) if can_ask() and not (is_users_map and is_confirmed) else []
-        if not is_users_map:
-            _show_map(table, unread_examples)
-        if is_confirmed or options.dry_run or _confirm_map(session, table, unread_examples, options):
-            break
-        if (changed_map := ask_for_change(table)) is None:
-            return ImportResult(declined_map=table.map)
-        table = table.with_map(changed_map)
-    result = _import_table_rows(session, table, options)
-    if not options.dry_run and not is_users_map and (result.refused or not is_confirmed):
-        _remember_map(session, header, table, has_refused_rows=bool(result.refused))
-    return result
-
-
-def _open_sheet(path: Path, file_name: str, users_map: Map | None) -> Sheet:
+def _open_sheet(path: Path, file_name: str, users_map: Map | None, options: ImportOptions, *, may_ask: bool) -> Sheet:
     """Open a table with the settings in the person's map, check its length, and join a header of two rows."""
-    settings = [users_map.option(name) for name in ("encoding", "delimiter", "sheet")] if users_map else []
-    sheet = sheet_of(path, file_name, *settings)
+    encoding, separator, name = (
+        users_map.option(one) if users_map else "" for one in ("encoding", "delimiter", "sheet")
+    )
+    try:
+        sheet = sheet_of(path, file_name, encoding, separator, options.sheet or name)
+    except SheetChoiceError as error:
+        if not (may_ask and can_ask() and error.sheets):
+            raise
+        sheet = sheet_of(path, file_name, sheet=error.sheets[choose(_("Which sheet?"), Unranked(error.sheets))])
+    if options.sheet and not sheet.sheet:
+        raise UsageError("{file} is no workbook, so it has no sheets", file=file_name)
     check_rows(sheet)
     return with_one_header(sheet, users_map)
 
 
-def _import_table_rows(session: Session, table: Table, options: ImportOptions) -> ImportResult:
-    rows, file_name = with_records(table), table.sheet.name
-    return import_rows(
-        session, rows, file_name, options, row_count=table.rows, header=table.names, total_line=table.total
-    )
+def _exported_rows(sheet: Sheet, users_map: Map | None) -> Iterator[ImportedRow]:
+    hidden_lines = set() if users_map and users_map.options.get("hidden") else sheet.layout().hidden_lines
+    for row in exported_rows(sheet):
+        row.is_hidden = row.line in hidden_lines
+        yield row
 
 
-def _find_header(sheet: Sheet, type_name: str) -> list[str]:
-    """Return the column names: among the first rows, the one in which the most names are recognised."""
-    first_rows = [row.cells for row in islice(sheet.rows(), HEADER_ROWS)]
-    if not first_rows:
-        raise UsageError("{file} has no rows", file=sheet.name)
-
-    def count_recognised(cells: list[str]) -> int:
-        proposals = likeliest(cells, type_name)
-        return sum(1 for source in proposals[0].map.sources if source.columns) if proposals else 0
-
-    return first_rows[0] if is_export(first_rows[0]) else max(first_rows, key=count_recognised)
+def _origin_sheet(file_name: str, sheet: str) -> str | None:
+    """Return `RowSource.sheet`. What comes on standard input is another table each time."""
+    return None if file_name == _("standard input") else sheet
 
 
-def _choose_map(
-    session: Session, header: list[str], users_map: Map | None, file_name: str, type_name: str | None
-) -> _MapChoice:
-    """Return the person's own map, else the one remembered for this header, else a proposed one."""
-    remembered = read_own(own_file(session, "maps")).get(_header_key(header))
-    if users_map is None and isinstance(remembered, dict) and type_name in (None, remembered.get("type")):
+def _rows_of(table: Table) -> RowSource:
+    is_followed = not table.map.option("key") and FROM not in table.names  # a key says which record a row is
+    sheet = _origin_sheet(table.sheet.name, table.sheet.sheet) if is_followed else None
+    return RowSource(with_records(table), table.rows, table.sheet.name, sheet)
+
+
+# -- the dialogue about a table -----------------------------------------------------------------------
+
+
+def _plan_table(
+    session: Session, table: Table, guesses: tuple[Guess, ...], options: ImportOptions, *, may_ask: bool
+) -> tuple[ImportPlan, ImportPreview]:
+    options = replace(options, type=table.type)
+    return plan_rows(session, _rows_of(table), options, PreviewBuilder(table, guesses), may_ask=may_ask)
+
+
+def _import_unseen(session: Session, table: Table, options: ImportOptions) -> ImportResult:
+    """Import a table by a map that needs no confirmation."""
+    builder = PreviewBuilder(table, with_values=options.dry_run)
+    options = replace(options, type=table.type)
+    return import_source(session, _rows_of(table), options, builder, header=table.names, total_line=table.total)
+
+
+def _import_table(session: Session, opened: _OpenTable, options: ImportOptions) -> ImportResult:
+    table, choice = opened.table, opened.choice
+    if choice.is_users_map and not can_ask():
+        return _import_unseen(session, complete_map(session, table, is_users_map=True), options)
+    if choice.is_remembered:
         notify(Notice(_("read as the last table with these columns")))
-        is_confirmed = not (remembered.get("refused") and can_ask())
-        return _MapChoice(str(remembered["type"]), parse_map(str(remembered["map"]), file_name), is_confirmed)
-    proposals = likeliest(header, type_name or "")
-    if type_name is None and len(proposals) > 1:
-        type_names = [type_label(proposal.type) if can_ask() else proposal.type for proposal in proposals]
-        proposals = [proposals[choose(_("which type of record is it?"), Unranked(type_names))]]
-    if users_map is not None:
-        if not (type_name or proposals):
-            raise _unknown_type()
-        return _MapChoice(type_name or proposals[0].type, users_map, is_confirmed=True)
-    if not proposals:
-        raise UsageError(
-            "{file}: no column is known here: {columns}",
-            hint=translatable("say which is which field with --map"),
-            file=file_name,
-            columns=", ".join(filter(None, header))[:200],
-        )
-    return _MapChoice(proposals[0].type, proposals[0].map, is_confirmed=False)
+    is_asking = can_ask() and not session.yes
+    if not is_asking:
+        refuse_doubtful_guesses(choice.guesses)
+    table, plan, preview = _preview_and_ask(session, table, choice, options)
+    needs_a_look = is_asking and (table.map != choice.map or preview.counts.hidden or preview.hidden_read_columns)
+    is_confirmed = choice.is_confirmed and not needs_a_look
+    while not (is_confirmed or options.dry_run or _confirm(session, preview, options)):
+        if (changed_map := ask_for_change(table)) is None:
+            return ImportResult(declined_map=table.map)
+        table = complete_map(session, table.with_map(changed_map), is_users_map=choice.is_users_map)
+        plan, preview = _plan_table(session, table, (), options, may_ask=True)
+        show_preview(preview)
+    result = sign_plan(session, plan, preview, header=table.names, total_line=table.total)
+    if not options.dry_run and not choice.is_users_map and (result.refused or not is_confirmed):
+        was_asked = is_asking or (choice.is_remembered and not choice.guesses)
+        remember_map(session, opened.header, table, was_asked=was_asked, has_refused_rows=bool(result.refused))
+    return replace(result, warnings=(*map(guess_notice, preview.guesses), *result.warnings))
 
 
-def _header_key(header: Sequence[str]) -> str:
-    """Return the key under which the map for a header is remembered."""
-    return sha256("\x1f".join(map(same_name, header)).encode("utf-8", "replace")).hexdigest()[:16]
+def _preview_and_ask(
+    session: Session, table: Table, choice: MapChoice, options: ImportOptions
+) -> tuple[Table, ImportPlan, ImportPreview]:
+    """Show the preview, ask about what it leaves open, and show it again if the answers change it."""
+    if not can_ask():
+        table = complete_map(session, table, is_users_map=False)
+    plan, preview = _plan_table(session, table, choice.guesses, options, may_ask=False)
+    show_preview(preview)
+    guesses = choice.guesses if session.yes or not can_ask() else ()
+    for guess in guesses:
+        notify(guess_notice(guess))
+    if not can_ask():
+        return table, plan, preview
+    answered = table if guesses else ask_about_guesses(table, choice.guesses)
+    answered = complete_map(session, answered, is_users_map=choice.is_users_map)
+    if answered.regions is not None and not (choice.is_users_map or session.yes):
+        if answered is not table:  # other columns may have other places
+            _plan_table(session, answered, (), options, may_ask=False)
+        answered = answered.with_map(ask_about_places(answered.map, answered.regions.unclear))
+    if answered is table and not preview.has_questions:
+        return table, plan, replace(preview, guesses=guesses)
+    plan, preview = _plan_table(session, answered, guesses, options, may_ask=True)
+    show_preview(preview)
+    return answered, plan, preview
 
 
-def _remember_map(session: Session, header: Sequence[str], table: Table, *, has_refused_rows: bool) -> None:
-    """Save a table's map for the next table with this header. If it refused rows, it must be confirmed again then."""
-    path = own_file(session, "maps")
-    maps = read_own(path)
-    maps[_header_key(header)] = {"type": table.type, "map": written_map(table.map), "refused": has_refused_rows}
-    write_own(path, dict(list(maps.items())[-_REMEMBERED_MAPS_MAX:]))
-
-
-def _unread_examples(table: Table) -> list[tuple[str, str]]:
-    """Return the name and first value of each unread column that has both, except a first column of row numbers.
-
-    Cost: reads the table once for each unread column that is empty.
-    """
-    examples = []
-    for index in table.unread():
-        name, example = table.names[index].strip(), first_value(table, index)
-        if name and example and (index > 0 or example not in ("1", "1.")):
-            examples.append((name, example))
-    return examples
-
-
-def _show_map(table: Table, unread_examples: Sequence[tuple[str, str]]) -> None:
-    """Show which column fills which field, and which columns are left out."""
-    notify(Notice(_("these seem to be records of type {type}:").format(type=type_label(table.type))))
-    for source in table.map.sources:
-        columns = " + ".join(filter(None, (*source.columns, source.grams)))
-        name, value = source.field, source.value
-        if can_ask():
-            if value == "unspecified":
-                continue
-            name = field_label(name)
-            value = f"= {_(value)}" if value else ""
-        notify(Notice(f"    {columns or '-'}  ->  {name} {value}".rstrip()))
-    if can_ask():
-        unread = [name for name, _example in unread_examples]
-    else:
-        unread = [name for index in table.unread() if (name := table.names[index].strip())]
-    if unread:
-        notify(Notice(_("left out: {columns}").format(columns=", ".join(unread))))
-
-
-def _confirm_map(
-    session: Session, table: Table, unread_examples: Sequence[tuple[str, str]], options: ImportOptions
-) -> bool:
-    """Show the first records and ask whether they are right. Unread columns come last, so that they stay in sight."""
-    show_first(session, table, table.sheet.name, options=options)
+def _confirm(session: Session, preview: ImportPreview, options: ImportOptions) -> bool:
+    """Ask whether the preview is right. Unread columns and the readers come last, so that they stay in sight."""
     if session.yes:
         return True
+    for line, reason in preview.problems[:_ROWS_BEFORE_CONFIRMING]:
+        notify(problem_notice(line, reason))
+    for row in preview.set_aside[:_ROWS_BEFORE_CONFIRMING]:
+        notify(set_aside_notice(row))
     if not can_ask():
         raise UsageError(
             "there is no terminal to confirm this on", hint=translatable("give --yes, or a map of your own with --map")
         )
-    if columns := ", ".join(f"{name} ({example[:_EXAMPLE_CHARS]})" for name, example in unread_examples):
-        notify(Notice(_("NOT READ: {columns}. To have a column read, answer no.").format(columns=columns)))
-    session.memory.readers_shown = _("Every agency will read it.")
+    unread = [
+        f"{column.name} ({column.example[:_EXAMPLE_CHARS]})"
+        for column in preview.unread
+        if column.name and column.example and not column.is_hidden
+        if column.position != "#1" or column.example not in ("1", "1.")  # row numbers
+    ]
+    if unread:
+        notify(Notice(_("NOT READ: {columns}. To have a column read, answer no.").format(columns=", ".join(unread))))
+    if options.readers:
+        from node.app.sealing.seal import readers_sentence  # imported late: few imports seal
+
+        session.memory.readers_shown = readers_sentence(session, preview.type, {}, list(options.readers))
+    else:
+        session.memory.readers_shown = _("Every agency will read it.")
     notify(Notice(session.memory.readers_shown))
     return agreed(_("Is this right?"))

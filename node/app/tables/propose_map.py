@@ -1,27 +1,57 @@
-"""Proposes a record type and a column map from a table's header in Uzbek, Russian or English."""
+"""Proposes a record type and a column map from a table's header, and says which parts of that are guesses."""
 
-import json
 import re
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
-from functools import cache
-from importlib import resources
-from itertools import islice, pairwise, zip_longest
-from typing import Final
+from collections import Counter
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+from typing import Final, Literal
 
-from ledger.search.language.folding import fold, words_of
-from ledger.search.language.gazetteer import unit_of
 from node.app.forms.amounts import GRAMS
-from node.app.tables.column_maps import AMOUNT, UNIT, FieldSource, Map
-from node.app.tables.sheet import Row, Sheet
-from protocol.schema import resolve, type_schema
+from node.app.forms.substances import own_code
+from node.app.tables.column_formats import is_total_label
+from node.app.tables.column_maps import AMOUNT, SUBSTANCE, UNIT, FieldSource, Map
+from node.app.tables.headers.column_samples import Samples, fits
+from node.app.tables.headers.header_names import (
+    NameMatch,
+    drug_named,
+    is_same_mass_in_other_unit,
+    known_headers,
+    match_name,
+    names_by_field,
+    normalize,
+    part_named,
+    split_unit,
+    unit_named,
+)
+from node.app.tables.rows.row_fields import is_clock_time
+from node.app.tables.table_rows import same_name
+from protocol.schema import type_schema
 
-_EXACT_MATCH: Final = 3  # the certainty of a column whose name matches exactly
-_UNIT_AFTER: Final = re.compile(r"[,(]\s*([^\W\d]{1,12})\.?\s*\)?\s*$")
-_LAST_WORD: Final = re.compile(r"(?:^|[\s,(]+)([^\W\d]{1,12})\.?\s*\)?\s*$")
 PLACE: Final = "place"
 REGION: Final = "region"
-HEADER_ROWS: Final = 20  # the header is looked for among this many rows
+_FORM: Final = "items[0].form"
+_FULL_NAME_FIELDS: Final = {
+    "person": "names[0].name", "seizure": "suspects", "vehicle": "owner", "phone": "owner", "roster": "officer",
+}  # fmt: skip
+_DATE_FIELDS: Final = {"seizure": "seized_at"}
+_LIST_FIELDS: Final = ("suspects", "vehicles", "phones")
+# For other fields, the commoner of two exact names wins. For these, reading the wrong column falsifies the record.
+_CRITICAL_FIELDS: Final = ("seized_at", SUBSTANCE, AMOUNT, "names[0].name", "date_of_birth", "plate", "msisdn")
+_FOREIGN_PLACES_MIN: Final = 5  # a table with this many places, none of them known, is not about Uzbekistan
+_ITEMS_MAX: Final = 100  # the schema's limit
+
+
+@dataclass(frozen=True, slots=True)
+class Guess:
+    """A field whose column is not certain. The proposed map reads the first of `columns`.
+
+    The reason is "partial" if only the start of the name matches, "other_meaning" if the rest of the name or the
+    values point to something else, and "competing" if several columns fit.
+    """
+
+    field: str
+    columns: tuple[str, ...]
+    reason: Literal["partial", "other_meaning", "competing"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,181 +62,233 @@ class Proposal:
     map: Map
     unknown: tuple[str, ...]
     needed: int  # how many of the type's required fields it fills
+    guesses: tuple[Guess, ...] = ()
 
 
-@cache
-def _known_headers() -> Mapping[str, Mapping[str, Sequence[str]]]:
-    """Return the usual column names by type and field, the commonest first."""
-    headers: Mapping[str, Mapping[str, Sequence[str]]] = json.loads(
-        resources.files("node.app.tables").joinpath("headers.json").read_text("utf-8")
-    )
-    return headers
-
-
-def _names_by_field(type_name: str) -> Mapping[str, Sequence[str]]:
-    """Return the column names for each field of a type. For a type without a list, its simple fields have none."""
-    if type_name in _known_headers():
-        return _known_headers()[type_name]
-    fields = type_schema(type_name)["properties"]
-    return {name: () for name, schema in fields.items() if resolve(schema).get("type") not in ("object", "array")}
-
-
-def fields_with_columns(type_name: str) -> list[str]:
-    """Return the fields of a type that a single column can fill."""
-    return list(_names_by_field(type_name))
-
-
-@cache
-def _fields_by_name(type_name: str) -> Mapping[str, tuple[str, int]]:
-    """Return, for each normalized column name, its field and its rank among that field's names."""
-    fields: dict[str, tuple[str, int]] = {}
-    for field, names in _names_by_field(type_name).items():
-        for rank, name in enumerate([*names, field.replace("_", " ")]):
-            fields.setdefault(_normalize(name), (field, rank))
-    return fields
-
-
-def _normalize(name: str) -> str:
-    return " ".join(words_of(fold(name)))
-
-
-def _match_column(type_name: str, column: str) -> tuple[str, int, int] | None:
-    """Return (field, certainty, rank of the name) for a column's name, or None if it matches no field.
-
-    The full name is tried first, then the name without its unit, and last its first words.
-    """
-    names = _fields_by_name(type_name)
-    full_name, without_unit = _normalize(column), _normalize(_UNIT_AFTER.sub("", split_unit(column)[0]))
-    lower_name = _normalize(split_unit(column)[0].partition(" / ")[2])  # of a header in two rows
-    for name, certainty in (
-        (full_name, _EXACT_MATCH),
-        (without_unit, _EXACT_MATCH - 1),
-        (lower_name, _EXACT_MATCH - 1),
-    ):
-        if name in names:
-            return names[name][0], certainty, names[name][1]
-    words = without_unit.split()
-    for size in range(len(words) - 1, 0, -1):
-        if (start := " ".join(words[:size])) in names and len(start) > _EXACT_MATCH:
-            return names[start][0], 0, names[start][1]
-    return None
-
-
-def proposed(type_name: str, header: Sequence[str]) -> Proposal:
-    """Propose a map for one type: each field gets the column whose name matches it best."""
-    # field -> (minus certainty, rank, column index); the least is the best
-    candidates: dict[str, list[tuple[int, int, int]]] = {}
-    for index, column in enumerate(header):
-        if column.strip() and (match := _match_column(type_name, column)) is not None:
-            candidates.setdefault(match[0], []).append((-match[1], match[2], index))
-    indexes = {field: min(columns)[2] for field, columns in candidates.items()}
-    used = set(indexes.values())
-    fields = [field for field in _names_by_field(type_name) if field in indexes]
-    sources = [FieldSource(field, (header[indexes[field]].strip(),)) for field in fields]
-    if type_name == "seizure":
-        sources = _with_grams([*sources, *_implied_fields(header, indexes, used)], header, used)
-    needed = {re.split(r"[.\[]", field.field)[0] for field in sources} & set(type_schema(type_name)["required"])
-    unknown = tuple(column.strip() for index, column in enumerate(header) if column.strip() and index not in used)
-    return Proposal(type_name, Map(tuple(sources)), unknown, len(needed))
-
-
-def _implied_fields(header: Sequence[str], indexes: Mapping[str, int], used: set[int]) -> list[FieldSource]:
-    """Return the fields that a seizure table's header implies: the region of its places, a unit, and a form.
-
-    `indexes` has the column of each field so far. A column that is taken here is added to `used`.
-    """
-    sources: list[FieldSource] = []
-    if REGION not in indexes and PLACE in indexes:
-        sources.append(FieldSource(REGION, (header[indexes[PLACE]].strip(),)))
-    if AMOUNT not in indexes:  # a column that is called "kg"
-        for index, column in enumerate(header):
-            if index not in used and (unit := unit_of(column)) is not None:
-                sources.append(FieldSource(AMOUNT, (column.strip(),)))
-                used.add(index)
-                if UNIT not in indexes:
-                    sources.append(FieldSource(UNIT, value=unit))
-                break
-    elif UNIT not in indexes:
-        unit = split_unit(header[indexes[AMOUNT]])[1]
-        sources += [FieldSource(UNIT, value=unit)] if unit else []
-    if "items[0].form" not in indexes:
-        sources.append(FieldSource("items[0].form", value="unspecified"))
-    return sources
-
-
-def split_unit(column: str) -> tuple[str, str]:
-    """Return a column's name without the unit at its end, and that unit or "". «Вес, кг» gives ("Вес", "kg")."""
-    last = _LAST_WORD.search(column[:200])
-    unit = unit_of(last[1]) if last else None
-    return (column[: last.start()], unit) if last and unit else (column, "")
-
-
-def is_same_mass_in_other_unit(amounts: str, column: str) -> bool:
-    """Return whether the name `column` means the same weight as the column named `amounts`, in another unit of mass."""
-    (name, unit), (other_name, other_unit) = split_unit(amounts), split_unit(column)
-    return other_unit in GRAMS and other_unit != unit and _normalize(other_name) in ("", _normalize(name))
-
-
-def _with_grams(sources: list[FieldSource], header: Sequence[str], used: set[int]) -> list[FieldSource]:
-    """Return the sources with the amount read from two columns, if one has kilograms and the other grams."""
-    by_field = {source.field: source for source in sources}
-    if AMOUNT not in by_field or UNIT not in by_field:
-        return sources
-    amounts = by_field[AMOUNT].columns[0]
-    for index, column in enumerate(header):
-        pair = {by_field[UNIT].value: amounts, split_unit(column)[1]: column.strip()}
-        if index not in used and pair.keys() == {"kg", "g"} and is_same_mass_in_other_unit(amounts, column):
-            used.add(index)
-            by_field[AMOUNT] = FieldSource(AMOUNT, (pair["kg"],), grams=pair["g"])
-            by_field[UNIT] = FieldSource(UNIT, value="kg")
-            break
-    return list(by_field.values())
-
-
-def with_one_header(sheet: Sheet, users_map: Map | None = None) -> Sheet:
-    """Return the sheet with a header of two rows joined: «Вес» above «кг» and «гр» gives «Вес, кг» and «Вес, гр».
-
-    If `users_map` names the columns of a single row, the sheet is returned unchanged.
-    """
-    for upper, lower in pairwise(islice(sheet.rows(), HEADER_ROWS)):
-        if sum(map(_is_column_name, upper.cells)) > 1:
-            names = _joined_names(upper.cells, lower.cells)
-            wanted = {_normalize(name) for name in users_map.wanted() if name[0] != "#"} if users_map else set()
-            if names and wanted <= set(map(_normalize, names)):
-                return replace(sheet, two_headers=(upper, lower, Row(upper.line, names)))
-            break
-    return sheet
-
-
-def _is_column_name(text: str) -> bool:
-    return any(_match_column(type_name, text) for type_name in _known_headers())
-
-
-def _joined_names(upper: Sequence[str], lower: Sequence[str]) -> list[str]:
-    """Return the column names that two header rows give together, or [] if the lower row may be a record."""
-    pairs = [(above.strip(), below.strip()) for above, below in zip_longest(upper, lower, fillvalue="")]
-    parts = [below for above, below in pairs if below not in ("", above)]
-    recognised = [part for part in parts if unit_of(part) or _is_column_name(part)]
-    has_merged_cells = any(below and not above for above, below in pairs) and len(recognised) > 1
-    only_units = bool(parts) and all(map(unit_of, parts))
-    if not (has_merged_cells or only_units) or any(map(str.isdigit, "".join(parts))):
-        return []
-    names, group = [], ""
-    for above, below in pairs:
-        group = (above or group) if below else ""
-        joint = ", " if unit_of(below) else " / "
-        names.append(group + joint + below if group not in ("", below) else below or above)
-    return names
-
-
-def likeliest(header: Sequence[str], type_name: str = "") -> list[Proposal]:
+def likeliest(
+    header: Sequence[str], type_name: str = "", samples: Samples | None = None, hidden: Collection[int] = ()
+) -> list[Proposal]:
     """Return the best proposals for a header: first by required fields, then by columns used; [] if none fits."""
-    proposals = [proposed(name, header) for name in ([type_name] if type_name else _known_headers())]
+    proposals = [proposed(name, header, samples, hidden) for name in ([type_name] if type_name else known_headers())]
     proposals = [proposal for proposal in proposals if any(source.columns for source in proposal.map.sources)]
 
     def score(proposal: Proposal) -> tuple[bool, int]:
-        lacking = len(set(type_schema(proposal.type)["required"]) - {"counting_agency"}) - proposal.needed
-        return lacking <= 0, -len(proposal.unknown)
+        doubtful = sum(guess.reason == "other_meaning" for guess in proposal.guesses)
+        return proposal.needed >= len(_required_fields(proposal.type)), -len(proposal.unknown) - doubtful
 
     best_score = max(map(score, proposals), default=None)
     return [proposal for proposal in proposals if score(proposal) == best_score]
+
+
+def proposed(
+    type_name: str, header: Sequence[str], samples: Samples | None = None, hidden: Collection[int] = ()
+) -> Proposal:
+    """Propose a map for one type. The `hidden` columns are left out."""
+    names = ["" if index in hidden else name.strip() for index, name in enumerate(header)]
+    proposer = _Proposer(type_name, header, names, samples or {})
+    sources = proposer.sources()
+    heads = {re.split(r"[.\[]", source.field)[0] for source in sources if source.columns}
+    unknown = tuple(name for index, name in enumerate(names) if name and index not in proposer.used)
+    needed = len(heads & _required_fields(type_name))
+    return Proposal(type_name, Map(tuple(sources), proposer.options), unknown, needed, tuple(proposer.guesses))
+
+
+def _required_fields(type_name: str) -> set[str]:
+    """Return the fields that a table must have. A seizure's agency and region have defaults."""
+    return set(type_schema(type_name)["required"]) - ({"counting_agency", REGION} if type_name == "seizure" else set())
+
+
+class _Proposer:
+    """Gives the columns of one header to the fields of one type."""
+
+    def __init__(self, type_name: str, header: Sequence[str], names: Sequence[str], samples: Samples) -> None:
+        self._type, self._names, self._samples = type_name, names, samples
+        self._name_counts = Counter(map(same_name, header))
+        self._sources: dict[str, FieldSource] = {}
+        self._candidates: dict[str, dict[int, NameMatch]] = {}
+        self._parts: dict[str, int] = {}
+        self.used: set[int] = set()
+        self.guesses: list[Guess] = []
+        self.options: dict[str, object] = {}
+        for index, name in enumerate(names):
+            if name and (part := part_named(name)):
+                self._parts.setdefault(part, index)
+            if name and (match := match_name(type_name, name)):
+                is_no_plate = (
+                    match.field == "vehicles" and self._fits("vehicles", index) is False
+                )  # but "rail" or "air"
+                self._candidates.setdefault("transport" if is_no_plate else match.field, {})[index] = match
+
+    def sources(self) -> list[FieldSource]:
+        """Return the source of each field that the header has."""
+        self._join_name()
+        if self._type == "seizure":
+            self._join_date()
+            self._take_drug_columns()
+            self._add_amount_candidates()
+        for field in names_by_field(self._type):
+            if field not in self._sources:
+                self._choose_column(field)
+        if self._type == "seizure":
+            self._imply_seizure_fields()
+        order = {field: rank for rank, field in enumerate(names_by_field(self._type))}
+        return sorted(self._sources.values(), key=lambda source: order.get(source.field, len(order)))
+
+    def _column(self, index: int) -> str:
+        """Return how a map refers to a column: by its name, or by its place if another has the same name."""
+        name = self._names[index]
+        return name if self._name_counts[same_name(name)] == 1 and name[0] != "#" else f"#{index + 1}"
+
+    def _take(self, field: str, *indexes: int, joined: str = " ") -> None:
+        self._sources[field] = FieldSource(field, tuple(map(self._column, indexes)), joined=joined)
+        self.used.update(indexes)
+
+    def _fits(self, field: str, index: int) -> bool | None:
+        return fits(field, self._samples.get(index, ()))
+
+    def _exact(self, field: str) -> list[int]:
+        """Return the free columns whose whole name stands for a field."""
+        candidates = self._candidates.get(field, {})
+        return [index for index, match in candidates.items() if not match.rest and index not in self.used]
+
+    # -- one column for a field -------------------------------------------------------------------
+
+    def _choose_column(self, field: str) -> None:
+        """Give a field its best column, and note a guess unless that is the only one which fits exactly."""
+        matches = {index: match for index, match in self._candidates.get(field, {}).items() if index not in self.used}
+        if not matches:
+            return
+        numbered = [index for index, match in matches.items() if match.rest.isdigit()]
+        if field in _LIST_FIELDS and numbered:  # «Телефон 1», «Телефон 2»
+            self._take(field, *sorted({*numbered, *self._exact(field)}), joined="; ")
+            return
+        fit = {index: self._fits(field, index) for index in matches}
+        ranked = sorted(matches, key=lambda i: (matches[i].names_something_else(), matches[i].rank, i))
+        ranked = [index for index in ranked if fit[index] is not False] or ranked
+        exact = [index for index in ranked if not matches[index].rest]
+        rivals = self._rivals(field, exact, matches) if exact else ranked
+        self._take(field, rivals[0])
+        match, columns = matches[rivals[0]], tuple(map(self._column, rivals))
+        if len(rivals) > 1:
+            self.guesses.append(Guess(field, columns, "competing"))
+        elif match.rest:
+            is_other = match.names_something_else() or fit[rivals[0]] is False
+            self.guesses.append(Guess(field, columns, "other_meaning" if is_other else "partial"))
+
+    def _rivals(self, field: str, exact: list[int], matches: dict[int, NameMatch]) -> list[int]:
+        """Return the best of the columns whose names fit a field exactly, followed by those that are as good."""
+        exact = [index for index in exact if index in self._samples] or exact
+        if field in ("seized_at", SUBSTANCE):  # «Дата изъятия» beats «Дата»
+            exact = [index for index in exact if matches[index].is_specific] or exact
+        best = self._names[exact[0]]
+        return [
+            index
+            for index in exact
+            if index == exact[0]
+            or normalize(self._names[index]) == normalize(best)
+            or (field in _CRITICAL_FIELDS and not is_same_mass_in_other_unit(best, self._names[index]))
+        ]
+
+    # -- several columns for a field --------------------------------------------------------------
+
+    def _join_name(self) -> None:
+        """Join surname, given name and patronymic, unless a column has the whole name."""
+        field = _FULL_NAME_FIELDS.get(self._type, "")
+        indexes = [self._parts[part] for part in ("surname", "given name", "patronymic") if part in self._parts]
+        if not field or not {"surname", "patronymic"} & self._parts.keys():
+            return
+        whole_names = set(self._exact(field)) - set(indexes)
+        if not whole_names or (self._type == "seizure" and not whole_names & self._samples.keys()):
+            self._take(field, *indexes)
+        else:
+            self._candidates[field] = {i: match for i, match in self._candidates[field].items() if i not in indexes}
+
+    def _join_date(self) -> None:
+        """Join a day with its time, or a day, a month and a year."""
+        field, time_index = _DATE_FIELDS[self._type], self._parts.get("time")
+        is_clock = time_index is not None and any(map(is_clock_time, self._samples.get(time_index, ["0:00"])))
+        clock = [time_index] if time_index is not None and is_clock else []
+        others = {i: match for i, match in self._candidates.get(field, {}).items() if i not in clock}
+        if {"day", "month", "year"} <= self._parts.keys() and all(match.rest for match in others.values()):
+            self._take(field, self._parts["day"], self._parts["month"], self._parts["year"], *clock, joined=".")
+        elif others and clock:
+            self._candidates[field] = others
+            self._choose_column(field)
+            day_column = self._sources[field].columns[0]
+            self._sources[field] = FieldSource(field, (day_column, self._column(clock[0])))
+            self.used.update(clock)
+
+    def _take_drug_columns(self) -> None:
+        """Make an item of each column that is named after a drug, if no column names the drugs."""
+        drugs = {index: found for index, name in enumerate(self._names) if name and (found := drug_named(name))}
+        has_date = "seized_at" in self._sources or "seized_at" in self._candidates
+        if self._exact(SUBSTANCE) or not has_date or all(drug == "other" for drug, _unit in drugs.values()):
+            return
+        unlisted = {
+            index: (name, unit)
+            for index, (name, unit) in enumerate(split_unit(name.rpartition(" / ")[2]) for name in self._names)
+            if unit and index not in drugs and own_code(name) and not is_total_label(name)
+        }
+        unlisted = {index: drug for index, drug in unlisted.items() if not match_name("seizure", self._names[index])}
+        columns = {drug: index for index, drug in reversed(drugs.items())}
+        number = 0
+        for index, (drug, unit) in sorted((drugs | unlisted).items())[:_ITEMS_MAX]:
+            if unit == "g" and (drug, "kg") in columns:
+                continue  # it is read with the kilograms
+            item, grams = f"items[{number}]", columns.get((drug, "g")) if unit == "kg" else None
+            self._sources[f"{item}.substance"] = FieldSource(f"{item}.substance", value=drug)
+            self._sources[f"{item}.amount"] = FieldSource(
+                f"{item}.amount", (self._column(index),), grams="" if grams is None else self._column(grams)
+            )
+            self._sources |= {f"{item}.unit": FieldSource(f"{item}.unit", value=unit)} if unit else {}
+            self._sources[f"{item}.form"] = FieldSource(f"{item}.form", value="unspecified")
+            self.used.update((index,) if grams is None else (index, grams))
+            if index in unlisted:
+                self.guesses.append(Guess(f"{item}.amount", (self._column(index),), "other_meaning"))
+            number += 1
+        for field in (AMOUNT, UNIT, _FORM, SUBSTANCE):
+            self._candidates.pop(field, None)
+
+    def _add_amount_candidates(self) -> None:
+        """Let a column that is just called "kg" be the amount, and one that ends in a unit of mass perhaps."""
+        has_exact = bool(self._exact(AMOUNT))
+        taken = {index for matches in self._candidates.values() for index in matches} | self.used
+        for index, name in enumerate(self._names) if AMOUNT not in self._sources and not has_exact else ():
+            if name and index not in taken and (split_unit(name)[1] in GRAMS or unit_named(name)):
+                rest = "" if unit_named(name) else normalize(name)
+                self._candidates.setdefault(AMOUNT, {})[index] = NameMatch(AMOUNT, len(self._names), rest)
+
+    # -- what a seizure table implies -------------------------------------------------------------
+
+    def _imply_seizure_fields(self) -> None:
+        """Add the region of the places, the unit in the amount's name, a form, and the country of the seizure."""
+        sources = self._sources
+        if REGION not in sources and PLACE in sources:
+            sources[REGION] = FieldSource(REGION, sources[PLACE].columns)
+        if AMOUNT in sources and UNIT not in sources:
+            index = next(i for i in sorted(self.used) if self._column(i) == sources[AMOUNT].columns[0])
+            if unit := unit_named(self._names[index]) or split_unit(self._names[index])[1]:
+                sources[UNIT] = FieldSource(UNIT, value=unit)
+                self._add_grams(index, unit)
+        sources.setdefault(_FORM, FieldSource(_FORM, value="unspecified"))
+        place_columns = [i for field in (REGION, PLACE) for i in self._candidates.get(field, {}) if i in self.used]
+        places = [place for index in place_columns for place in self._samples.get(index, ())]
+        if len(places) < _FOREIGN_PLACES_MIN or fits(REGION, places):
+            self.options["unknown_regions"] = True
+        country = self._parts.get("country")
+        if country is None and "departure_country" in sources:  # beside that, "country" is where it was seized
+            country = next((i for i, name in enumerate(self._names) if normalize(name) in ("country", "strana")), None)
+        if country is not None:
+            self.options["country"] = self._column(country)
+            self.used.add(country)
+
+    def _add_grams(self, amount_index: int, unit: str) -> None:
+        """Read the amount from two columns, if one has kilograms and the other grams."""
+        for index, name in enumerate(self._names):
+            pair = {unit: amount_index, split_unit(name)[1]: index}
+            is_same_mass = is_same_mass_in_other_unit(self._names[amount_index], name)
+            if index not in self.used and pair.keys() == {"kg", "g"} and is_same_mass:
+                self.used.add(index)
+                self._sources[AMOUNT] = FieldSource(AMOUNT, (self._column(pair["kg"]),), grams=self._column(pair["g"]))
+                self._sources[UNIT] = FieldSource(UNIT, value="kg")
+                return

@@ -1,18 +1,20 @@
 """Reads the rows of xlsx, xls and ods workbooks with calamine.
 
 calamine loads a whole sheet, at up to 1 KB a row. So a large xlsx is split into workbooks of a few thousand rows, each
-with only the shared strings that it uses. A file with an unusual layout is read whole.
+with only the shared strings that it uses. A file with an unusual layout is read whole. No sheet is
+loaded before `workbooks/scan.py` has checked it.
 """
 
 import re
+import subprocess
 import zipfile
 import zlib
 from array import array
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from datetime import date, datetime, timedelta
 from decimal import Decimal
-from functools import cache, reduce
+from functools import lru_cache, reduce
 from io import BytesIO
 from mmap import ACCESS_READ, MADV_DONTNEED, mmap
 from pathlib import Path
@@ -21,9 +23,27 @@ from tempfile import TemporaryFile
 from typing import TYPE_CHECKING, Any, Final
 
 from keys.errors import UsageError
+from keys.translatable import translatable
+from node.app.tables.limits import COLUMNS_MAX
+from node.app.tables.workbooks.layout import SheetLayout
+from node.app.tables.workbooks.scan import WorkbookScan
+from node.app.tables.workbooks.xlsx import sheet_members
+from node.system.subprocesses import python
 
 if TYPE_CHECKING:
     from python_calamine import CalamineSheet, CalamineWorkbook
+
+
+class NumberCell(str):
+    """The text of a cell that holds a number. It has one value, however the text cells around it write numbers."""
+
+    __slots__ = ()
+
+
+class SheetChoiceError(UsageError):
+    """The workbook has several tables, or none of the given name. `sheets` has the names to choose from."""
+
+    sheets: tuple[str, ...] = ()
 
 
 class UnusualError(Exception):
@@ -33,6 +53,8 @@ class UnusualError(Exception):
 _UNUSUAL_ERRORS: Final = (UnusualError, zipfile.BadZipFile, zlib.error, ValueError)
 _PART_BYTES: Final = 1 << 22  # of a sheet's XML; about 10,000 rows
 _LARGE_BYTES: Final = 1 << 25  # a sheet with this much XML takes 100 MB if it is loaded whole
+_MEMORY_BYTES: Final = 250 << 20  # that loading a sheet may take
+_MEMORY_PER_UNPACKED_BYTE: Final = 12  # and more for a large workbook
 _SHEET: Final = re.compile(r"(?:^|/)worksheets/[^/]+\.xml$", re.IGNORECASE)
 _SHARED_STRINGS: Final = re.compile(r"(?:^|/)sharedStrings\.xml$", re.IGNORECASE)
 _NO_ROWS: Final = (
@@ -48,88 +70,154 @@ _SHARED_STRING_CELL: Final = re.compile(  # a cell, its formula if any, and the 
 )
 
 
-@cache
-def _whole(path: Path) -> "CalamineWorkbook":
-    """Load a whole workbook, once."""
-    from python_calamine import CalamineWorkbook  # imported late: few commands read a workbook
-
-    return CalamineWorkbook.from_path(path)
-
-
-@cache
-def _book(path: Path) -> "CalamineWorkbook | LargeBook":
-    """Open a workbook, once: in parts if it is large and can be split, otherwise whole."""
-    with suppress(*_UNUSUAL_ERRORS):
-        if _is_large(path):
-            return LargeBook(path)
-    return _whole(path)
-
-
-@cache
-def _sheet(path: Path, name: str) -> "CalamineSheet":
-    """Return a sheet of a workbook, parsed only once: parsing takes seven times as long as reading its rows."""
-    return _book(path).get_sheet_by_name(name)
-
-
 def chosen_sheet(path: Path, name: str, wanted: str) -> str:
-    """Return the name of the sheet to import: `wanted`, or else the only one with a table. Raises UsageError.
+    """Return the name of the sheet to import: `wanted`, or else the only visible one with a table.
 
-    `name` is the file's name, for messages.
+    `name` is the file's name, for messages. Raises SheetChoiceError, or UsageError if the file cannot be read.
     """
-    from python_calamine import CalamineError
-
-    try:
-        book = _book(path)
-        names = book.sheet_names
-        candidates = [sheet_name for sheet_name in names if _sheet(path, sheet_name).height] if not wanted else [wanted]
-        tables = [sheet_name for sheet_name in candidates if not wanted and _is_table(_sheet(path, sheet_name))]
-        candidates = tables if len(tables) == 1 else candidates
-    except (CalamineError, OSError) as error:
-        raise UsageError("{file} cannot be read as a table: {why}", file=name, why=error) from None
-    if len(candidates) != 1 or candidates[0] not in names:
-        raise UsageError(
-            "{file} has these sheets: {names}; say which: [options] sheet = '...' in the map",
+    workbook = _open(path, name)
+    names = list(workbook.sheet_indexes)
+    if wanted:
+        candidates = [wanted] if wanted in names else [one for one in names if one.casefold() == wanted.casefold()]
+    else:
+        filled = [one for one in workbook.visible_sheets if workbook.layout(one).height or workbook.layout(one).problem]
+        candidates = [one for one in filled if _is_table(workbook.layout(one))] or filled
+        if not candidates:
+            raise UsageError("{file} has no rows", file=name)
+    if len(candidates) != 1:
+        error = SheetChoiceError(
+            "{file} has these sheets: {names}",
+            hint=translatable("say which with --sheet NAME"),
             file=name,
-            names=", ".join(candidates if not wanted else names),
+            names=", ".join(candidates or names),
         )
+        error.sheets = tuple(candidates or names)
+        raise error
+    workbook.scan.check(workbook.layout(candidates[0]))
     return candidates[0]
 
 
-def _is_table(sheet: "CalamineSheet") -> bool:
+def _is_table(layout: SheetLayout) -> bool:
     """Return whether a sheet has several rows and columns. Some sheets hold only remarks."""
-    return bool(sheet.height > 1 and sheet.width > 1)
+    return layout.value_count > layout.filled_lines > 1 or bool(layout.problem)
+
+
+def layout_of(path: Path, name: str) -> SheetLayout:
+    """Return what is hidden, merged or in error in the sheet `name`."""
+    return _open(path).layout(name)
 
 
 def rows_of(path: Path, name: str) -> Iterator[tuple[int, list[str]]]:
-    """Yield the line number and the cells of each row of the sheet `name`."""
-    book, line = _book(path), 0
-    if isinstance(book, LargeBook):
+    """Yield the line number and the cells of each row of the sheet `name`. Empty rows may be left out."""
+    workbook, line = _open(path), 0
+    workbook.scan.check(workbook.layout(name))
+    if workbook.large_book is not None:
         with suppress(*_UNUSUAL_ERRORS):
-            for line, cells in book.rows(name):
+            for line, cells in workbook.large_book.rows(name):
                 yield line, list(map(_cell_to_text, cells))
             return
-        sheet = _whole_sheet(path, name)
-    else:
-        sheet = _sheet(path, name)
+    sheet = workbook.whole_sheet(name)
     padding = [""] * (sheet.start or (0, 0))[1]  # so that a column has the same index in every kind of file
-    for row_number, cells in enumerate(sheet.iter_rows(), 1):
-        if row_number > line:
-            yield row_number, [*padding, *map(_cell_to_text, cells)]
+    with workbook.reporting_errors():
+        for row_number, cells in enumerate(sheet.iter_rows() if sheet.height else (), 1):
+            if row_number > line and cells.count("") < len(cells):
+                yield row_number, [*padding, *map(_cell_to_text, cells)]
 
 
-def _whole_sheet(path: Path, name: str) -> "CalamineSheet":
-    from python_calamine import CalamineError
+def forget_workbook() -> None:
+    """Free the memory of the workbook that was read last."""
+    _cached_workbook.cache_clear()
 
+
+def _open(path: Path, file_name: str = "") -> "_Workbook":
+    """Return the workbook in a file. It is opened only once, unless the file changes."""
     try:
-        return _whole(path).get_sheet_by_name(name)
-    except CalamineError as error:
-        raise UsageError("{file} cannot be read as a table: {why}", file=path.name, why=error) from None
+        status = path.stat()
+    except OSError as error:
+        raise UsageError("{file} cannot be read as a table: {why}", file=file_name or path.name, why=error) from None
+    slot = _cached_workbook(path, status.st_ino, status.st_size, status.st_mtime_ns)
+    if not slot:
+        slot.append(_Workbook(path, file_name or path.name))
+    return slot[0]
+
+
+@lru_cache(1)
+def _cached_workbook(_path: Path, *_version: int) -> "list[_Workbook]":
+    return []
+
+
+class _Workbook:
+    """An open workbook: in parts if it is large and can be split, otherwise whole. Raises UsageError."""
+
+    def __init__(self, path: Path, file_name: str) -> None:
+        from python_calamine import SheetVisibleEnum  # imported late: few commands read a workbook
+
+        self._path, self._file_name = path, file_name
+        self.scan = WorkbookScan(path, file_name)
+        self.large_book: LargeBook | None = None
+        self._whole: CalamineWorkbook | None = None
+        self._sheets: dict[str, CalamineSheet] = {}
+        with self.reporting_errors():
+            with suppress(*_UNUSUAL_ERRORS):
+                self.large_book = LargeBook(path) if self.scan.is_xlsx and _is_large(path) else None
+            if self.scan.loads_all_sheets:
+                self._try_loading(0)
+            sheets = (self.large_book or self._whole_book()).sheets_metadata
+        self.sheet_indexes = {sheet.name: index for index, sheet in enumerate(sheets)}
+        self.visible_sheets = [sheet.name for sheet in sheets if sheet.visible == SheetVisibleEnum.Visible]
+
+    def layout(self, name: str) -> SheetLayout:
+        return self.scan.layout(self.sheet_indexes[name])
+
+    def whole_sheet(self, name: str) -> "CalamineSheet":
+        """Return a sheet, which is parsed only once: parsing takes seven times as long as reading its rows."""
+        if name not in self._sheets:
+            index = self.sheet_indexes[name]
+            if self.scan.shared_text_bytes * self.layout(name).value_count > _MEMORY_BYTES // 2:
+                self._try_loading(index)
+            with self.reporting_errors():
+                self._sheets[name] = self._whole_book().get_sheet_by_index(index)
+        return self._sheets[name]
+
+    def _whole_book(self) -> "CalamineWorkbook":
+        from python_calamine import CalamineWorkbook
+
+        if self._whole is None:
+            with self._path.open("rb") as file:  # given a path, calamine would go by its suffix
+                self._whole = CalamineWorkbook.from_filelike(file)
+        return self._whole
+
+    def _try_loading(self, sheet_index: int) -> None:
+        """Raise UsageError if another process fails to load a sheet within the limit of memory."""
+        memory_bytes = _MEMORY_BYTES + _MEMORY_PER_UNPACKED_BYTE * self.scan.unpacked_bytes
+        with self._path.open("rb") as file:
+            arguments = map(str, (file.fileno(), sheet_index, memory_bytes))
+            command, environment = python("node.app.tables.workbooks.trial_load", *arguments)
+            trial = subprocess.run(command, env=environment, pass_fds=[file.fileno()], capture_output=True, check=False)
+        if trial.returncode:
+            why = translatable("it is damaged, or needs more than {size} MiB of memory", size=memory_bytes >> 20)
+            raise UsageError("{file} cannot be read as a table: {why}", file=self._file_name, why=why)
+
+    @contextmanager
+    def reporting_errors(self) -> Iterator[None]:
+        """Turn calamine's errors into UsageError. That includes a panic, whose class cannot be imported."""
+        from python_calamine import CalamineError
+
+        try:
+            yield
+        except BaseException as error:
+            is_calamines = isinstance(error, CalamineError | OSError | OverflowError | ValueError)
+            if is_calamines or type(error).__name__ == "PanicException":
+                raise UsageError("{file} cannot be read as a table: {why}", file=self._file_name, why=error) from None
+            raise
 
 
 def _cell_to_text(cell: object) -> str:
     """Return a cell as unambiguous text: a number with a decimal point, a date in ISO form."""
+    if isinstance(cell, str):
+        return cell
     if isinstance(cell, float):  # a spreadsheet keeps and shows only fifteen digits
-        return f"{Decimal(f'{cell:.15g}'):f}"
+        return NumberCell(f"{Decimal(f'{cell:.15g}'):f}")
     if isinstance(cell, datetime):
         rounded = cell + timedelta(microseconds=500_000)  # times are stored as inexact fractions of a day
         return rounded.strftime(
@@ -152,26 +240,25 @@ class LargeBook:
     def __init__(self, path: Path) -> None:
         self._archive = zipfile.ZipFile(path)
         self._strings = _SharedStrings(self._archive)
-        # sheet name -> (its file in the archive, its first part)
-        self._first_parts: dict[str, tuple[str, CalamineSheet]] = {}
-        self.sheet_names: list[str] = self._book("", b"").sheet_names
-        for member in filter(_SHEET.search, self._archive.namelist()):
-            first = next(filter(None, (self._load_part(member, part) for part in self._parts(member))), [])
-            self._first_parts |= {sheet.name: (member, sheet) for sheet in first}
+        self._members = sheet_members(self._archive)
+        self.sheets_metadata = self._book("", b"").sheets_metadata
 
     def get_sheet_by_name(self, name: str) -> "CalamineSheet":
-        """Return the first part of a sheet, which is enough to see whether it is a table."""
-        return self._first_parts[name][1] if name in self._first_parts else self._book("", b"").get_sheet_by_name(name)
+        """Return the first part of a sheet that has values."""
+        member = self._members.get(name, "")
+        if not _SHEET.search(member):
+            raise UnusualError
+        first = next(filter(None, (self._load_part(member, part) for part in self._parts(member))), [])
+        return first[0] if first else self._book("", b"").get_sheet_by_name(name)
 
     def rows(self, name: str) -> Iterator[tuple[int, list[Any]]]:
         """Yield the line number and the cells of each row that is not empty."""
-        if name not in self._first_parts:
-            return
-        member, first = self._first_parts[name]
+        first, member = self.get_sheet_by_name(name), self._members[name]
         width, line = first.total_width, 0
         for part in self._parts(member):
             if not line and (dimension := _WIDTH.search(part)) is not None:  # further down there may be more columns
                 width = max(width, reduce(lambda column, letter: column * 26 + letter - 64, dimension[1], 0))
+                width = min(width, COLUMNS_MAX)
             for sheet in self._load_part(member, part):
                 rows_above, first_column = sheet.start or (0, 0)
                 rows_above += line if rows_above < line else 0  # rows need not be numbered
@@ -258,8 +345,10 @@ class _SharedStrings:
 
 
 def _is_large(path: Path) -> bool:
-    """Return whether a workbook is an xlsx file with a large sheet."""
-    if not zipfile.is_zipfile(path):
-        return False
+    """Return whether an xlsx workbook has a large sheet, or very many texts."""
     with zipfile.ZipFile(path) as archive:
-        return any(_SHEET.search(member.filename) and member.file_size > _LARGE_BYTES for member in archive.infolist())
+        return any(
+            (_SHEET.search(member.filename) or _SHARED_STRINGS.search(member.filename))
+            and member.file_size > _LARGE_BYTES
+            for member in archive.infolist()
+        )

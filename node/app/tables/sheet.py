@@ -12,19 +12,20 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import islice, starmap
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import BinaryIO, Final, NamedTuple, TextIO
 
 from keys.errors import LocalError, UsageError
 from keys.translatable import translatable
-from node.app.tables.read_workbook import chosen_sheet, rows_of
-from node.system.encodings import encoding_of
-from node.text.i18n import _
+from node.app.tables.limits import CELL_CHARS_MAX, COLUMNS_MAX, ROW_CHARS_MAX
+from node.app.tables.read_workbook import chosen_sheet, layout_of, rows_of
+from node.app.tables.text_encoding import table_encoding
+from node.app.tables.workbooks.layout import SheetLayout, long_cell_message
+from node.app.tables.workbooks.scan import COMPOUND_MAGIC, ZIP_MAGIC
+from node.text.i18n import _, translate
 
-_CELL_CHARS_MAX: Final = 200_000
 _BLOCK_BYTES: Final = 1 << 20
 _SEPARATORS: Final = (",", ";", "\t", "|")
 _SAMPLE_ROWS: Final = 200
-_WORKBOOK_MAGICS: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")  # xlsx and ods; xls
 _EXPORT: Final = re.compile(r"\ufeff?id([,;])type\1time_ms")  # an export, whose long texts would mislead detection
 _SEP: Final = re.compile(r"\ufeff?\"?sep=(.)\"?\s*")  # the line that tells Excel the separator
 
@@ -57,10 +58,14 @@ class Sheet:
         upper, lower, joined = (row.cells for row in self.two_headers)  # they may be repeated on each page
         return (Row(row.line, joined) if row.cells == upper else row for row in rows if row.cells != lower)
 
+    def layout(self) -> SheetLayout:
+        """Return what is hidden, merged or in error. A CSV file has none of that."""
+        return layout_of(self.path, self.sheet) if self.sheet else SheetLayout()
+
 
 def is_workbook(path: Path) -> bool:
     """Return whether a file starts like a workbook. Other zip archives do, too."""
-    return _read_start(path, 4) in _WORKBOOK_MAGICS
+    return _read_start(path, 4) in (ZIP_MAGIC, COMPOUND_MAGIC)
 
 
 def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", sheet: str = "") -> Sheet:
@@ -69,14 +74,36 @@ def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", she
         return Sheet(path, name, sheet=chosen_sheet(path, name, sheet))
     try:
         with path.open("rb") as file:
-            detected = encoding or encoding_of(iter(lambda: file.read(_BLOCK_BYTES), b""))
+            detected = encoding or table_encoding(_blocks(file, name))
     except OSError as error:
         raise LocalError("{file} cannot be read: {why}", file=name, why=error) from None
     if detected is None:
+        if b"\0" in (start := _read_start(path, _BLOCK_BYTES)):
+            why = translatable(
+                "line {line} has a zero byte, so it is no text", line=start.count(b"\n", 0, start.index(0)) + 1
+            )
+            raise UsageError("{file} cannot be read as CSV: {why}", file=name, why=why)
         advice = translatable("say how it was saved: [options] encoding = 'cp866' in the map")
         raise UsageError("{file} cannot be read as CSV: {why}", file=name, why=advice)
     declared = separator or _declared_separator(path, detected)
     return Sheet(path, name, detected, declared or _detect_separator(Sheet(path, name, detected, ",")))
+
+
+def _blocks(file: BinaryIO, name: str) -> Iterator[bytes]:
+    """Yield the blocks of a text file. Raises UsageError as soon as a line is too long in any encoding."""
+    line, line_bytes = 1, 0
+    while block := file.read(_BLOCK_BYTES):
+        line_bytes = 0 if b"\n" in block or b"\r" in block else line_bytes + len(block)
+        if line_bytes > 4 * ROW_CHARS_MAX:
+            raise _too_long(name, line)
+        line += block.count(b"\n")
+        yield block
+
+
+def _too_long(name: str, line: int) -> UsageError:
+    return UsageError(
+        "{file}, line {line}: a row may have at most {count} characters", file=name, line=line, count=ROW_CHARS_MAX
+    )
 
 
 def _read_start(path: Path, size: int) -> bytes:
@@ -90,30 +117,59 @@ def _read_start(path: Path, size: int) -> bytes:
 # -- text ---------------------------------------------------------------------------------------------
 
 
+class _Lines:
+    """The lines of a file for a CSV reader. `row_chars` counts what was read since it was last set to 0."""
+
+    def __init__(self, file: TextIO) -> None:
+        self._file = file
+        self.row_chars = 0
+
+    def __iter__(self) -> Iterator[str]:
+        """Yield the lines. Raises OverflowError if a row gets too long."""
+        while line := self._file.readline(ROW_CHARS_MAX + 1):
+            self.row_chars += len(line)
+            if self.row_chars > ROW_CHARS_MAX:
+                raise OverflowError
+            yield line
+
+
+def _checked_row(sheet: Sheet, line: int, cells: list[str]) -> Row:
+    """Return a long row, with a problem if one of its cells is too long. Raises UsageError if it has too many."""
+    if len(cells) > COLUMNS_MAX:
+        raise UsageError(
+            "{file}, line {line}: a row may have at most {count} cells", file=sheet.name, line=line, count=COLUMNS_MAX
+        )
+    column = next((index for index, cell in enumerate(cells) if len(cell) > CELL_CHARS_MAX), None)
+    return Row(line, cells, "" if column is None else translate(long_cell_message(line, column)))
+
+
 def _csv_rows(sheet: Sheet) -> Iterator[Row]:
     """Yield the rows of a CSV file. A row with a misplaced quotation mark has a problem instead of cells."""
-    csv.field_size_limit(_CELL_CHARS_MAX)
+    csv.field_size_limit(ROW_CHARS_MAX)
     try:
         with sheet.path.open(encoding=sheet.encoding, newline="") as file:
-            reader = csv.reader(file, delimiter=sheet.separator, strict=True)
+            lines = _Lines(file)
+            reader = csv.reader(lines, delimiter=sheet.separator, strict=True)
             while True:
-                line = reader.line_num + 1
+                line, lines.row_chars = reader.line_num + 1, 0
                 try:
                     cells = next(reader)
                 except StopIteration:
                     return
-                except csv.Error as error:
-                    if reader.line_num > line or "unexpected end" in str(
-                        error
-                    ):  # it swallowed an unknown number of rows
+                except (csv.Error, OverflowError) as error:
+                    if reader.line_num > line or "unexpected end" in str(error):  # it swallowed further rows
                         raise UsageError(
                             "{file}, line {line}: a quotation mark is opened there, and not closed",
                             file=sheet.name,
                             line=line,
                         ) from None
+                    if isinstance(error, OverflowError):
+                        raise _too_long(sheet.name, line) from None
                     yield Row(line, [], _("its quotation marks are out of place"))
                     continue
-                if line > 1 or not _SEP.fullmatch(sheet.separator.join(cells)):
+                if lines.row_chars >= COLUMNS_MAX:
+                    yield _checked_row(sheet, line, cells)
+                elif line > 1 or not _SEP.fullmatch(sheet.separator.join(cells)):
                     yield Row(line, cells)
     except OSError as error:
         raise LocalError("{file} cannot be read: {why}", file=sheet.name, why=error) from None
@@ -135,7 +191,7 @@ def _detect_separator(sheet: Sheet) -> str:
     """Return the separator that splits most of the first rows into the same number of cells; by default a comma."""
     try:
         with sheet.path.open(encoding=sheet.encoding, newline="") as file:
-            text = "".join(islice(file, _SAMPLE_ROWS))
+            text = "".join(islice(io.StringIO(file.read(ROW_CHARS_MAX), newline=""), _SAMPLE_ROWS))
     except (OSError, UnicodeError, LookupError):
         return ","  # reading the rows reports the error
     best, separator = (0, 0), ","
@@ -148,7 +204,7 @@ def _detect_separator(sheet: Sheet) -> str:
 
 
 def _try_separator(text: str, separator: str) -> list[list[str]]:
-    csv.field_size_limit(_CELL_CHARS_MAX)
+    csv.field_size_limit(ROW_CHARS_MAX)
     try:
         return list(csv.reader(io.StringIO(text, newline=""), delimiter=separator))
     except csv.Error:

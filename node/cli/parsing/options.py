@@ -39,4 +39,15 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         metavar="FILE",
         help=_("write refused rows there: as a table to mend and import (.xlsx, .csv), else as JSON lines"),
     )
+    parser.add_argument("--sheet", metavar="NAME", help=_("which sheet of a workbook to read"))
+    parser.add_argument(
+        "--source", metavar="NAME", help=_("the database that the rows come from: a changed row corrects its record")
+    )
+    parser.add_argument(
+        "--whole",
+        action="store_true",
+        help=_("with --source: the file has all its rows, so retract those that are gone"),
+    )
+    add_readers(parser)
+    parser.add_argument("--yes", action="store_true", help=_("do not ask"))
     add_key(parser)

@@ -13,7 +13,15 @@ from node.api.arguments import Request
 from node.api.calls.checkpoints import AttestAnswer, AttestRequest, NoteRequest
 from node.api.calls.files import ChunkRequest, FetchAnswer, FetchRequest
 from node.api.calls.hits import HitsAnswer, HitsRequest
-from node.api.calls.imports import ImportAnswer, ImportRequest, StickKeyRequest, StickRequest
+from node.api.calls.imports import (
+    ImportAnswer,
+    ImportNotesAnswer,
+    ImportNotesRequest,
+    ImportRequest,
+    NoteImportsRequest,
+    StickKeyRequest,
+    StickRequest,
+)
 from node.api.calls.logs import ArrivalsRequest, FollowLogRequest
 from node.api.calls.members import VisitAnswer, VisitRequest
 from node.api.calls.operating import (
@@ -48,6 +56,7 @@ from node.requests.dispatch import SendItems, dispatch
 from node.requests.handlers.router import RequestRouter
 from node.requests.handlers.stick import store_stick_reports, use_key_for_stick
 from node.requests.handlers.table import load_all_handlers
+from node.requests.handlers.table_imports import look_up_notes, note_imports
 from node.requests.sealed.merge import joined_status
 from node.requests.views.witness_note import sign_witness_note
 from node.text.i18n import noted
@@ -296,6 +305,12 @@ class LiveRequests:
     async def on_import(self, request: ImportRequest) -> ImportAnswer:
         return import_answer(await self._driver.take_in(request.path))
 
+    async def on_import_notes(self, request: ImportNotesRequest) -> ImportNotesAnswer:
+        return await trio.to_thread.run_sync(look_up_notes, self._driver.home, request)
+
+    async def on_note_imports(self, request: NoteImportsRequest) -> None:
+        await trio.to_thread.run_sync(note_imports, self._driver.home, self._ledger, request)
+
     async def on_stick(self, request: StickRequest) -> None:
         """Store what other nodes have reported on a stick. If the node may sign, wait for its receipts."""
         driver = self._driver
@@ -349,6 +364,8 @@ ACTIONS: Final[dict[str, Handler[LiveRequests]]] = dict(
         SubmitRequest.answered_by(LiveRequests.on_submit),
         SentRequest.answered_by(LiveRequests.on_sent),
         ImportRequest.answered_by(LiveRequests.on_import),
+        ImportNotesRequest.answered_by(LiveRequests.on_import_notes),
+        NoteImportsRequest.answered_by(LiveRequests.on_note_imports),
         StickRequest.answered_by(LiveRequests.on_stick),
         StickKeyRequest.answered_by(LiveRequests.on_stick_key),
         FetchRequest.answered_by(LiveRequests.on_fetch),

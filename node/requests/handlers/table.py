@@ -188,11 +188,12 @@ def _writing() -> _Table:
 
 
 def _imports() -> _Table:
-    from node.api.calls.imports import ImportedByOldVersionRequest, ImportedRequest
-    from node.requests.handlers import search
+    from node.api.calls.imports import ImportedByOldVersionRequest, ImportedRecordsRequest, ImportedRequest
+    from node.requests.handlers import search, table_imports
 
     return [
         ImportedRequest.answered_by(search.imported),
+        ImportedRecordsRequest.answered_by(table_imports.imported_records),
         ImportedByOldVersionRequest.answered_by(search.imported_by_0_1),
     ]
 

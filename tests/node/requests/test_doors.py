@@ -147,6 +147,7 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "gone": [{"ids": ids}], "review": [{"agency": "*"}],
         "waiting": [{"unit": "imt-1", "by": key, "exhibits": True}, {"unit": "imt-1", "given": ["imt-1", WORD]}],
         "progress": [{"records": ids}], "imported_by_0_1": [{}],
+        "imported_records": [{"ids": [f"{WORD}7"], "records": ids}],
         "states": [{"records": ids}], "sealed_records": [{}, {"words": WORD}],
         "news": [{"after": -1}, {"since": "30d"}],
     }  # fmt: skip

@@ -7,17 +7,18 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from keys.errors import UsageError
+from keys.errors import LocalError, UsageError
 from node.app.core.session import Session
 from node.app.tables.column_maps import written_map
 from node.app.tables.import_file import import_records, retract_import
-from node.app.tables.import_rows import ImportOptions, ImportResult
+from node.app.tables.importing.options import ImportOptions, ImportResult, RowWithRecord
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.parsing.options import add_import_options
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.prompter import print_notices
 from node.cli.views.bundles import print_admitted
 from node.text.i18n import _
+from protocol.codec import Value
 
 
 def declare(parser: Parser) -> None:
@@ -27,7 +28,6 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--map", type=Path, metavar="MAPFILE", help=_("which column is which field (TOML)"))
     add_import_options(parser)
     parser.add_argument("--undo", metavar="NAME", help=_("retract all records that came from the file of this name"))
-    parser.add_argument("--yes", action="store_true", help=_("do not ask"))
 
 
 def import_file(session: Session, *, file: Path | None, undo: str | None, options: ImportOptions) -> int:
@@ -36,6 +36,8 @@ def import_file(session: Session, *, file: Path | None, undo: str | None, option
     if file is None:
         raise UsageError("which file? give its name, or - for standard input")
     if _is_bundle_or_missing(file):
+        if options.readers and file.is_file():
+            raise UsageError("a bundle is imported as it was signed, so it cannot be sealed")
         return import_bundle(session, file=file)
     with named_file(file) as (path, file_name):
         return print_import(session, import_records(session, path, file_name, options), options)
@@ -63,7 +65,7 @@ def undo_import(session: Session, name: str, *, options: ImportOptions) -> int:
 
 
 def print_import(session: Session, result: ImportResult, options: ImportOptions) -> int:
-    """Print the outcome of an import. Return the exit status: 1 if rows were refused or the person stopped."""
+    """Print the outcome of an import. Return 1 if rows were refused or have changed, or the person stopped."""
     if result.declined_map is not None:
         note(_("nothing was written; change the map, and give it with --map:"))
         say(written_map(result.declined_map).rstrip())
@@ -77,12 +79,25 @@ def print_import(session: Session, result: ImportResult, options: ImportOptions)
                 "refused": result.refused,
                 "would_write": result.new,
                 "problems": [{"line": line, "reason": reason} for line, reason in result.problems],
+                "corrected": result.counts.corrected,
+                "withdrawn": result.counts.gone,
+                "hidden": result.counts.hidden,
+                "withheld": [_set_aside_json(row) for row in result.set_aside if row.why != "changed"],
+                "withheld_count": result.counts.withheld,
+                "changed": [_set_aside_json(row) for row in result.set_aside if row.why == "changed"],
+                "changed_count": result.counts.changed,
+                "warnings": [warning.text for warning in result.warnings],
             }
         )
     else:
         print_notices(result.notices)
         say(result.summary(is_dry_run=options.dry_run))
-    return 1 if result.refused else 0
+    return 1 if result.refused or result.counts.changed else 0
+
+
+def _set_aside_json(row: RowWithRecord) -> dict[str, Value]:
+    details: dict[str, Value] = {"fields": list(row.fields)} if row.why == "changed" else {"why": row.why}
+    return {"line": row.line, "key": row.key, "id": row.record.hex(), **details}
 
 
 @contextmanager
@@ -92,8 +107,11 @@ def named_file(path: Path) -> Iterator[tuple[Path, str]]:
         yield path, path.name
         return
     with tempfile.NamedTemporaryFile(prefix="hamkor-") as file:
-        shutil.copyfileobj(sys.stdin.buffer, file)
-        file.flush()
+        try:
+            shutil.copyfileobj(sys.stdin.buffer, file)
+            file.flush()
+        except OSError as error:
+            raise LocalError("a temporary file cannot be written: {why}", why=error) from None
         yield Path(file.name), _("standard input")
 
 

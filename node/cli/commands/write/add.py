@@ -110,12 +110,11 @@ def _is_table(*, fields: list[str], file: str | None) -> bool:
 
 def _add_table(session: Session, *, type_: str, readers: Readers = None, file: str | None) -> int:
     """Run `add TYPE --file TABLE` as `import TABLE --type TYPE`."""
-    from node.app.tables.import_rows import ImportOptions
+    from node.app.tables.importing.options import ImportOptions
     from node.cli.commands.import_export.import_ import import_file  # few files are tables
 
-    if readers:
-        raise UsageError("rows of a table are written in plain; to seal records, give them as JSON")
-    return import_file(session, file=Path(file or "-"), undo=None, options=ImportOptions(type=type_))
+    assert readers is None or isinstance(readers, list), "a command line names its readers"
+    return import_file(session, file=Path(file or "-"), undo=None, options=ImportOptions(type=type_, readers=readers))
 
 
 def _edit_until_valid(type_name: str, fields: dict[str, Value], owner: KeyOwner, text: Typed) -> dict[str, Value]:

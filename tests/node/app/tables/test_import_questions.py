@@ -1,35 +1,14 @@
 """An office's table as it is: places without regions, and columns with names that nobody foresaw."""
 
-from collections.abc import Sequence
-from contextlib import AbstractContextManager
 from pathlib import Path
 
 import pytest
 
 from node.app.forms.regions import find_regions
-from tests.support.sealed_town import Person, Town, prompted, town  # noqa: F401
+from tests.support.clerk import saying
+from tests.support.sealed_town import Town, town  # noqa: F401
 
 HEAD = "No;Date;Place;Substance;Weight, g;Whose\n"
-
-
-class Clerk(Person):
-    """Gives its answers in order: the start of an option, or yes and no."""
-
-    def __init__(self, answers: Sequence[str]) -> None:
-        self.answers, self.questions = list(answers), list[str]()
-
-    def choose(self, question: str, options: Sequence[str]) -> int:
-        self.questions.append(question)
-        answer = self.answers.pop(0)
-        return next(at for at, option in enumerate(options) if option.startswith(answer))
-
-    def agree(self, question: str, *, default: bool) -> bool:
-        self.questions.append(question)
-        return self.answers.pop(0) == "yes"
-
-
-def saying(*answers: str) -> AbstractContextManager[list[str]]:
-    return prompted(Clerk(answers))
 
 
 def write(*places: str) -> None:
@@ -54,10 +33,8 @@ def test_the_region_of_a_place(place: str, regions: list[str]) -> None:
 def test_without_a_terminal_no_region_is_guessed(town: Town) -> None:  # noqa: F811
     write("Termez", "Tashkent", "Qorasuv ko‘chasi")
     told = town.json("import t.csv --yes", "Karimov")
-    assert written(town, "region") == {"Termez": "UZ-SU"}
-    several, unknown = (problem["reason"] for problem in told["problems"])
-    assert several.startswith("Tashkent: in which region?")
-    assert unknown.startswith("Qorasuv ko‘chasi: its region is not known")
+    assert written(town, "region") == {"Termez": "UZ-SU", "Tashkent": "UZ-XX", "Qorasuv ko‘chasi": "UZ-XX"}
+    assert told["warnings"] == ['seizures that are written with "region unknown": 2 (Tashkent, Qorasuv ko‘chasi)']
 
 
 def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:  # noqa: F811
@@ -65,7 +42,7 @@ def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:
     with saying("Andijan", "no", "Whose", "suspects", "yes"):
         screen = town.ok("import t.csv", "Karimov")
     assert screen.count("NOT READ: Whose (Rahimov 1).") == 1
-    assert "left out: Whose\n" in screen
+    assert "left out: No, Whose\n" in screen
     assert "line 3 would be signed" not in screen
     assert written(town, "region") == {"Termez": "UZ-SU", "Qorasuv ko‘chasi": "UZ-AN"}
     assert written(town, "suspects") == {"Termez": ["Rahimov 1"], "Qorasuv ko‘chasi": ["Rahimov 2"]}

@@ -9,7 +9,7 @@ import pytest
 import xlsxwriter
 
 from node.app.tables import read_workbook as workbooks
-from node.app.tables.read_workbook import LargeBook, _book, _sheet, _whole
+from node.app.tables.read_workbook import _open, forget_workbook
 from node.app.tables.sheet import Row, sheet_of
 
 ROWS = 400
@@ -54,12 +54,11 @@ def prefixed(sheet: bytes) -> bytes:
 
 def read(path: Path, large: int, monkeypatch: pytest.MonkeyPatch) -> list[Row]:
     """The rows of a workbook where it is a large one from so many bytes on."""
-    for remembered in (_book, _sheet, _whole):
-        remembered.cache_clear()
+    forget_workbook()
     monkeypatch.setattr(workbooks, "_PART_BYTES", 8192)
     monkeypatch.setattr(workbooks, "_LARGE_BYTES", large)
     rows = list(sheet_of(path, path.name).rows())
-    assert isinstance(_book(path), LargeBook) == (large < PLENTY)
+    assert (_open(path).large_book is not None) == (large < PLENTY)
     return rows
 
 

@@ -14,7 +14,7 @@ from node.app.forms.normalize import fill_record
 from node.app.tables import column_formats as columns
 from node.app.tables import import_rows as importing
 from node.app.tables.column_maps import parse_map, written_map
-from node.app.tables.import_file import _find_header
+from node.app.tables.importing.header_rows import find_header
 from node.app.tables.own_exports import exported_objects, exported_rows, with_records
 from node.app.tables.propose_map import likeliest
 from node.app.tables.sheet import sheet_of
@@ -214,7 +214,10 @@ group = "#7"
     assert (second["place"], "suspects" in second, second["items"][0]["amount"]) == ("Бух", False, "3")
 
 
-def test_row_is_known_by_its_file_and_what_stands_in_it(tmp_path):
+@pytest.mark.parametrize("counted_max", [0, 100])
+def test_row_is_known_by_its_file_and_what_stands_in_it(tmp_path, monkeypatch, counted_max):
+    monkeypatch.setattr("node.app.tables.table_rows.COUNTED_ROWS_MAX", counted_max)
+
     def known(content, map_=MAP, name="t.csv"):
         return [one.known_as for one in table(tmp_path, content, map_, name=name)]
 
@@ -246,7 +249,7 @@ def test_map_is_proposed_from_headers_in_three_languages(tmp_path):
     ):  # fmt: skip
         path = tmp_path / "t.csv"
         path.write_text(f"Сводка\n{header}\n")
-        (found,) = likeliest(_find_header(sheet_of(path, "t.csv"), ""))
+        (found,) = likeliest(find_header(sheet_of(path, "t.csv"), "").cells)
         assert found.type == type_name
         assert parse_map(written_map(found.map), "map").sources == found.map.sources
     for name in type_names():  # also those of which no headers are listed

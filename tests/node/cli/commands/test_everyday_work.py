@@ -420,17 +420,17 @@ def test_joint_seizure_is_counted_once_when_both_agencies_have_said_so(office: O
     ours, theirs = office.write(0, *words, by=0), office.write(0, *words, "counting_agency=mia", by=1)
 
     def stats() -> tuple[int, str]:
-        row = office.json(0, "stats", "--by", "month", "since:2031")["rows"][0]
+        row = office.json(0, "stats", "--by", "month", "since:2011", "until:2011")["rows"][0]
         assert row["key"] == "2011-05"
         return row["count"], row["mass_g"]
 
     assert stats() == (2, "14500")
     office.ok(0, "same", ours, theirs, by=0)
     assert stats() == (2, "14500")
-    assert "possibly the same, counted twice" in office.run(0, "stats", "since:2031")[2]
+    assert "possibly the same, counted twice" in office.run(0, "stats", "since:2011", "until:2011")[2]
     office.ok(0, "same", theirs, ours, by=1)
     assert stats() == (1, "7250")
-    _, out, err = office.run(0, "stats", "--by", "region", "since:2031")
+    _, out, err = office.run(0, "stats", "--by", "region", "since:2011", "until:2011")
     assert "UZ-XO" in out
     assert "reports left out: the same event is counted once" in err
     assert "only two seizures" in office.run(0, "same", ours, office.write(0, "add", "case", "title=x", by=0), by=0)[2]
@@ -457,7 +457,7 @@ def test_equipment_rosters_and_situation_reports(office: Office) -> None:
 @pytest.fixture(scope="module")
 def found(office: Office) -> str:
     return office.write(
-        0, "add", "seizure", "seized_at=2029-07-01 08:00", "region=UZ-QA", "place=Шаҳрисабз, Oʻrta ko‘cha",
+        0, "add", "seizure", "seized_at=2019-07-01 08:00", "region=UZ-QA", "place=Шаҳрисабз, Oʻrta ko‘cha",
         "position.latitude=39.05", "position.longitude=66.83", "items[0].substance=hashish", "items[0].form=powder",
         "items[0].amount=100", "items[0].unit=g", "vehicles=60 A 123 BC", "phones=+998 90 765-43-21",
         "narrative=Qo‘ng‘irot yo‘lida to‘xtatildi", by=0,
@@ -467,11 +467,12 @@ def found(office: Office) -> str:
 @pytest.mark.parametrize(
     "query",
     [
-        "shahrisabz", "Шахрисабз", '"o\'rta ko`cha"', "type:seizure region:UZ-QA", "region:Qashqadaryo since:2029-07",
-        "Кашкадарьинская since:2029-07 until:2029-07-01", "substance:hashish near:39.06,66.84,5", "гашиш since:2029",
-        "gashish since:2029", "plate:60А123ВС", "plate:'60 a 123-bc'", "60A123BC", "phone:907654321",
-        'phone:"90 765 43 21"', "+998907654321", "unit:unit-0 agency:mia since:2029-07-01 until:2029-07-01",
-        "qo'ngirot", "to‘xtat since:2029", "by:officer since:2029-06 until:2029-08",
+        "shahrisabz", "Шахрисабз", '"o\'rta ko`cha"', "type:seizure region:UZ-QA", "region:Qashqadaryo since:2019-07",
+        "Кашкадарьинская since:2019-07 until:2019-07-01", "substance:hashish near:39.06,66.84,5",
+        "гашиш since:2019 until:2019",
+        "gashish since:2019 until:2019", "plate:60А123ВС", "plate:'60 a 123-bc'", "60A123BC", "phone:907654321",
+        'phone:"90 765 43 21"', "+998907654321", "unit:unit-0 agency:mia since:2019-07-01 until:2019-07-01",
+        "qo'ngirot", "to‘xtat since:2019 until:2019", "by:officer since:2019-06 until:2019-08",
     ],
 )  # fmt: skip
 def test_record_is_found_by(office: Office, found: str, query: str) -> None:
@@ -480,8 +481,9 @@ def test_record_is_found_by(office: Office, found: str, query: str) -> None:
 
 @pytest.mark.parametrize(
     "query",
-    ["region:UZ-TK since:2029", "substance:heroin since:2029", "near:41.3,69.2,5 since:2029",
-     "until:2029-06-30 shahrisabz", "plate:60A124BC", "phone:907654322", "unit:unit-1 shahrisabz",
+    ["region:UZ-TK since:2019 until:2019", "substance:heroin since:2019 until:2019",
+     "near:41.3,69.2,5 since:2019 until:2019",
+     "until:2019-06-30 shahrisabz", "plate:60A124BC", "phone:907654322", "unit:unit-1 shahrisabz",
      "agency:scc shahrisabz", "type:intel shahrisabz"],
 )  # fmt: skip
 def test_record_is_not_found_by(office: Office, found: str, query: str) -> None:
@@ -514,7 +516,7 @@ def test_formats_are_stable(office: Office, found: str) -> None:
 
 def test_search_is_saved_used_listed_and_forgotten(office: Office, found: str) -> None:
     office.ok(0, "find", "shahrisabz", "--save", "shahri")
-    assert found in office.ok(0, "find", "@shahri", "since:2029", "--format", "ids")
+    assert found in office.ok(0, "find", "@shahri", "since:2019 until:2019", "--format", "ids")
     assert "@shahri" in office.ok(0, "searches")
     office.ok(0, "searches", "--forget", "shahri")
     assert "no saved search" in office.run(0, "find", "@shahri")[2]
@@ -732,7 +734,7 @@ def test_records_are_exported_as_csv_json_lines_and_a_map(office: Office, found:
         [66.83, 39.05]
     ]
     assert "without a position" in err
-    office.ok(0, "export", tmp_path / "all.csv", "since:2033 until:2033", "--format", "csv")
+    office.ok(0, "export", tmp_path / "all.csv", "since:2013 until:2013", "--format", "csv")
     if "HYPERLINK" in (text := (tmp_path / "all.csv").read_text()):
         assert ",=HYPERLINK" not in text  # a spreadsheet must not run it
     assert "choose another name" in office.run(0, "export", office.keys[0], "x", "--format", "csv")[2]

@@ -4,21 +4,22 @@ Each answer becomes part of the map, so the person is asked only once for each k
 """
 
 import re
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from functools import lru_cache
 from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from ledger.search.language.folding import fold, words_of
+from ledger.search.language.folding import fold
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
 from node.app.forms.parse_values import UNITS
-from node.app.forms.regions import ask_region, find_regions, region_question
+from node.app.forms.regions import ask_region, region_question
 from node.app.reading.reader import agency_titles
 from node.app.tables.column_formats import is_empty
 from node.app.tables.column_maps import AMOUNT, UNIT, FieldSource, Map
-from node.app.tables.propose_map import REGION, is_same_mass_in_other_unit, split_unit
+from node.app.tables.headers.header_names import is_same_mass_in_other_unit, normalize, split_unit
+from node.app.tables.rows.row_fields import cell_at
 from node.app.tables.table_rows import Table
 from node.text.i18n import _, translate
 from node.text.notices import Notice
@@ -39,18 +40,15 @@ _AGENCY_HEADERS: Final = frozenset(
     )
 )
 _PLACES_ASKED_MAX: Final = 20  # with more unclear places, adding a column of regions is less work
-_PLACES_CACHED_MAX: Final = 4096
+_PLACES_ASKED_AT_ONCE: Final = 2  # about more, one question comes first
 _AGENCIES_ASKED_MAX: Final = 20  # a column with more unknown names holds persons, not agencies
 
 
 def complete_map(session: Session, table: Table, *, is_users_map: bool) -> Table:
-    """Return the table with a map that includes the answers. Agencies and regions are added only to a proposed map."""
+    """Return the table with a map that includes the answers. Agencies are added only to a proposed map."""
     table = table.with_map(decide_unread_numbers(table, is_users_map=is_users_map))
     table = table.with_map(_add_unit(table))
-    if not is_users_map:
-        table = table.with_map(_add_agencies(session, table))
-        table = table.with_map(_add_regions(table))
-    return table
+    return table if is_users_map else table.with_map(_add_agencies(session, table))
 
 
 def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
@@ -61,30 +59,45 @@ def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
     """
     column_map = table.map
     amount_index = table.place_of(AMOUNT)
-    for index in table.unread():
-        name = table.names[index].strip()
-        if name and (amount_index is None or not is_same_mass_in_other_unit(table.names[amount_index], name)):
-            continue
-        example, has_values = _first_number(table, index)
+    amount_name = "" if amount_index is None else table.names[amount_index]
+    indexes = [
+        index
+        for index in table.unread()
+        if index not in table.layout.hidden_columns
+        and (
+            not (name := table.names[index].strip()) or (amount_name and is_same_mass_in_other_unit(amount_name, name))
+        )
+        and index in table.first_values
+    ]
+    numbers = _first_numbers(table, indexes)
+    for index in indexes:
+        name, example = table.names[index].strip(), numbers.get(index, "")
         may_be_weight = bool(name) or index - 1 == amount_index
         if example and (may_be_weight or not is_users_map):
             column_map = _ask_about_numbers(column_map, index, name, example, may_be_weight=may_be_weight)
-        elif has_values:
+        else:
             notify(Notice(_("column {column} has no name, and is left out").format(column=f"#{index + 1}")))
     return column_map
 
 
-def _first_number(table: Table, index: int) -> tuple[str, bool]:
-    """Return a column's first number, or "", and whether it has any value. Row numbers in column 0 do not count."""
-    row_number = None
-    has_values = False
-    for text in table.column(index):
-        has_values = has_values or not is_empty(text)
-        if index == 0 and re.fullmatch(r"\d{1,7}\.?", text) and row_number in (None, int(text.rstrip(".")) - 1):
-            row_number = int(text.rstrip("."))
-        elif _NUMBER.fullmatch(text):
-            return text, True
-    return "", has_values
+def _first_numbers(table: Table, indexes: Sequence[int]) -> dict[int, str]:
+    """Return the first number in each of these columns that has one. Row numbers in column 0 do not count."""
+    numbers: dict[int, str] = {}
+    wanted, row_number = set(indexes), None
+    for cells in table.visible_rows() if wanted else ():
+        for index in wanted.intersection(range(len(cells))):
+            text = cell_at(cells, index)
+            if index == 0 and re.fullmatch(r"\d{1,7}\.?", text):
+                number = int(text.rstrip("."))
+                if row_number in (None, number - 1) or table.hidden_lines:  # hidden rows leave gaps
+                    row_number = number
+                    continue
+            if _NUMBER.fullmatch(text):
+                numbers[index] = text
+                wanted.remove(index)
+        if not wanted:
+            break
+    return numbers
 
 
 def _ask_about_numbers(column_map: Map, index: int, name: str, example: str, *, may_be_weight: bool) -> Map:
@@ -117,15 +130,23 @@ def _ask_about_numbers(column_map: Map, index: int, name: str, example: str, *, 
 
 def _add_unit(table: Table) -> Map:
     """Return the map with the unit of the amounts, which is asked for if neither header nor first amount has it."""
-    sources = table.map.sources
-    column = next((source.columns[0] for source in sources if source.field == AMOUNT and source.columns), None)
-    first_item = next((items[0] for row in table if isinstance(items := row.fields.get("items"), list) and items), None)
-    if column is None or not isinstance(first_item, dict) or not can_ask():
+    fields = {source.field for source in table.map.sources}
+    unitless = {
+        unit_field: source.columns[0]
+        for source in table.map.sources
+        if source.field.endswith("].amount") and source.columns
+        and (unit_field := source.field.removesuffix("amount") + "unit") not in fields
+    }  # fmt: skip
+    if not unitless or not can_ask():
         return table.map
-    if "amount" not in first_item or "unit" in first_item or any(map(str.isalpha, str(first_item["amount"]))):
+    indexes = list(map(table.index_of, unitless.values()))
+    texts = (cell_at(cells, index) for cells in table.visible_rows() for index in indexes)
+    first_amount = next((text for text in texts if not is_empty(text)), "")
+    if not first_amount or any(map(str.isalpha, first_amount)):
         return table.map
-    unit = UNITS[choose(_("{column}: in which unit?").format(column=column), Unranked(map(_, UNITS)))]
-    return replace(table.map, sources=(*sources, FieldSource(UNIT, value=unit)))
+    question = _("{column}: in which unit?").format(column=", ".join(unitless.values()))
+    unit = UNITS[choose(question, Unranked(map(_, UNITS)))]
+    return replace(table.map, sources=(*table.map.sources, *(FieldSource(field, value=unit) for field in unitless)))
 
 
 def _add_agencies(session: Session, table: Table) -> Map:
@@ -134,7 +155,8 @@ def _add_agencies(session: Session, table: Table) -> Map:
     If nobody can be asked about a name, the column stays unread, and a notice says so.
     """
     old_source = next((source for source in table.map.sources if source.field == "counting_agency"), None)
-    candidates = [index for index in table.unread() if " ".join(words_of(fold(table.names[index]))) in _AGENCY_HEADERS]
+    unread = [index for index in table.unread() if index not in table.layout.hidden_columns]
+    candidates = [index for index in unread if normalize(table.names[index]) in _AGENCY_HEADERS]
     index = table.place_of("counting_agency") if old_source else next(iter(candidates), None)
     if table.type != "seizure" or index is None:
         return table.map
@@ -157,19 +179,16 @@ def _add_agencies(session: Session, table: Table) -> Map:
     return replace(table.map, sources=(*others, replace(source, values={**source.values, **agencies})))
 
 
-def _add_regions(table: Table) -> Map:
-    """Return the map with a region for each ambiguous or unknown place, if the person can be asked about all."""
-    source = next((source for source in table.map.sources if source.field == REGION), None)
-    index = table.place_of(REGION)
-    if source is None or index is None or not can_ask():
-        return table.map
-    unclear: dict[str, list[str]] = {}  # place -> the regions that it may be in
-    regions_of = lru_cache(_PLACES_CACHED_MAX)(find_regions)
-    for place in table.column(index):
-        if not is_empty(place) and place not in source.values and len(regions_of(place)) != 1:
-            unclear[place] = regions_of(place)
-            if len(unclear) > _PLACES_ASKED_MAX:
-                return table.map
+def ask_about_places(column_map: Map, unclear: Mapping[str, Sequence[str]]) -> Map:
+    """Return the map with a region for each unclear place, if the person wants to give them.
+
+    `unclear` has the regions that each place may be in, or none if it may be in any.
+    """
+    if not unclear or len(unclear) > _PLACES_ASKED_MAX:
+        return column_map
+    if len(unclear) > _PLACES_ASKED_AT_ONCE and column_map.options.get("unknown_regions"):
+        question = _("The region of {count} places is not known.").format(count=len(unclear))
+        if choose(question, Unranked([_('write "region unknown"'), _("ask about each")])) == 0:
+            return column_map
     regions = {place: ask_region(region_question(place), codes, choose) for place, codes in unclear.items()}
-    new_source = replace(source, values={**source.values, **regions})
-    return replace(table.map, sources=tuple(new_source if other is source else other for other in table.map.sources))
+    return column_map.with_options(places={**column_map.options.get("places", {}), **regions})

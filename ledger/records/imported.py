@@ -1,0 +1,46 @@
+"""What imports write into records besides their content, and how that content is compared."""
+
+import json
+import re
+from collections.abc import Mapping
+from functools import lru_cache
+from hashlib import blake2b
+from typing import Final
+
+from protocol.codec import Value
+
+DIGEST_BYTES: Final = 16
+# These say where a record came from or are changed by steps of their own, so a row is compared without them.
+_NOT_CONTENT: Final = frozenset({"import_id", "import_file", "import_key", "import_source", "links", "tags"})
+_AUTOMATIC_REASON: Final = re.compile(r"import of .* undone|no longer in the source .*", re.DOTALL)
+_to_json: Final = json.JSONEncoder(sort_keys=True, check_circular=False, default=repr).encode
+
+
+def row_content(fields: Mapping[str, Value]) -> dict[str, Value]:
+    """Return the fields that say what a record means, without those that say how it was written."""
+    return {name: value for name, value in fields.items() if _is_content(name)}
+
+
+@lru_cache(256)
+def _is_content(name: str) -> bool:
+    return name not in _NOT_CONTENT and not name.endswith("_as_written")
+
+
+def content_digest(agency: str, type_name: str, fields: Mapping[str, Value]) -> bytes:
+    """Return a hash that is equal for an agency's records with the same content, whichever file they came from."""
+    return blake2b(_to_json([agency, type_name, row_content(fields)]).encode(), digest_size=DIGEST_BYTES).digest()
+
+
+def undo_reason(file_name: str) -> str:
+    """Return the reason with which `import --undo` retracts a record."""
+    return f"import of {file_name} undone"
+
+
+def absence_reason(source: str) -> str:
+    """Return the reason with which `import --whole` retracts a record."""
+    return f"no longer in the source {source}"
+
+
+def is_retracted_by_import(reason: str) -> bool:
+    """Return whether a reason is one of the two above. Nobody has then judged the record, so its row may come again."""
+    return _AUTOMATIC_REASON.fullmatch(reason) is not None

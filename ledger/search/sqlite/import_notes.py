@@ -1,0 +1,144 @@
+"""The file that notes which imported row became which record. Unlike the search index, it cannot be rebuilt.
+
+A record's text says which row it came from, but an erasure removes that text. These notes outlive it, so that the next
+import does not sign the row again. They hold no text: only record ids, and hashes under a random key of this file.
+
+New notes are appended to the table `recent`, which costs one page a commit. The next reading sorts them in.
+"""
+
+import sqlite3
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import closing, contextmanager
+from functools import cache
+from hashlib import blake2b
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from keys.errors import LocalError
+from keys.translatable import translatable
+
+_WAIT_S: Final = 60  # for another process that is writing
+_ALIKE_MAX: Final = 1000  # records with one digest that are returned
+_TABLES: Final = (
+    "CREATE TABLE IF NOT EXISTS settings (key BLOB NOT NULL, has_sealed INTEGER NOT NULL)",
+    "CREATE TABLE IF NOT EXISTS recent (id BLOB, record BLOB, digest BLOB, origin BLOB, source BLOB)",
+    "CREATE TABLE IF NOT EXISTS notes (id BLOB UNIQUE, record BLOB NOT NULL, digest BLOB, origin BLOB, source BLOB)",
+    "CREATE INDEX IF NOT EXISTS notes_digest ON notes (digest)",
+    "CREATE INDEX IF NOT EXISTS notes_origin ON notes (origin)",
+)
+
+
+class RowNote(NamedTuple):
+    """What to note about a row. `digest` is of its content; None while a correction of its record is being signed."""
+
+    id: bytes
+    record: bytes
+    digest: bytes | None
+    origin: bytes | None = None  # the source or the sheet that is expected to have the row again
+    source: bytes | None = None
+
+
+class StoredNote(NamedTuple):
+    """What is noted about a row, compared with the digest and the source that were asked about."""
+
+    record: bytes
+    is_same: bool | None  # None: no digest is noted
+    is_same_source: bool | None  # None: it came from no source
+
+
+@contextmanager
+def open_import_notes(path: Path, new_key: bytes) -> Iterator["ImportNotes"]:
+    """Open the file for one transaction, which is durable when the block ends. Raises LocalError.
+
+    `new_key` is 32 random bytes, which become its key if the file is empty.
+    """
+    try:
+        with closing(sqlite3.connect(path, timeout=_WAIT_S, isolation_level=None)) as db:
+            db.execute("PRAGMA synchronous = EXTRA")
+            db.execute("BEGIN IMMEDIATE")
+            for statement in _TABLES:
+                db.execute(statement)
+            if db.execute("SELECT 1 FROM settings").fetchone() is None:
+                db.execute("INSERT INTO settings VALUES (?, 0)", (new_key,))
+            yield ImportNotes(db)
+            db.execute("COMMIT")
+    except sqlite3.Error as error:
+        raise _unusable(path, error) from None
+
+
+def copy_import_notes(path: Path, target: Path) -> None:
+    """Copy the file as it is between two transactions. Raises LocalError."""
+    try:
+        with closing(sqlite3.connect(path, timeout=_WAIT_S)) as db, closing(sqlite3.connect(target)) as copy:
+            db.backup(copy)
+    except sqlite3.Error as error:
+        raise _unusable(path, error) from None
+
+
+def _unusable(path: Path, error: sqlite3.Error) -> LocalError:
+    is_damaged = error.sqlite_errorcode in (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB)
+    hint = translatable("take it from a copy of this node; without it, an import may sign erased rows again")
+    return LocalError(
+        "the list of imported rows, {path}, cannot be used: {why}",
+        hint=hint if is_damaged else "",
+        path=path,
+        why=error,
+    )
+
+
+class ImportNotes:
+    """The notes, within one transaction. A **handle** is the number by which a note is changed later."""
+
+    def __init__(self, db: sqlite3.Connection) -> None:
+        self._db = db
+        key, has_sealed = db.execute("SELECT key, has_sealed FROM settings").fetchone()
+        self.has_sealed = bool(has_sealed)  # some notes are about sealed records
+        self._hasher = blake2b(key=key, digest_size=16)
+
+    def add(self, notes: Iterable[RowNote], *, are_sealed: bool = False) -> None:
+        """Note rows. A later note about the same row replaces the earlier one."""
+        keyed, keyed_name = self._keyed, cache(self._keyed)
+        rows = [
+            (keyed(row_id), record, keyed(digest), keyed_name(origin), keyed_name(source))
+            for row_id, record, digest, origin, source in notes
+        ]
+        self._db.executemany("INSERT INTO recent VALUES (?, ?, ?, ?, ?)", rows)
+        if are_sealed and not self.has_sealed:
+            self._db.execute("UPDATE settings SET has_sealed = 1")
+
+    def sort_in(self) -> None:
+        """Make the recent notes available to the methods below."""
+        if self._db.execute("SELECT 1 FROM recent").fetchone() is not None:
+            self._db.execute("INSERT OR REPLACE INTO notes SELECT * FROM recent ORDER BY rowid")
+            self._db.execute("DELETE FROM recent")
+
+    def find(self, row_id: bytes, digest: bytes, source: bytes | None) -> StoredNote | None:
+        """Return the note about a row, if there is one."""
+        row = self._db.execute(
+            "SELECT record, digest, source FROM notes WHERE id = ?", (self._keyed(row_id),)
+        ).fetchone()
+        if row is None:
+            return None
+        return StoredNote(row[0], row[1] and row[1] == self._keyed(digest), row[2] and row[2] == self._keyed(source))
+
+    def records_like(self, digest: bytes) -> list[bytes]:
+        """Return the records whose rows had this content."""
+        sql = "SELECT DISTINCT record FROM notes WHERE digest = ? LIMIT ?"
+        return [record for (record,) in self._db.execute(sql, (self._keyed(digest), _ALIKE_MAX))]
+
+    def of_origin(self, origin: bytes, after: int, count_max: int) -> list[tuple[int, bytes]]:
+        """Return (handle, record) for the rows that a source or a sheet had, from the handle after `after` on."""
+        sql = "SELECT rowid, record FROM notes WHERE origin = ? AND rowid > ? ORDER BY rowid LIMIT ?"
+        return self._db.execute(sql, (self._keyed(origin), after, count_max)).fetchall()
+
+    def detach(self, handles: Sequence[int], *, forget_content: bool = False) -> None:
+        """Note that these rows are no longer expected in their origin."""
+        sql = "UPDATE notes SET origin = NULL, digest = iif(?, NULL, digest) WHERE rowid = ?"
+        self._db.executemany(sql, [(forget_content, handle) for handle in handles])
+
+    def _keyed(self, value: bytes | None) -> bytes | None:
+        if value is None:
+            return None
+        hasher = self._hasher.copy()
+        hasher.update(value)
+        return hasher.digest()

@@ -1,0 +1,159 @@
+"""Says which field a column's name stands for, in Uzbek, Russian or English, and how sure that is."""
+
+import json
+import re
+from collections.abc import Mapping, Sequence
+from functools import cache, lru_cache
+from importlib import resources
+from typing import Final, NamedTuple
+
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.gazetteer import unit_of
+from node.app.forms.amounts import GRAMS, kilograms_in
+from node.app.forms.substances import known_substance
+from node.app.tables.column_maps import AMOUNT, SUBSTANCE
+from protocol.schema import resolve, type_schema
+
+_NAME_CHARS_MAX: Final = 200  # a longer text is no column's name
+_PREFIX_CHARS_MIN: Final = 4
+_UNIT_AFTER: Final = re.compile(r"[,(]\s*([^\W\d]{1,12})\.?\s*\)?\s*$")
+_LAST_WORD: Final = re.compile(r"(?:^|[\s,(]+)([^\W\d]{1,12})\.?\s*\)?\s*$")
+_PARTS: Final = {  # the columns that together make one field
+    "surname": "фамилия, familiya, familiyasi, фамилияси, surname, last name, family name",
+    "given name": "имя, имя отчество, ism, ismi, ismi sharifi, исми, name, first name, given name, given names",
+    "patronymic": "отчество, otasining ismi, sharifi, отасининг исми, patronymic, middle name, father's name",
+    "day": "день, число, kun, kuni, day",
+    "month": "месяц, oy, oyi, month",
+    "year": "год, yil, yili, year",
+    "time": "время, время изъятия, время задержания, час, vaqt, vaqti, soat, time, seizure time, time of seizure",
+    "country": "страна изъятия, country of seizure, country territory of seizure",
+}
+# If the rest of a name has a word that begins like one of these, the column holds something else than its first word.
+_OTHER_MEANINGS: Final = {
+    "": "рожд родил tugil birth born житель прожив пропис yashash residen home работ ish_ work employ сотрудник "
+    "следовател инспектор свидетел понят xodim tergovchi guvoh officer witness investigator выдач berilgan issu "
+    "оконча срок expir смерт death паспорт pasport passport документ hujjat document экспертиз ekspertiza суда_ "
+    "приговор уничтож destr отправ назнач происхожд origin destination departure хранен storage отца матери father "
+    "mother ввода entry updat modif creat",
+    AMOUNT: "факт случа изъятий_ дел_ лиц человек задержанных подозреваемых протокол упаков тары_ брутто holat shaxs "
+    "kishi fakt qadoq case seizures_ incident event person people suspect arrest packag gross денег сум_ usd price",
+    SUBSTANCE: "транспорт деятельн преступл наруш упаков поста орган подраздел учрежд организ transport jinoyat "
+    "offen crime vehicle group class categor unit form price",
+}
+
+
+class NameMatch(NamedTuple):
+    """The field that a column's name stands for."""
+
+    field: str
+    rank: int  # of the name among those of its field; the commonest is 0
+    rest: str = ""  # the words after the part that matched; "" if the whole name did
+    is_specific: bool = False  # the name has several words, such as «дата изъятия»
+
+    def names_something_else(self) -> bool:
+        """Return whether the rest of the name gives it another meaning, as in «Дата рождения» for a seizure's date."""
+        stems = _other_stems("") + _other_stems(self.field)
+        return any(f"{word}_".startswith(stems) for word in self.rest.split())
+
+
+@cache
+def _other_stems(field: str) -> tuple[str, ...]:
+    return tuple(fold(_OTHER_MEANINGS.get(field, "")).split())
+
+
+@cache
+def known_headers() -> Mapping[str, Mapping[str, Sequence[str]]]:
+    """Return the usual column names by type and field, the commonest first."""
+    headers: Mapping[str, Mapping[str, Sequence[str]]] = json.loads(
+        resources.files("node.app.tables").joinpath("headers.json").read_text("utf-8")
+    )
+    return headers
+
+
+def names_by_field(type_name: str) -> Mapping[str, Sequence[str]]:
+    """Return the column names for each field of a type. For a type without a list, its simple fields have none."""
+    if type_name in known_headers():
+        return known_headers()[type_name]
+    return {
+        name: ()
+        for name, schema in type_schema(type_name)["properties"].items()
+        if resolve(schema).get("type") not in ("object", "array") and not name.startswith("import_")
+    }
+
+
+@cache
+def _fields_by_name(type_name: str) -> Mapping[str, tuple[str, int]]:
+    """Return, for each normalized column name, its field and its rank among that field's names."""
+    fields: dict[str, tuple[str, int]] = {}
+    for field, names in names_by_field(type_name).items():
+        for rank, name in enumerate([*names, field.replace("_", " ")]):
+            fields.setdefault(normalize(name), (field, rank))
+    return fields
+
+
+@lru_cache(1 << 12)
+def normalize(name: str) -> str:
+    """Return a column's name as folded words; "" if it is too long to be one."""
+    return " ".join(words_of(fold(name))) if len(name) <= _NAME_CHARS_MAX else ""
+
+
+def match_name(type_name: str, column: str) -> NameMatch | None:
+    """Return the field that a column's name stands for, or None.
+
+    The full name is tried first, then the name without its unit, and last its first words.
+    """
+    if not normalize(column):
+        return None
+    names = _fields_by_name(type_name)
+    unitless = split_unit(column)[0]
+    lower_name = unitless.partition(" / ")[2]  # of a header in two rows
+    for name in map(normalize, (column, unitless, lower_name)):
+        if name in names:
+            return NameMatch(*names[name], is_specific=" " in name)
+    words = normalize(unitless).split()
+    has_remark = _UNIT_AFTER.search(unitless) is not None  # «Вес (нетто)»
+    for size in range(len(words) - 1, 0, -1):
+        start = " ".join(words[:size])
+        is_long_enough = len(start) >= _PREFIX_CHARS_MIN or (
+            size == len(words) - 1 and (has_remark or words[-1].isdigit())
+        )
+        if start in names and (is_long_enough or unitless != column):
+            return NameMatch(*names[start], rest=" ".join(words[size:]))
+    return None
+
+
+def part_named(column: str) -> str:
+    """Return the part of a field that a column holds, such as "surname" or "time"; "" for any other column."""
+    return _parts_by_name().get(normalize(column.rpartition(" / ")[2]), "")
+
+
+@cache
+def _parts_by_name() -> Mapping[str, str]:
+    return {normalize(name): part for part, names in _PARTS.items() for name in names.split(", ")}
+
+
+def drug_named(column: str) -> tuple[str, str] | None:
+    """Return (drug, unit) for a column of one drug's amounts, such as «Героин, г». The unit is "" if it has none."""
+    if not normalize(column):
+        return None
+    parts = [split_unit(part) for part in column.split(" / ")]
+    drugs = [drug for name, _unit in parts if (drug := known_substance(name.strip()))]
+    return (drugs[-1], next((unit for _name, unit in reversed(parts) if unit), "")) if drugs else None
+
+
+def unit_named(word: str) -> str:
+    """Return the code of the unit that a word names, or the word itself for one that is converted to kg; else ""."""
+    return unit_of(word) or (word.strip() if kilograms_in(word) else "") if len(word) <= _NAME_CHARS_MAX else ""
+
+
+def split_unit(column: str) -> tuple[str, str]:
+    """Return a column's name without the unit at its end, and that unit or "". «Вес, кг» gives ("Вес", "kg")."""
+    last = _LAST_WORD.search(column) if len(column) <= _NAME_CHARS_MAX else None
+    unit = unit_named(last[1]) if last else ""
+    return (column[: last.start()], unit) if last and unit else (column, "")
+
+
+def is_same_mass_in_other_unit(amounts: str, column: str) -> bool:
+    """Return whether the name `column` means the same weight as the column named `amounts`, in another unit of mass."""
+    (name, unit), (other_name, other_unit) = split_unit(amounts), split_unit(column)
+    return other_unit in GRAMS and other_unit != unit and normalize(other_name) in ("", normalize(name))

@@ -1,0 +1,118 @@
+"""Turns each row of an imported file into a valid record with its ids, or into the reason why it is refused.
+
+The ids include the agency, so two agencies that import the same table each get their own records.
+"""
+
+import json
+from collections.abc import Sequence
+from functools import cache, partial
+from hashlib import sha256
+from typing import Any, NamedTuple
+
+from keys.errors import FormatError, UsageError
+from ledger.records.imported import content_digest
+from node.app.core.interaction import choose
+from node.app.core.plain_text_rules import never_plain
+from node.app.core.session import Session
+from node.app.forms.normalize import record_filler
+from node.app.tables.importing.options import ImportOptions
+from node.app.tables.rows.row_ids import quoted
+from node.app.tables.table_rows import ImportedRow
+from node.system.clock import wall_ms
+from node.text.i18n import _, translate
+from node.text.notices import Notice, notice_of
+from protocol.body import encode_record
+from protocol.codec import Value
+from protocol.schema import record_problems
+
+
+class RowIdentity(NamedTuple):
+    """The ids under which a row may have been imported before."""
+
+    import_id: str  # the one that its record gets
+    before: str = ""  # the one that version 0.1 gave it
+    without_source: str = ""  # for a row of a source: the one that it gets in an import without that
+    record: str = ""  # for a row of an export: its record's id
+
+
+class CheckedRow(NamedTuple):
+    """A row whose record is ready to be signed."""
+
+    line: int
+    key: str
+    ids: RowIdentity
+    digest: bytes  # of its content
+    type: str
+    fields: dict[str, Value]
+    body: bytes
+
+
+def restore_row(plain: tuple[Any, ...]) -> CheckedRow:
+    """Return the row that a `Spool` has kept as a plain tuple."""
+    line, key, ids, digest, type_name, fields, body = plain
+    return CheckedRow(line, key, RowIdentity(*ids), digest, type_name, fields, body)
+
+
+class RowChecker:
+    """Checks the rows of one file."""
+
+    def __init__(self, session: Session, file_name: str, options: ImportOptions) -> None:
+        self._session, self._file_name, self._options = session, file_name, options
+        self._agency = session.key[1].agency
+        filler = partial(record_filler, owner=session.key[1], now_ms=wall_ms(), choose=self._choose_once, typed=False)
+        self._filler_of_type = cache(filler)
+        self._row_id_prefix = f'["row", {quoted(file_name)},'
+
+    def check(self, row: ImportedRow) -> CheckedRow | Notice:
+        """Return the record for a row, or the reason why the row is refused."""
+        if row.problem:
+            return Notice(row.problem)
+        source, type_name, ids = self._options.source, row.type or self._options.type or "", self.identity(row)
+        if source and not row.key:
+            return Notice(_("its key is empty"))
+        try:
+            fields = self._filler_of_type(type_name)(row.fields)
+            fields.pop("import_source", None)  # of an exported record
+            fields |= {"import_id": ids.import_id, "import_file": self._source_file(row)}
+            if row.key:
+                fields |= {"import_key": row.key, "import_source": source} if source else {"import_key": row.key}
+            if (tlp := never_plain(fields)) and not self._options.readers:
+                return Notice(_("TLP {tlp} is not written in plain:").format(tlp=tlp), _("write it with hamkor add"))
+            if problems := record_problems(type_name, fields):
+                return Notice("; ".join(translate(problem.told) for problem in problems))
+            body = encode_record(type_name, fields)
+        except (UsageError, FormatError) as error:
+            return notice_of(error)
+        return CheckedRow(
+            row.line, row.key, ids, content_digest(self._agency, type_name, fields), type_name, fields, body
+        )
+
+    def identity(self, row: ImportedRow) -> RowIdentity:
+        """Return the ids of a row, which need not be valid."""
+        type_name = row.type or self._options.type or ""
+        usual_id = self._import_id(type_name, row.record or row.known_as)
+        if not self._options.source:
+            return RowIdentity(usual_id, row.before, "", row.record)
+        in_source = f'["source", {quoted(self._options.source)}, {quoted(row.key)}]'
+        return RowIdentity(self._import_id(type_name, in_source), row.before, usual_id, row.record)
+
+    def _import_id(self, type_name: str, known_as: str) -> str:
+        identity = f"[{quoted(self._agency)}, {quoted(type_name)}, {quoted(known_as)}]"
+        return sha256(identity.encode("utf-8", "replace")).hexdigest()[:32]
+
+    def _source_file(self, row: ImportedRow) -> str:
+        """Return this file's name; for a row that was refused earlier and then fixed, the name of its first file."""
+        if row.known_as.startswith((self._row_id_prefix, '["key"')):
+            return self._file_name
+        try:
+            row_id = json.loads(row.known_as or "0")
+        except (ValueError, RecursionError):  # somebody edited the cell
+            return self._file_name
+        return (str(row_id[1]) if isinstance(row_id, list) and len(row_id) == 4 else "") or self._file_name
+
+    def _choose_once(self, question: str, options: Sequence[str]) -> int:
+        """Ask the person, and reuse the answer whenever the same question comes again."""
+        choices, key = self._session.memory.choices, (question, tuple(options))
+        if key not in choices:
+            choices[key] = choose(question, options)
+        return choices[key]

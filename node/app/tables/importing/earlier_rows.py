@@ -1,0 +1,98 @@
+"""Finds the records that rows became in earlier imports: by the node's notes, and by the import ids in records."""
+
+from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple
+
+from node.api.calls.imports import ImportedRequest, RecordStatus
+from node.api.request import send
+from node.app.core.session import Session
+from node.app.reading.purpose import to_write
+from node.app.tables.importing.checked_rows import RowIdentity
+from node.app.tables.importing.node_notes import NodeNotes
+from node.app.tables.importing.record_facts import RecordReader
+from node.client import Node
+
+STANDING: Final = ("stands", "sealed")
+BLOCKING: Final = ("erased", "closed", "retracted")  # somebody has decided against the record, so its row is withheld
+_IDS_PER_REQUEST: Final = 2000
+
+
+class EarlierRecord(NamedTuple):
+    """A record that a row may have become."""
+
+    record: bytes  # empty if the node is too old to say which
+    status: RecordStatus
+    is_noted: bool = False  # under the row's own id
+    is_same: bool | None = None  # the row's content is as it was last imported; None if that is not known
+    is_adopted: bool = False  # it was imported without the row's source
+
+
+class RowFindings(NamedTuple):
+    """What is known about one row."""
+
+    own: Sequence[EarlierRecord] = ()  # found by its ids
+    alike: Sequence[EarlierRecord] = ()  # of other rows with the same content
+    is_second_id_free: bool = True  # no other source uses the id that the row has without its source
+
+
+_NOTHING: Final = RowFindings()
+
+
+def find_earlier(
+    session: Session, node: Node, notes: NodeNotes, reader: RecordReader, rows: Sequence[tuple[RowIdentity, bytes]]
+) -> list[RowFindings]:
+    """Return the findings for each of these rows, which are given as (ids, digest of their content)."""
+    if not notes.is_supported:
+        return _ask_old_node(session, node, [ids for ids, _digest in rows])
+    asked = [] if notes.is_empty else [(one, digest) for ids, digest in rows for one in ids[:3] if one]
+    noted, alike = notes.look_up(node, asked)
+    records = {note["record"] for row_notes in noted.values() for note in row_notes}
+    records.update(*alike.values(), filter(None, (_record_id(ids.record) for ids, _digest in rows if ids.record)))
+    statuses = reader.statuses(node, records)
+    findings = [_NOTHING] * len(rows)
+    for at, (ids, digest) in enumerate(rows) if records else ():
+        own = [
+            EarlierRecord(record, statuses[record], one == ids.import_id, note["is_same"], one == ids.without_source)
+            for one in ids[:3]
+            for note in noted.get(one, ())
+            if (record := note["record"]) in statuses and not (ids.without_source and note["is_same_source"] is False)
+        ]
+        if (status := statuses.get(exported := _record_id(ids.record))) is not None:
+            own.append(EarlierRecord(exported, "stands" if status == "undone" else status, is_noted=True, is_same=True))
+        is_free = all(note["is_same_source"] is not False for note in noted.get(ids.without_source, ()))
+        findings[at] = RowFindings(own, _with_statuses(alike.get(digest, ()), statuses), is_free)
+    unsettled = {
+        one: at
+        for at, (ids, _digest) in enumerate(rows)
+        if findings[at] is _NOTHING or not any(record.status in STANDING for record in findings[at].own)
+        for one in ids[: 3 if findings[at].is_second_id_free else 2]
+        if one
+    }
+    for row in reader.with_import_ids(node, list(unsettled)):
+        at = unsettled[row["import_id"]]
+        earlier = EarlierRecord(row["record"], row["status"], is_adopted=row["import_id"] == rows[at][0].without_source)
+        findings[at] = findings[at]._replace(own=[*findings[at].own, earlier])
+    return findings
+
+
+def _with_statuses(records: Sequence[bytes], statuses: Mapping[bytes, RecordStatus]) -> list[EarlierRecord]:
+    return [EarlierRecord(record, statuses[record]) for record in records if record in statuses]
+
+
+def _record_id(digits: str) -> bytes:
+    """Return the id in a cell of an export; empty if somebody has edited it."""
+    try:
+        return bytes.fromhex(digits) if len(digits) == 64 else b""
+    except ValueError:
+        return b""
+
+
+def _ask_old_node(session: Session, node: Node, rows: Sequence[RowIdentity]) -> list[RowFindings]:
+    """Return the findings of a node that only knows which ids its records have."""
+    ids, present = [one for row in rows for one in row if one], set[str]()
+    for start in range(0, len(ids), _IDS_PER_REQUEST):
+        request = ImportedRequest(ids=ids[start : start + _IDS_PER_REQUEST], agency=session.key[1].agency)
+        answer = send(node, request.with_purpose(to_write(session)))
+        present.update(answer)
+    known = RowFindings([EarlierRecord(b"", "stands", is_noted=True, is_same=True)])
+    return [_NOTHING if present.isdisjoint(row) else known for row in rows]

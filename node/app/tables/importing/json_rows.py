@@ -1,0 +1,76 @@
+"""Reads the objects of a JSON file as rows to import."""
+
+import csv
+import json
+import tempfile
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from hashlib import sha256
+from pathlib import Path
+
+from keys.errors import LocalError, UsageError
+from node.app.forms.fields import without_nothing
+from node.app.tables.limits import CELLS_PER_VALUE_MAX, COLUMNS_MAX, SPARE_CELLS_MAX
+from node.app.tables.own_exports import is_export
+from node.app.tables.sheet import is_workbook
+from node.app.tables.table_rows import ImportedRow
+from node.system.encodings import encoding_of
+from protocol.codec import Value
+
+
+def is_json(path: Path) -> bool:
+    """Return whether a file begins like JSON."""
+    if is_workbook(path):
+        return False
+    with path.open("rb") as file:
+        start = file.read(4096)
+    encoding = encoding_of([start]) or "utf-8"  # the last character may be cut off
+    return start.decode(encoding, "replace").lstrip()[:1] in ("{", "[")
+
+
+def is_exported_json(objects: Sequence[dict[str, Value]], file_name: str) -> bool:
+    """Return whether objects are an export in JSON lines or GeoJSON. Raises UsageError if a feature is malformed."""
+    if not objects or not (is_export(list(objects[0])) or objects[0].get("type") == "FeatureCollection"):
+        return False
+    for document in objects:
+        features = document.get("features")
+        for number, feature in enumerate(features if isinstance(features, list) else (), 1):
+            if not isinstance(feature, dict) or not isinstance(feature.get("properties") or {}, dict):
+                raise UsageError(
+                    "{file}: feature {number} is not an object with properties", file=file_name, number=number
+                )
+    return True
+
+
+def object_rows(objects: Sequence[dict[str, Value]], file_name: str) -> Iterator[ImportedRow]:
+    """Yield a row for each object. It is identified by its file, its hash, and how often that hash has occurred."""
+    occurrences: Counter[str] = Counter()
+    for line, fields in enumerate(objects, 1):
+        digest = sha256(json.dumps(fields, ensure_ascii=True, sort_keys=True).encode()).hexdigest()[:32]
+        occurrences[digest] += 1
+        row_id = json.dumps(["row", file_name, digest, occurrences[digest]], ensure_ascii=False)
+        yield ImportedRow(line, [], without_nothing(fields), known_as=row_id)
+
+
+@contextmanager
+def as_csv_file(objects: Sequence[dict[str, Value]], file_name: str) -> Iterator[Path]:
+    """Yield a temporary CSV file with objects whose keys are column names, as other programs export them."""
+    columns = list(dict.fromkeys(column for row in objects for column in row))
+    cells_max = SPARE_CELLS_MAX + CELLS_PER_VALUE_MAX * sum(map(len, objects))
+    if len(columns) > COLUMNS_MAX or len(columns) * len(objects) > cells_max:
+        raise UsageError(
+            "the objects in {file} have {count} different keys, so they are no table",
+            file=file_name,
+            count=len(columns),
+        )
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8", errors="replace", newline="", prefix="hamkor-") as file:
+        try:
+            writer = csv.writer(file)
+            writer.writerow(columns)
+            for row in objects:
+                writer.writerow(["" if row.get(column) is None else str(row[column]) for column in columns])
+            file.flush()
+        except OSError as error:
+            raise LocalError("a temporary file cannot be written: {why}", why=error) from None
+        yield Path(file.name)

@@ -1,0 +1,170 @@
+"""Finds the column map for a table: the person's own, the one remembered for its header, or a proposed one."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from hashlib import sha256
+from typing import Final
+
+from keys.errors import UsageError
+from keys.translatable import translatable
+from node.app.core.interaction import Unranked, can_ask, choose
+from node.app.core.officer_files import own_file, read_own, write_own
+from node.app.core.session import Session
+from node.app.tables.column_maps import Map, parse_map, written_map
+from node.app.tables.headers.column_samples import Samples, sample_columns
+from node.app.tables.importing.preview_text import field_label, guess_notice
+from node.app.tables.propose_map import Guess, Proposal, likeliest, proposed
+from node.app.tables.sheet import Row, Sheet
+from node.app.tables.table_rows import Table, same_name
+from node.text.i18n import _
+from node.text.labels import type_label
+
+_REMEMBERED_MAPS_MAX: Final = 100
+_ONE_FILE_OPTIONS: Final = ("sheet", "encoding", "delimiter", "hidden")  # these are not remembered
+
+
+class TypeChoiceError(UsageError):
+    """The columns fit several types of record equally well. `types` has their names."""
+
+    types: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class MapChoice:
+    """A map for a table, and where it is from."""
+
+    type: str
+    map: Map
+    guesses: tuple[Guess, ...] = ()
+    is_users_map: bool = False
+    is_remembered: bool = False
+    is_confirmed: bool = False  # a person wrote the map, or agreed to it for an earlier table
+
+
+def unknown_type_error() -> UsageError:
+    return UsageError("which type of record is it?", hint=translatable("say --type; see: hamkor types"))
+
+
+def choose_map(
+    session: Session, sheet: Sheet, header: Row, users_map: Map | None, type_name: str | None, *, may_ask: bool
+) -> MapChoice:
+    """Return the map for a table. A map of the person's that has only options adds those to the one that is found.
+
+    If several types fit, the person is asked which; without `may_ask`, TypeChoiceError is raised.
+    """
+    if users_map is not None and users_map.sources and type_name:
+        return MapChoice(type_name, users_map, is_users_map=True, is_confirmed=True)
+    samples, hidden = sample_columns(sheet.rows(), header), sheet.layout().hidden_columns
+    options = dict(users_map.options) if users_map else {}
+    ignored = {same_name(name) for name in options.get("ignore", ())}
+    hidden = hidden | {i for i, name in enumerate(header.cells) if {f"#{i + 1}", same_name(name)} & ignored}
+    if not (users_map and users_map.sources) and (choice := _remembered(session, header, samples, hidden, type_name)):
+        return replace(choice, map=choice.map.with_options(**options))
+    proposal = _pick_type(likeliest(header.cells, type_name or "", samples, hidden), may_ask=may_ask)
+    if users_map is not None and users_map.sources:
+        if proposal is None:
+            raise unknown_type_error()
+        return MapChoice(proposal.type, users_map, is_users_map=True, is_confirmed=True)
+    if proposal is None:
+        raise UsageError(
+            "{file}: no column is known here: {columns}",
+            hint=translatable("say which is which field with --map"),
+            file=sheet.name,
+            columns=", ".join(filter(None, header.cells))[:200],
+        )
+    return MapChoice(proposal.type, proposal.map.with_options(**options), proposal.guesses)
+
+
+def _pick_type(proposals: Sequence[Proposal], *, may_ask: bool) -> Proposal | None:
+    if len(proposals) < 2:
+        return proposals[0] if proposals else None
+    if not may_ask:
+        error = TypeChoiceError("which type of record is it?")
+        error.types = tuple(proposal.type for proposal in proposals)
+        raise error
+    type_names = [type_label(proposal.type) if can_ask() else proposal.type for proposal in proposals]
+    return proposals[choose(_("which type of record is it?"), Unranked(type_names))]
+
+
+# -- remembered maps ----------------------------------------------------------------------------------
+
+
+def _remembered(
+    session: Session, header: Row, samples: Samples, hidden: set[int], type_name: str | None
+) -> MapChoice | None:
+    """Return the map of the last table with this header, if it can be trusted for this one."""
+    entry = read_own(own_file(session, "maps")).get(_header_key(header.cells))
+    if not isinstance(entry, dict) or "map" not in entry or type_name not in (None, entry.get("type")):
+        return None
+    type_name, column_map = str(entry.get("type")), parse_map(str(entry["map"]), str(own_file(session, "maps")))
+    hidden_names = {same_name(name) for index, name in enumerate(header.cells) if index in hidden}
+    if hidden_names & set(map(same_name, column_map.wanted())):
+        return None
+    is_confirmed = not (entry.get("refused") and can_ask())
+    if entry.get("asked"):
+        return MapChoice(type_name, column_map, is_remembered=True, is_confirmed=is_confirmed)
+    # Nobody was asked about its guesses. An earlier program may also have read only one part of a name or a time.
+    proposal = proposed(type_name, header.cells, samples, hidden)
+    columns = {source.field: {*source.columns} for source in column_map.sources}
+    guesses = tuple(guess for guess in proposal.guesses if columns.get(guess.field, set()) & {*guess.columns})
+    if (guesses and can_ask()) or any(columns.get(one.field, {""}) < {*one.columns} for one in proposal.map.sources):
+        return MapChoice(type_name, proposal.map, proposal.guesses, is_confirmed=not can_ask())
+    return MapChoice(type_name, column_map, guesses, is_remembered=True, is_confirmed=is_confirmed)
+
+
+def remember_map(session: Session, header: Row, table: Table, *, was_asked: bool, has_refused_rows: bool) -> None:
+    """Save a table's map for the next table with this header. If it refused rows, it must be confirmed again then."""
+    path = own_file(session, "maps")
+    options = {name: value for name, value in table.map.options.items() if name not in _ONE_FILE_OPTIONS}
+    maps = read_own(path)
+    maps[_header_key(header.cells)] = {
+        "type": table.type,
+        "map": written_map(replace(table.map, options=options)),
+        "refused": has_refused_rows,
+        "asked": was_asked,
+    }
+    write_own(path, dict(list(maps.items())[-_REMEMBERED_MAPS_MAX:]))
+
+
+def _header_key(header: Sequence[str]) -> str:
+    """Return the key under which the map for a header is remembered."""
+    return sha256("\x1f".join(map(same_name, header)).encode("utf-8", "replace")).hexdigest()[:16]
+
+
+# -- guesses ------------------------------------------------------------------------------------------
+
+
+def refuse_doubtful_guesses(guesses: Sequence[Guess]) -> None:
+    """Raise UsageError if there is a guess that only a person can decide. A name that matches in part may pass."""
+    if doubtful := [guess_notice(guess).text for guess in guesses if guess.reason != "partial"]:
+        raise UsageError(
+            "nothing was written: {why}",
+            hint=translatable('rename the columns, or give a map; to leave one out: [options] ignore = ["NAME"]'),
+            why="; ".join(doubtful),
+        )
+
+
+def ask_about_guesses(table: Table, guesses: Sequence[Guess]) -> Table:
+    """Ask about each guess, with no default, and return the table with the map that follows from the answers."""
+    header = Row(table.header, table.names)
+    ignored = {same_name(name) for name in table.map.options.get("ignore", ())}
+    left_out = {i for i, name in enumerate(table.names) if {f"#{i + 1}", same_name(name)} & ignored}
+    accepted: set[str] = set()
+    column_map, samples = table.map, None
+    while guess := next((one for one in guesses if len(one.columns) > 1 or one.columns[0] not in accepted), None):
+        if len(guess.columns) > 1:
+            question = _("Which column is the field «{field}»?").format(field=field_label(guess.field))
+            options = Unranked([*guess.columns, _("none of these")])
+        else:
+            question = _("Is column «{column}» the field «{field}»?")
+            question = question.format(column=guess.columns[0], field=field_label(guess.field))
+            options = Unranked([_("yes"), _("no, leave it out")])
+        chosen = guess.columns[choose(question, options) :][:1]
+        accepted.update(chosen)
+        if rejected := {table.index_of(column) for column in guess.columns if column not in chosen}:
+            left_out |= rejected
+            samples = samples or sample_columns(table.sheet.rows(), header)
+            proposal = proposed(table.type, table.names, samples, left_out | table.layout.hidden_columns)
+            ignore = [f"#{index + 1}" for index in sorted(left_out)]
+            column_map, guesses = proposal.map.with_options(**{**table.map.options, "ignore": ignore}), proposal.guesses
+    return table.with_map(column_map)

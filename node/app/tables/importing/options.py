@@ -1,0 +1,88 @@
+"""What an import is asked to do, and what it has done."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Literal
+
+from node.app.tables.column_maps import Map
+from node.text.i18n import _
+from node.text.notices import Notice
+
+RowReason = Literal["erased", "closed", "retracted", "changed"]
+
+
+@dataclass(frozen=True)
+class ImportOptions:
+    """How a file is to be imported."""
+
+    type: str | None = None  # of its records; None: detect it from the columns
+    map: Path | Map | None = None  # a column map that the person wrote, or took from a preview
+    dry_run: bool = False
+    refused: Path | None = None  # the file that gets the refused rows
+    sheet: str | None = None  # of a workbook with several
+    source: str | None = None  # the database that the rows come from; a changed row then corrects its record
+    whole: bool = False  # the file has all rows of that source, so the records of the others are retracted
+    readers: Sequence[str] | None = None  # for whom new records are sealed
+
+
+@dataclass(frozen=True, slots=True)
+class RowWithRecord:
+    """A row that is not written because of the record that it became earlier. `why` is that record's state."""
+
+    line: int
+    key: str
+    record: bytes
+    why: RowReason
+    fields: tuple[str, ...] = ()  # that differ in a changed row, if they are known
+
+
+@dataclass(frozen=True, slots=True)
+class RowCounts:
+    """What becomes of the rows of a file. All but `gone` add up to `rows`."""
+
+    rows: int = 0
+    new: int = 0
+    known: int = 0  # imported before
+    corrected: int = 0  # changed at their source, so their records are corrected
+    changed: int = 0  # changed, and only reported
+    withheld: int = 0  # their records were erased, closed or retracted
+    hidden: int = 0
+    refused: int = 0
+    gone: int = 0  # records that are retracted because their source no longer has their rows
+
+
+@dataclass(frozen=True, slots=True)
+class ImportResult:
+    """How many rows of a file had each outcome. It lists no ids of new records, because there may be a million."""
+
+    rows: int = 0
+    new: int = 0  # valid, and not imported before
+    written: int = 0  # equal to `new`, except in a dry run
+    duplicates: int = 0  # imported before
+    refused: int = 0
+    problems: tuple[tuple[int, str], ...] = ()  # the line and reason of the first refused rows
+    notices: tuple[Notice, ...] = ()
+    declined_map: Map | None = None  # the person stopped at this proposed map, so nothing was signed
+    counts: RowCounts = RowCounts()  # it is frozen
+    set_aside: tuple[RowWithRecord, ...] = ()  # the first withheld rows, and the first changed ones
+    warnings: tuple[Notice, ...] = ()  # that were shown before anything was signed
+
+    def summary(self, *, is_dry_run: bool) -> str:
+        """Return the counts as a sentence."""
+        if is_dry_run:
+            text = _("{rows} rows: {fresh} would be written, {known} are here already, {refused} are refused")
+        else:
+            text = _("{rows} rows: {written} written, {known} were here already, {refused} refused")
+        text = text.format(
+            rows=self.rows, fresh=self.new, written=self.written, known=self.duplicates, refused=self.refused
+        )
+        counts = self.counts
+        others = (
+            (counts.corrected, _("to correct: {count}") if is_dry_run else _("corrected: {count}")),
+            (counts.gone, _("to retract: {count}") if is_dry_run else _("retracted: {count}")),
+            (counts.changed, _("changed: {count}")),
+            (counts.withheld, _("withheld: {count}")),
+            (counts.hidden, _("hidden: {count}")),
+        )
+        return "; ".join([text, *(words.format(count=count) for count, words in others if count)])

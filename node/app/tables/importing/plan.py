@@ -1,0 +1,322 @@
+"""Decides what becomes of each row of a file, and signs nothing.
+
+| the row   | its record                   | result                                                   |
+|-----------|------------------------------|----------------------------------------------------------|
+| new       |                              | written                                                  |
+| unchanged | stands                       | known; an officer's own correction stays                 |
+| changed   | stands                       | with a source, corrected; otherwise reported             |
+| any       | erased, closed or retracted  | withheld, unless an import retracted it                  |
+| gone      | stands                       | with the whole source, retracted; otherwise it stays     |
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import nullcontext
+from itertools import islice
+from typing import Final, NamedTuple, cast
+
+from keys.errors import FormatError, UsageError
+from node.app.core.interaction import Prompter, can_ask, progress, prompting
+from node.app.core.session import Session
+from node.app.tables.importing.changed_rows import Correction, Lookalikes, changed_names, correction_for, may_adopt
+from node.app.tables.importing.checked_rows import CheckedRow, RowChecker, restore_row
+from node.app.tables.importing.earlier_rows import BLOCKING, STANDING, EarlierRecord, RowFindings, find_earlier
+from node.app.tables.importing.node_notes import NewNote, NodeNotes
+from node.app.tables.importing.options import ImportOptions, RowCounts, RowReason, RowWithRecord
+from node.app.tables.importing.record_facts import RecordReader
+from node.app.tables.importing.refused_rows import RefusedRow
+from node.app.tables.importing.spool import Spool
+from node.app.tables.table_rows import ImportedRow
+from node.client import Node
+from node.client.writing import resubmit
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
+
+_BATCH_ROWS: Final = 2000  # that are compared with the ledger at once
+LISTED_MAX: Final = 1000  # refused, withheld or changed rows that a result lists
+_LOOKALIKES_MAX: Final = 5000  # vanished rows whose records are fetched, at about 1 ms each
+
+
+class RowSource(NamedTuple):
+    """The rows of a file. `sheet` is None if the same rows are not expected in this file again, as on a pipe."""
+
+    rows: Iterable[ImportedRow]
+    row_count: int
+    file_name: str
+    sheet: str | None = None
+
+
+class NewRow(NamedTuple):
+    row: CheckedRow
+    notes_second_id: bool = False
+
+
+class Unattended(Prompter):
+    """Stands in for a person who is to see the preview first. It counts the questions that they would be asked."""
+
+    def __init__(self) -> None:
+        self.question_count = 0
+
+    def choose(self, question: str, options: Sequence[str]) -> int:
+        self.question_count += 1
+        raise UsageError("{question} It may be any of: {options}", question=question, options=" / ".join(options))
+
+
+class ImportPlan:
+    """What an import would write. It reads all rows when it is made.
+
+    With `may_ask`, a person who is present is asked about ambiguous values. Otherwise those rows are refused for now,
+    and `has_questions` is set. `observe` is called with each valid row.
+    """
+
+    def __init__(
+        self,
+        session: Session,
+        source: RowSource,
+        options: ImportOptions,
+        *,
+        may_ask: bool = True,
+        observe: Callable[[CheckedRow], None] | None = None,
+    ) -> None:
+        self._session, self.options, self.file_name = session, options, source.file_name
+        origin = ["file", source.file_name, source.sheet] if source.sheet is not None else []
+        self.notes = NodeNotes(session, options, ["source", options.source] if options.source else origin)
+        self.reader = RecordReader(session, includes_sealed=bool(options.readers))
+        self._checker = RowChecker(session, source.file_name, options)
+        self._new = Spool(lambda plain: NewRow(restore_row(plain[0]), plain[1]))
+        self._not_new: set[int] = set()  # the lines among those that turned out to have a record
+        self.corrections = Spool(lambda plain: Correction(restore_row(plain[0]), *plain[1:]))
+        self.lookalikes: list[Correction] = []  # for changed rows without a key; a person may approve them
+        self.new_notes = Spool(NewNote._make)  # about known rows
+        self.refused_rows = Spool(RefusedRow._make)  # only if they are to be saved
+        self.problems: list[tuple[int, Notice]] = []
+        self.set_aside: list[RowWithRecord] = []
+        self.gone: list[bytes] = []  # standing records whose rows the origin no longer has
+        self.handles: dict[bytes, list[int]] = {}  # of the notes on all rows that it no longer has, by record
+        self.origin_size = 0  # how many rows it had
+        self.repeated = 0  # new rows that say the same as a record from another file
+        self.has_unidentified_rows = False  # so it is not known which rows are gone
+        self._rows = self._known = self._changed = self._withheld = self._hidden = self._refused = 0
+        self._unattended = Unattended() if can_ask() and not may_ask else None
+        self._alike: dict[bytes, list[bytes]] = {}  # the standing records with the content of new rows, by digest
+        with session.node() as node:
+            if not options.dry_run:  # rows that were signed before a crash count as imported
+                resubmit(node, session.key[1].public, session.key[0], "record")
+            for noted in self.notes.origin_rows(node):
+                self.handles.setdefault(noted["record"], []).append(noted["handle"])
+        self.origin_size = len(self.handles)
+        self._read(source, observe)
+        if self.handles:
+            with session.node() as node:
+                self._look_for_vanished_rows(node)
+        self.repeated = sum(1 for new in self.new_rows() if self._alike.get(new.row.digest)) if self._alike else 0
+
+    @property
+    def has_questions(self) -> bool:
+        return self._unattended is not None and self._unattended.question_count > 0
+
+    @property
+    def retracted(self) -> Sequence[bytes]:
+        """The records to retract."""
+        return self.gone if self.options.whole and not self.has_unidentified_rows else ()
+
+    def counts(self) -> RowCounts:
+        return RowCounts(
+            rows=self._rows,
+            new=len(self._new) - len(self._not_new),
+            known=self._known,
+            corrected=len(self.corrections),
+            changed=self._changed + len(self.lookalikes),
+            withheld=self._withheld,
+            hidden=self._hidden,
+            refused=self._refused,
+            gone=len(self.retracted),
+        )
+
+    def new_rows(self) -> Iterator[NewRow]:
+        return (new for new in self._new if new.row.line not in self._not_new)
+
+    def rows_set_aside(self) -> tuple[RowWithRecord, ...]:
+        """Return the first withheld and changed rows."""
+        lookalikes = [RowWithRecord(one.row.line, "", one.record, "changed", one.fields) for one in self.lookalikes]
+        return (*self.set_aside, *lookalikes[:LISTED_MAX])
+
+    def decide_lookalikes(self, *, are_corrections: bool) -> None:
+        """Take the changed rows without a key as corrections of their records, or else as new records."""
+        for correction in self.lookalikes:
+            if are_corrections:
+                self.corrections.append(correction)
+            else:
+                self._not_new.remove(correction.row.line)
+                self.gone.append(correction.record)
+        self.lookalikes = []
+
+    # -- each row ---------------------------------------------------------------------------------
+
+    def _read(self, source: RowSource, observe: Callable[[CheckedRow], None] | None) -> None:
+        rows = iter(source.rows)
+        with progress(_("rows")) as bar:
+            while True:
+                with prompting(self._unattended) if self._unattended else nullcontext():
+                    batch = [
+                        (row, None if row.is_hidden else self._checker.check(row)) for row in islice(rows, _BATCH_ROWS)
+                    ]
+                bar.clear()
+                if not batch:
+                    return
+                self._rows += len(batch)
+                for _row, checked in batch:
+                    if observe is not None and isinstance(checked, CheckedRow):
+                        observe(checked)
+                with self._session.node() as node:
+                    self._place_batch(node, batch)
+                bar.count(self._rows, max(self._rows, source.row_count))
+
+    def _place_batch(self, node: Node, batch: Sequence[tuple[ImportedRow, CheckedRow | Notice | None]]) -> None:
+        """Decide on a batch of rows. Hidden and refused rows are looked up too, since they are not gone."""
+        identities = [
+            (checked.ids, checked.digest) if isinstance(checked, CheckedRow) else (self._checker.identity(row), b"")
+            for row, checked in batch
+        ]
+        all_findings = find_earlier(self._session, node, self.notes, self.reader, identities)
+        for (row, checked), findings in zip(batch, all_findings, strict=True):
+            for earlier in findings.own if self.handles else ():
+                self.handles.pop(earlier.record, None)
+            if checked is None:
+                self._hidden += 1
+            elif isinstance(checked, Notice):
+                if not (row.key or row.record) and any(one.status in STANDING for one in findings.own):
+                    self._known += 1  # these very cells were imported after a question, or after they were fixed
+                    continue
+                self.has_unidentified_rows |= not row.key
+                self._refuse(row, checked)
+            elif not (findings.own or findings.alike or row.unless_known):
+                self._new.append(NewRow(checked, findings.is_second_id_free))
+            elif not self._place_by_record(node, row, checked, findings):
+                self._place_as_new(row, checked, findings)
+
+    def _refuse(self, row: ImportedRow, reason: Notice) -> None:
+        self._refused += 1
+        if len(self.problems) < LISTED_MAX:
+            self.problems.append((row.line, reason))
+        if self.options.refused is not None:
+            self.refused_rows.append(
+                RefusedRow(row.line, list(map(str, row.cells)), row.known_as, reason.with_advice())
+            )
+
+    def _place_as_new(self, row: ImportedRow, checked: CheckedRow, findings: RowFindings) -> None:
+        """Decide on a row that has no standing record of its own."""
+        # Under another key, equal content is another row. But what was erased must not come back under any key.
+        blocking = BLOCKING[:2] if checked.key else BLOCKING
+        blockers = [one for one in findings.own if one.status in BLOCKING]
+        blockers += [one for one in findings.alike if one.status in blocking]
+        if blockers:
+            self._withhold(checked, blockers[0])
+        elif row.unless_known:
+            self._refuse(row, Notice(row.unless_known))
+        else:
+            self._new.append(NewRow(checked, findings.is_second_id_free))
+            if not checked.key and (standing := [one.record for one in findings.alike if one.status in STANDING]):
+                self._alike.setdefault(checked.digest, standing)
+
+    def _withhold(self, row: CheckedRow, earlier: EarlierRecord) -> None:
+        self._withheld += 1
+        if self._withheld <= LISTED_MAX:
+            self.set_aside.append(RowWithRecord(row.line, row.key, earlier.record, cast("RowReason", earlier.status)))
+        if not earlier.is_noted:  # so that it stays withheld if its text is erased later
+            self._note(
+                row, earlier.record, is_sealed=bool(self.options.readers) or earlier.record in self.reader.sealed
+            )
+
+    def _place_by_record(self, node: Node, imported: ImportedRow, row: CheckedRow, findings: RowFindings) -> bool:
+        """Decide on a row by its standing record. Return False if it has none."""
+        earlier = next((one for one in findings.own if one.status in STANDING), None)
+        if earlier is None:
+            return False
+        second_id = findings.is_second_id_free
+        # Without a key, a row is identified by its cells, so it is unchanged unless its record was corrected since.
+        if earlier.is_same or (not row.key and (earlier.is_same is False or not earlier.is_noted)):
+            self._add_known(row, earlier.record, is_noted=earlier.is_noted, second_id=second_id)
+            return True
+        facts = self.reader.facts(node, earlier.record)
+        if facts is None:
+            self._add_changed(row, earlier.record, ())
+            return True
+        if earlier.is_adopted and not may_adopt(row, facts):
+            self._new.append(NewRow(row))
+            return True
+        names = changed_names(row, facts)
+        if not names or (not self.options.source and all(row.fields.get(n) == facts.values.get(n) for n in names)):
+            self._add_known(row, earlier.record, is_noted=False, second_id=second_id)
+        elif self.options.readers and not facts.is_sealed:
+            self._refuse(
+                imported, Notice(_("it has changed, but its record is not sealed, so every agency would read that"))
+            )
+        elif self.options.source:
+            try:
+                self.corrections.append(correction_for(row, facts)._replace(notes_second_id=second_id))
+            except FormatError as error:
+                self._refuse(imported, notice_of(error))
+        else:
+            self._add_changed(row, earlier.record, tuple(names))
+        return True
+
+    def _add_known(self, row: CheckedRow, record: bytes, *, is_noted: bool, second_id: bool = False) -> None:
+        self._known += 1
+        if not is_noted:
+            self._note(row, record, is_sealed=record in self.reader.sealed, second_id=second_id)
+
+    def _add_changed(self, row: CheckedRow, record: bytes, names: tuple[str, ...]) -> None:
+        self._changed += 1
+        if self._changed <= LISTED_MAX:
+            self.set_aside.append(RowWithRecord(row.line, row.key, record, "changed", names))
+
+    def _note(self, row: CheckedRow, record: bytes, *, is_sealed: bool, second_id: bool = False) -> None:
+        for note in notes_for(row, record, is_sealed=is_sealed, second_id=second_id):
+            self.new_notes.append(note)
+
+    # -- rows that the origin no longer has -------------------------------------------------------
+
+    def _look_for_vanished_rows(self, node: Node) -> None:
+        """Find the records whose rows are gone. A row without a key may only have been renumbered or changed."""
+        statuses = self.reader.statuses(node, self.handles)
+        vanished = dict.fromkeys(record for record, status in statuses.items() if status in STANDING)
+        if vanished and len(self._new) and not self.options.source:
+            self._match_new_rows(node, vanished)
+        self.gone = list(vanished)
+
+    def _match_new_rows(self, node: Node, vanished: dict[bytes, None]) -> None:
+        """Remove from `vanished` the records that new rows stand for, unless the file was replaced by another table."""
+        moved: list[tuple[CheckedRow, bytes]] = []
+        candidates = {digest: [one for one in records if one in vanished] for digest, records in self._alike.items()}
+        if self._alike:
+            moved += [(new.row, found.pop()) for new in self._new if (found := candidates.get(new.row.digest))]
+        moved_lines, rest = {row.line for row, _record in moved}, vanished.keys() - {record for _row, record in moved}
+        changed = []
+        if 0 < len(rest) <= _LOOKALIKES_MAX and len(moved) < len(self._new):
+            lookalikes = Lookalikes(filter(None, (self.reader.facts(node, one) for one in vanished if one in rest)))
+            rows = (new.row for new in self._new if new.row.line not in moved_lines and not new.row.key)
+            changed = [(row, facts) for row in rows if (facts := lookalikes.take(row))]
+        if 2 * (len(rest) - len(changed)) > self.origin_size:  # in another table, a likeness is chance
+            changed = []
+        for row, facts in changed:
+            if all(row.fields.get(name) == facts.values.get(name) for name in changed_names(row, facts)):
+                moved.append((row, facts.record))  # an officer has corrected the record already
+            elif facts.is_sealed or not self.options.readers:
+                self.lookalikes.append(correction_for(row, facts))
+                self._not_new.add(row.line)
+                del vanished[facts.record]
+        for row, record in moved:
+            self._add_known(row, record, is_noted=False)
+            self._not_new.add(row.line)
+            del vanished[record]
+
+
+def notes_for(
+    row: CheckedRow, record: bytes, *, is_sealed: bool, second_id: bool, is_pending: bool = False
+) -> list[NewNote]:
+    """Return the notes that say that a row became a record. While a correction `is_pending`, they lack its content."""
+    digest = None if is_pending else row.digest
+    notes = [NewNote(row.ids.import_id, record, digest, is_sealed)]
+    if second_id and row.ids.without_source:
+        notes.append(NewNote(row.ids.without_source, record, digest, is_sealed, in_origin=False))
+    return notes

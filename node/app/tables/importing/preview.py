@@ -1,0 +1,276 @@
+"""Describes what an import would do, for any front end to show before it asks or signs anything."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import Any, Final, Literal
+
+from ledger.search.language.gazetteer import UNKNOWN_REGION, substance_codes
+from node.app.forms.substances import known_substance, own_code
+from node.app.tables.column_maps import FieldSource, Map
+from node.app.tables.importing.checked_rows import CheckedRow
+from node.app.tables.importing.options import RowCounts, RowWithRecord
+from node.app.tables.importing.plan import ImportPlan
+from node.app.tables.propose_map import Guess
+from node.app.tables.rows.row_fields import has_lost_letter
+from node.app.tables.table_rows import Table
+from node.app.tables.workbooks.layout import cell_name
+from node.text.notices import Notice
+from protocol.codec import Value
+
+_SAMPLES_MAX: Final = 3
+_CELLS_LISTED_MAX: Final = 5
+_TEXT_CHARS_MAX: Final = 200
+_OUTLIER_FACTOR_MIN: Final = 50
+_OUTLIER_VALUES_MIN: Final = 5
+
+
+@dataclass(frozen=True, slots=True)
+class Extreme:
+    """The smallest or largest value of a field as it would be signed: a text, an ISO time, or an amount in `unit`."""
+
+    line: int
+    value: str
+    unit: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class FieldPreview:
+    """One field of the map. Its `source` has the columns, or the value for all rows."""
+
+    source: FieldSource
+    certainty: Literal["match", "guess"]
+    smallest: Extreme | None = None
+    largest: Extreme | None = None
+    outlier_factor: int = 0  # if the largest mass is far above all others: how many times the next largest it is
+
+
+@dataclass(frozen=True, slots=True)
+class UnreadColumn:
+    name: str  # "" if it has none
+    position: str  # such as "#5"
+    example: str  # "" if it is empty
+    is_hidden: bool
+
+
+@dataclass(frozen=True, slots=True)
+class DrugSum:
+    """The total of one drug in the new rows. All masses are added up in grams; each other unit has its own sum."""
+
+    substance: str
+    unit: str
+    amount: Decimal
+    count: int  # of items
+    is_listed: bool  # False: the drug has a code of its own
+
+
+@dataclass(frozen=True, slots=True)
+class Cells:
+    """Some cells that need attention: how many there are, and the first few, such as "E2 #REF!"."""
+
+    count: int = 0
+    examples: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class ImportPreview:
+    """What an import would do. Everything about columns and cells is empty for JSON, and for hamkor's own exports."""
+
+    file_name: str
+    type: str
+    counts: RowCounts
+    sums: tuple[DrugSum, ...]  # the largest first
+    samples: tuple[tuple[int, Mapping[str, Value]], ...]  # the line and fields of the first valid rows
+    problems: tuple[tuple[int, Notice], ...]  # the first refused rows
+    set_aside: tuple[RowWithRecord, ...]  # the first withheld and changed rows
+    has_questions: bool  # some rows are refused only until a person says what a value means
+    vanished: int  # records from this file or source whose rows it no longer has
+    repeated: int  # new rows that say the same as a record from another file
+    cannot_retract: bool  # the whole source was given, but a refused row has no key
+    is_node_outdated: bool  # it withholds nothing until it is restarted
+    unknown_regions: int  # new seizures that get no region
+    sheet: str = ""
+    encoding: str = ""  # of a CSV file
+    map: Map | None = None  # give it as `ImportOptions.map` to import the table exactly like this
+    fields: tuple[FieldPreview, ...] = ()
+    guesses: tuple[Guess, ...] = ()
+    unread: tuple[UnreadColumn, ...] = ()
+    hidden_read_columns: tuple[str, ...] = ()  # hidden, and read because the map names them
+    unclear_places: tuple[str, ...] = ()
+    error_cells: Cells = Cells()  # it is frozen, like the next two
+    merged_cells: Cells = Cells()
+    lost_letters: Cells = Cells()  # in other texts than names, whose rows are refused
+
+
+class PreviewBuilder:
+    """Watches the valid rows while a plan is made, and then describes that plan.
+
+    Without `with_values`, it leaves out the smallest and largest values, which take a twentieth of an import's time.
+    """
+
+    def __init__(self, table: Table | None = None, guesses: Sequence[Guess] = (), *, with_values: bool = True) -> None:
+        self._table, self._guesses = table, tuple(guesses)
+        sources = table.map.sources if table else ()
+        constants = {source.field: source.value for source in sources if not source.columns}
+        self._ranges = {
+            source.field: _Range(source.field, constants.get(source.field.rpartition(".")[0] + ".substance", ""))
+            for source in sources
+            if source.columns and with_values
+        }
+        self._samples: list[tuple[int, Mapping[str, Value]]] = []
+        self._lost_count, self._lost_examples = 0, list[str]()
+
+    def observe(self, row: CheckedRow) -> None:
+        if len(self._samples) < _SAMPLES_MAX:
+            self._samples.append((row.line, row.fields))
+        for value_range in self._ranges.values():
+            value_range.see(row.line, row.fields)
+        for value in row.fields.values():
+            if type(value) is str and "?" in value and has_lost_letter(value):
+                self._lost_count += 1
+                self._lost_examples += [f"{row.line}: {value[:30]}"][: _CELLS_LISTED_MAX - len(self._lost_examples)]
+
+    def build(self, plan: ImportPlan) -> ImportPreview:
+        sums, unknown_regions = _sum_new_rows(plan)
+        table = self._table
+        return ImportPreview(
+            file_name=plan.file_name,
+            type=plan.options.type or "",
+            counts=plan.counts(),
+            sums=sums,
+            samples=tuple(self._samples),
+            problems=tuple(plan.problems),
+            set_aside=plan.rows_set_aside(),
+            has_questions=plan.has_questions,
+            vanished=len(plan.gone),
+            repeated=plan.repeated,
+            cannot_retract=plan.options.whole and bool(plan.gone) and plan.has_unidentified_rows,
+            is_node_outdated=not plan.notes.is_supported,
+            unknown_regions=unknown_regions,
+            sheet=table.sheet.sheet if table else "",
+            encoding=table.sheet.encoding if table else "",
+            map=table.map if table else None,
+            fields=tuple(map(self._field, table.map.sources)) if table else (),
+            guesses=self._guesses,
+            unread=tuple(_unread_columns(table)) if table else (),
+            hidden_read_columns=tuple(_hidden_read_columns(table)) if table else (),
+            unclear_places=tuple(table.regions.unclear) if table and table.regions else (),
+            error_cells=_error_cells(table) if table else Cells(),
+            merged_cells=_merged_cells(table) if table else Cells(),
+            lost_letters=Cells(self._lost_count, tuple(self._lost_examples)),
+        )
+
+    def _field(self, source: FieldSource) -> FieldPreview:
+        is_guess = any(guess.field == source.field for guess in self._guesses)
+        value_range = self._ranges.get(source.field) or _Range(source.field, "")
+        smallest, largest = value_range.extremes()
+        return FieldPreview(source, "guess" if is_guess else "match", smallest, largest, value_range.outlier_factor())
+
+
+class _Range:
+    """The smallest and largest value of one field. In a column of one drug's amounts, only that drug counts."""
+
+    def __init__(self, field: str, substance: str) -> None:
+        self._path = re.sub(r"\[\d*\]", "", field).split(".")
+        self._substance = substance and (known_substance(substance) or own_code(substance))
+        self._is_number = self._path[-1] in ("latitude", "longitude", "purity_pct", "net_mass_g", "mass_g")
+        self._texts: list[tuple[Any, Extreme]] = []  # (sort key, value) of the smallest and the largest
+        self._masses: list[tuple[Any, Extreme]] = []  # likewise; they are preferred to counts and volumes
+        self._two_largest_g: list[float] = []
+        self._mass_count = 0
+
+    def see(self, line: int, fields: Mapping[str, Value]) -> None:
+        value = fields.get(self._path[0])
+        for element in value if isinstance(value, list) else (value,):
+            if not isinstance(element, dict):
+                self._see_value(line, element)
+            elif self._path[-1] != "amount":
+                self._see_value(line, element.get(self._path[-1]))
+            elif self._substance in ("", element.get("substance")):
+                self._see_amount(line, element)
+
+    def _see_value(self, line: int, value: Value) -> None:
+        if value is not None:
+            text = str(value)[:_TEXT_CHARS_MAX]
+            _widen(self._texts, float(text) if self._is_number else text.casefold(), line, text)
+
+    def _see_amount(self, line: int, drug: Mapping[str, Value]) -> None:
+        amount, unit = str(drug["amount"]), str(drug["unit"])
+        if "mass_g" not in drug:
+            _widen(self._texts, float(amount), line, amount, unit)
+            return
+        grams = float(str(drug["mass_g"]))
+        _widen(self._masses, grams, line, amount, unit)
+        self._mass_count += 1
+        if self._mass_count <= 2 or grams > self._two_largest_g[0]:
+            self._two_largest_g = sorted([*self._two_largest_g, grams])[-2:]
+
+    def extremes(self) -> tuple[Extreme | None, Extreme | None]:
+        ends = self._masses or self._texts
+        return (ends[0][1], ends[1][1]) if ends else (None, None)
+
+    def outlier_factor(self) -> int:
+        if self._mass_count < _OUTLIER_VALUES_MIN or not self._two_largest_g[0]:
+            return 0
+        factor = int(self._two_largest_g[1] / self._two_largest_g[0])
+        return factor if factor >= _OUTLIER_FACTOR_MIN else 0
+
+
+def _widen(ends: list[tuple[Any, Extreme]], key: float | str, line: int, value: str, unit: str = "") -> None:
+    if not ends:
+        ends += [(key, Extreme(line, value, unit))] * 2
+    elif key < ends[0][0]:
+        ends[0] = key, Extreme(line, value, unit)
+    elif key > ends[1][0]:
+        ends[1] = key, Extreme(line, value, unit)
+
+
+def _sum_new_rows(plan: ImportPlan) -> tuple[tuple[DrugSum, ...], int]:
+    """Return the sums by drug of the new rows, and how many of them have no known region."""
+    totals: dict[tuple[str, str], list[Any]] = {}  # (drug, unit) -> [amount, count]
+    unknown_regions = 0
+    for new in plan.new_rows() if plan.options.type in ("seizure", None) else ():
+        fields: Mapping[str, Any] = new.row.fields  # they fit the schema
+        unknown_regions += fields.get("region") == UNKNOWN_REGION
+        for drug in fields["items"] if new.row.type == "seizure" else ():
+            grams = drug.get("mass_g")
+            total = totals.setdefault((drug["substance"], "g" if grams else drug["unit"]), [0, 0])
+            total[0] += Decimal(grams or drug["amount"])
+            total[1] += 1
+    listed = {*substance_codes(), "other"}
+    sums = [DrugSum(drug, unit, amount, count, drug in listed) for (drug, unit), (amount, count) in totals.items()]
+    return tuple(sorted(sums, key=lambda one: (one.unit != "g", -one.amount))), unknown_regions
+
+
+def _unread_columns(table: Table) -> Iterator[UnreadColumn]:
+    for index in table.unread():
+        name, example = table.names[index].strip(), table.first_values.get(index, "")
+        if name or example:
+            is_hidden = index in table.layout.hidden_columns
+            yield UnreadColumn(name[:_TEXT_CHARS_MAX], f"#{index + 1}", example[:_TEXT_CHARS_MAX], is_hidden)
+
+
+def _hidden_read_columns(table: Table) -> Iterator[str]:
+    for index in sorted(table.read_columns() & table.layout.hidden_columns):
+        yield (table.names[index].strip() if index < len(table.names) else "") or f"#{index + 1}"
+
+
+def _error_cells(table: Table) -> Cells:
+    columns = table.read_columns()
+    cells = [
+        (line, column, text)
+        for line, texts in table.layout.errors.items()
+        for column, text in texts.items()
+        if column in columns and line > table.header and line not in table.hidden_lines
+    ]
+    return Cells(len(cells), tuple(f"{cell_name(*cell[:2])} {cell[2]}" for cell in cells[:_CELLS_LISTED_MAX]))
+
+
+def _merged_cells(table: Table) -> Cells:
+    columns, header_end = table.read_columns(), max([table.header, *(row.line for row in table.sheet.two_headers)])
+    merges = [merge for merge in table.layout.merges if merge.column in columns and merge.first_line > header_end]
+    names = (
+        f"{cell_name(first, column)}:{cell_name(last, column)}" for first, last, column in merges[:_CELLS_LISTED_MAX]
+    )
+    return Cells(len(merges), tuple(names))

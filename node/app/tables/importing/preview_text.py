@@ -1,0 +1,230 @@
+"""Puts the preview of an import into sentences. A person gets labels, and a script the names that a map uses."""
+
+import codecs
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from decimal import Decimal
+from itertools import islice
+from typing import Final
+
+from ledger.search.language.gazetteer import substance_name
+from node.app.core.interaction import can_ask
+from node.app.forms.normalize import AS_WRITTEN
+from node.app.tables.column_maps import SUBSTANCE
+from node.app.tables.importing.options import RowWithRecord
+from node.app.tables.importing.preview import Cells, DrugSum, Extreme, FieldPreview, ImportPreview
+from node.app.tables.propose_map import Guess
+from node.text.field_lines import lines_of
+from node.text.i18n import _, language
+from node.text.labels import amount_text, code_label, is_bookkeeping, label, page_lines, type_label
+from node.text.notices import Notice
+from protocol.codec import Value
+
+_LISTED_MAX: Final = 5  # names in one sentence
+_SUMS_MAX: Final = 20
+_VALUE_CHARS: Final = 18
+_ENCODING_NAMES: Final = {"utf-8": "UTF-8", "utf-8-sig": "UTF-8", "utf-16": "UTF-16", "cp1251": "Windows-1251"}
+
+
+def field_label(name: str) -> str:
+    """Return the translated label of a field that a map names, such as "items[0].amount"."""
+    return _("unit of measure") if name.endswith("].unit") else label(name.rpartition(".")[2])
+
+
+def preview_notices(preview: ImportPreview, *, sample_count: int) -> Iterator[Notice]:
+    """Yield the map with each column's range, the first records, the sums and the counts. Warnings are separate."""
+    samples = [notice for line, fields in preview.samples[:sample_count] for notice in sample_notices(line, fields)]
+    if can_ask():  # on a small screen, it is then the sample that scrolls out of sight
+        yield from samples
+    if preview.map is not None:
+        yield Notice(_("these seem to be records of type {type}:").format(type=type_label(preview.type)))
+        yield from map(Notice, filter(None, (_field_line(field, preview) for field in preview.fields)))
+        if unread := [column.name for column in preview.unread if column.name and (column.example or not can_ask())]:
+            yield Notice(_("left out: {columns}").format(columns=_listed(unread, 30)))
+        if preview.sheet:
+            yield Notice(_("sheet: {name}").format(name=preview.sheet))
+        else:
+            yield Notice(_("encoding: {name}").format(name=_encoding_name(preview.encoding)))
+    if not can_ask():
+        yield from samples
+    if preview.sums:
+        sums = _listed(list(map(_sum_text, preview.sums)), _SUMS_MAX, "; ")
+        yield Notice(_("sum of the new rows: {sums}").format(sums=sums))
+    counts = preview.counts
+    text = _(
+        "new: {new}, known: {known}, changed: {changed}, withheld: {withheld}, hidden: {hidden}, refused: {refused}"
+    )
+    yield Notice(
+        text.format(
+            new=counts.new,
+            known=counts.known,
+            changed=counts.changed + counts.corrected,
+            withheld=counts.withheld,
+            hidden=counts.hidden,
+            refused=counts.refused,
+        )
+    )
+
+
+def _field_line(field: FieldPreview, preview: ImportPreview) -> str:
+    """Return the line that says where a field comes from; "" for one that tells a person nothing."""
+    source = field.source
+    columns, name, value = " + ".join(filter(None, (*source.columns, source.grams))), source.field, source.value
+    if can_ask():
+        has_drug_columns = any(one.source.field == SUBSTANCE and one.source.value for one in preview.fields)
+        if value == "unspecified" or (value and has_drug_columns and name.startswith("items[")):
+            return ""
+        name, value = field_label(name), f"= {_(value)}" if value else ""
+    ends = dict.fromkeys(_extreme_text(source.field, end) for end in (field.smallest, field.largest) if end)
+    parts = [f"{name} {value}".rstrip(), f"[{_('a guess')}]" if field.certainty == "guess" else ""]
+    return f"    {columns or '-'}  ->  " + "  ".join(filter(None, [*parts, f"({' … '.join(ends)})" if ends else ""]))
+
+
+def _extreme_text(field: str, extreme: Extreme) -> str:
+    if extreme.unit:
+        return amount_text(extreme.value, extreme.unit)
+    name = field.rpartition(".")[2]
+    text = substance_name(extreme.value, language()) if name == "substance" else code_label(name, extreme.value)
+    text = " ".join(text.removesuffix(" 00:00").split())
+    return text if len(text) <= _VALUE_CHARS else text[: _VALUE_CHARS - 2] + ".."
+
+
+def _sum_text(total: DrugSum) -> str:
+    amount, unit = (
+        (total.amount / Decimal(1000), "kg")
+        if total.unit == "g" and total.amount >= 1000
+        else (total.amount, total.unit)
+    )
+    return (
+        f"{substance_name(total.substance, language())} {amount_text(f'{amount.normalize():f}', unit)} ({total.count})"
+    )
+
+
+def _encoding_name(encoding: str) -> str:
+    name = codecs.lookup(encoding).name
+    return _ENCODING_NAMES.get(name, name.replace("cp125", "Windows-125"))
+
+
+def sample_notices(line: int, fields: Mapping[str, Value]) -> Iterator[Notice]:
+    """Yield a record as it would be signed."""
+    yield Notice(_("line {line} would be signed as:").format(line=line))
+    if not can_ask():
+        lines = [(name, text) for name, text in lines_of(dict(fields), "") if name not in ("import_id", "import_file")]
+    else:
+        texts = {
+            name: page_lines(name, fields[name]).replace("\n", "; ") for name in fields if not is_bookkeeping(name)
+        }
+        lines = [  # a day that keeps its words has no hour
+            (label(name), text.removesuffix(" 00:00") if name + AS_WRITTEN in fields else text)
+            for name, text in texts.items()
+        ]
+    yield from (Notice(f"    {name}: {text}") for name, text in lines)
+
+
+# -- warnings -----------------------------------------------------------------------------------------
+
+
+def warning_notices(preview: ImportPreview) -> list[Notice]:
+    """Return all that the person must know before anything is signed, besides the guesses."""
+    return [*_sheet_warnings(preview), *_value_warnings(preview), *_history_warnings(preview)]
+
+
+def guess_notice(guess: Guess) -> Notice:
+    """Say why a column is only a guess."""
+    field = field_label(guess.field) if can_ask() else guess.field
+    if guess.reason == "competing":
+        text = _("several columns may be the field {field}: {columns}")
+    elif guess.reason == "other_meaning":
+        text = _("column {columns} looks like the field {field}, but seems to hold something else")
+    else:
+        text = _("column {columns} is read as the field {field}; that is a guess, since its name matches only in part")
+    return Notice(text.format(field=field, columns=_listed([f"«{column}»" for column in guess.columns])))
+
+
+def _sheet_warnings(preview: ImportPreview) -> Iterator[Notice]:
+    if preview.counts.hidden:
+        text = _("rows that are hidden in the sheet, and left out: {count}").format(count=preview.counts.hidden)
+        yield Notice(text, _("to import them, show them, or give a map with [options] hidden = true"))
+    if hidden := [column.name or column.position for column in preview.unread if column.is_hidden and column.example]:
+        yield Notice(_("columns that are hidden in the sheet, and left out: {names}").format(names=_listed(hidden)))
+    if preview.hidden_read_columns:
+        text = _("columns that are hidden in the sheet, but read: {names}")
+        yield Notice(text.format(names=_listed(preview.hidden_read_columns)))
+    cell_warnings = (
+        (preview.error_cells, _("cells that show an error: {cells}. #N/A is read as empty; others refuse their row")),
+        (
+            preview.merged_cells,
+            _("merged cells: {cells}. Their value goes to all their rows, but an amount counts once"),
+        ),
+        (preview.lost_letters, _('texts with "?" in place of a letter, by line: {cells}')),
+    )
+    yield from (Notice(text.format(cells=_cells_text(cells))) for cells, text in cell_warnings if cells.count)
+    is_given = preview.map is not None and preview.map.option("encoding")
+    if preview.encoding and not is_given and not preview.encoding.startswith(("utf", "cp1251")):
+        text = _("the encoding seems to be {name}; check the letters").format(name=_encoding_name(preview.encoding))
+        yield Notice(text, _("for another, give a map with [options] encoding = '...'"))
+
+
+def _value_warnings(preview: ImportPreview) -> Iterator[Notice]:
+    for field in preview.fields:
+        if field.outlier_factor and field.largest:
+            text = _("{amount} in line {line} is {times} times the next largest amount")
+            amount = amount_text(field.largest.value, field.largest.unit)
+            yield Notice(text.format(amount=amount, line=field.largest.line, times=field.outlier_factor))
+    if unlisted := list(dict.fromkeys(total.substance for total in preview.sums if not total.is_listed)):
+        yield Notice(
+            _("drugs that are not on the list, and get codes of their own: {names}").format(names=_listed(unlisted))
+        )
+    if preview.unknown_regions:
+        text = _('seizures that are written with "region unknown": {count}').format(count=preview.unknown_regions)
+        places = _listed([place[:40] for place in preview.unclear_places])
+        yield Notice(f"{text} ({places})" if places else text)
+
+
+def _history_warnings(preview: ImportPreview) -> Iterator[Notice]:
+    counts = preview.counts
+    if counts.gone:
+        yield Notice(
+            _("records to retract, because the source no longer has their rows: {count}").format(count=counts.gone)
+        )
+    elif preview.cannot_retract:
+        yield Notice(_("nothing is retracted, because a refused row has no key: it may be one of those that seem gone"))
+    elif preview.vanished and counts.new and not (preview.map and preview.map.option("key")):
+        text = _("earlier rows that are no longer in {file}: {count}. If they were only changed, they now count twice")
+        yield Notice(text.format(file=preview.file_name, count=preview.vanished))
+    if preview.repeated:
+        text = _("new rows that say the same as a record that was imported before: {count}. They may count twice")
+        yield Notice(text.format(count=preview.repeated))
+    if preview.is_node_outdated:
+        text = _("the running node is older than this program, so rows of erased records are not withheld")
+        yield Notice(text, _("restart the node"))
+
+
+def problem_notice(line: int, reason: Notice) -> Notice:
+    return replace(reason, text=_("line {line}: {reason}").format(line=line, reason=reason.text))
+
+
+def set_aside_notice(row: RowWithRecord) -> Notice:
+    """Say why a row was withheld, or that it has changed."""
+    text = {
+        "erased": _("withheld, because its record {id} was erased"),
+        "closed": _("withheld, because its record {id} is closed and is to be erased"),
+        "retracted": _("withheld, because its record {id} was retracted"),
+        "changed": _("it has changed since it became record {id}, and is left out"),
+    }[row.why].format(id=row.record.hex()[:10])
+    names = [label(name) if can_ask() else name for name in row.fields]
+    return problem_notice(
+        row.line, Notice((f"{row.key[:60]}: " if row.key else "") + text + (f" ({', '.join(names)})" if names else ""))
+    )
+
+
+def _cells_text(cells: Cells) -> str:
+    more = cells.count - len(cells.examples)
+    return ", ".join(cells.examples) + (" " + _("and {count} more").format(count=more) if more else "")
+
+
+def _listed(names: Sequence[str], count_max: int = _LISTED_MAX, separator: str = ", ") -> str:
+    more = len(names) - count_max
+    return separator.join(islice(names, count_max)) + (
+        " " + _("and {count} more").format(count=more) if more > 0 else ""
+    )

@@ -1,0 +1,125 @@
+"""Asks what has become of imported records. Sealed ones are decrypted in this process, with the officer's key."""
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+from ledger.records.imported import row_content
+from node.api.calls.imports import ImportedRecordRow, ImportedRecordsRequest, ImportedRequest, RecordStatus
+from node.api.calls.records import HistoryRequest, HistoryRow, RecordRequest
+from node.api.request import Answer, NodeRequest, send
+from node.app.core.session import Session
+from node.app.reading.purpose import send_signed, to_write
+from node.client import Node
+from protocol.codec import Value
+from protocol.schema import type_schema
+
+if TYPE_CHECKING:
+    from node.client.sealed_access import DecryptedView
+
+_PER_REQUEST: Final = 2000
+
+
+@dataclass(frozen=True, slots=True)
+class RecordFacts:
+    """What is needed to compare a row with its record, and to correct that."""
+
+    record: bytes
+    imported: Mapping[str, Value]  # its content as imports have set it, without the changes that officers made
+    values: Mapping[str, Value]  # all its fields as they are now
+    live: Mapping[str, Sequence[str]]  # for each slot, the operations that a correction must name
+    is_sealed: bool
+
+
+class RecordReader:
+    """Reads records for one import. With `includes_sealed`, import ids are also looked for in sealed records."""
+
+    def __init__(self, session: Session, *, includes_sealed: bool) -> None:
+        self._session, self._includes_sealed = session, includes_sealed
+        self._decrypted: list[DecryptedView | None] = []  # empty until it is needed
+        self.sealed: set[bytes] = set()  # the records so far that turned out to be sealed
+
+    def statuses(self, node: Node, records: Collection[bytes]) -> dict[bytes, RecordStatus]:
+        """Return the status of those records that are here. It is "sealed" only if the officer cannot open one."""
+        statuses = {row["record"]: row["status"] for row in self._ask(node, list(records), (), is_sealed=False)}
+        sealed = [record for record, status in statuses.items() if status == "sealed"]
+        self.sealed.update(sealed)
+        return statuses | {row["record"]: row["status"] for row in self._ask(node, sealed, (), is_sealed=True)}
+
+    def with_import_ids(self, node: Node, ids: Sequence[str]) -> list[ImportedRecordRow]:
+        """Return the agency's records that have these import ids, including retracted ones."""
+        sealed_rows = self._ask(node, (), ids, is_sealed=True) if self._includes_sealed else []
+        self.sealed.update(row["record"] for row in sealed_rows)
+        return [*self._ask(node, (), ids, is_sealed=False), *sealed_rows]
+
+    def sealed_from_file(self, node: Node, request: ImportedRequest) -> list[bytes]:
+        """Return the sealed records that came from the file in `request`, as far as the officer can read them."""
+        if self.decrypted(node) is None:
+            return []
+        answer = self._send(node, request, is_sealed=True)
+        records = list(map(bytes.fromhex, answer))
+        self.sealed.update(records)
+        return records
+
+    def facts(self, node: Node, record: bytes) -> RecordFacts | None:
+        """Return the facts about a record that stands; None if it is sealed for others."""
+        is_sealed = record in self.sealed
+        if is_sealed and self.decrypted(node) is None:
+            return None
+        state = self._send(node, RecordRequest(prefix=record.hex()), is_sealed=is_sealed)
+        if state is None or "record" not in state:
+            return None
+        imported = state["values"]
+        if any(state["live"].values()):  # steps have changed it
+            history = self._send(node, HistoryRequest(prefix=record.hex()), is_sealed=is_sealed)
+            if history is None or "history" not in history:
+                return None
+            imported = _as_imported(state["type"], history["history"])
+        return RecordFacts(record, row_content(imported), state["values"], state["live"], is_sealed)
+
+    def decrypted(self, node: Node) -> "DecryptedView | None":
+        """Return the sealed entries as the officer's key decrypts them; None if there are none, or it stays locked."""
+        if not self._decrypted:
+            from node.app.reading.sealed import decrypt_with_own_key  # imported late: few imports seal
+            from node.client.sealed_access import fetch
+
+            self._decrypted.append(decrypt_with_own_key(self._session, fetch(self._session.home, node)))
+        return self._decrypted[0]
+
+    def _ask(
+        self, node: Node, records: Sequence[bytes], ids: Sequence[str], *, is_sealed: bool
+    ) -> list[ImportedRecordRow]:
+        rows: list[ImportedRecordRow] = []
+        if not (records or ids) or (is_sealed and self.decrypted(node) is None):
+            return rows
+        for start in range(0, max(len(records), len(ids)), _PER_REQUEST):
+            part = slice(start, start + _PER_REQUEST)
+            request = ImportedRecordsRequest(records=records[part], ids=ids[part], agency=self._session.key[1].agency)
+            if is_sealed:
+                answer = self._send(node, request, is_sealed=True)
+            else:
+                answer = send(node, request.with_purpose(to_write(self._session)))
+            rows += answer
+        return rows
+
+    def _send(self, node: Node, request: NodeRequest[Answer], *, is_sealed: bool) -> Answer:
+        request = request.with_purpose(to_write(self._session))
+        if not is_sealed:
+            return send_signed(self._session, node, request)
+        decrypted = self.decrypted(node)
+        assert decrypted is not None
+        return request.answer_from(decrypted.desk.look_up(request.as_map()))
+
+
+def _as_imported(type_name: str, history: Sequence[HistoryRow]) -> dict[str, Value]:
+    """Return the fields that a record's creation and the corrections by imports have set.
+
+    A correction by an import is known by the import id that it sets.
+    """
+    known_names = type_schema(type_name)["properties"]
+    fields: dict[str, Value] = {}
+    for step in history:
+        changes = {change["field"]: change.get("value") for change in step["changes"]}
+        if step["step"] in ("created", "amend") and not step["state"] and "import_id" in changes:
+            fields |= {name: value for name, value in changes.items() if name in known_names}
+    return {name: value for name, value in fields.items() if value is not None}

@@ -1,0 +1,69 @@
+"""Saves the refused rows of an import, so that they can be fixed and imported again."""
+
+import csv
+import json
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+from typing import NamedTuple, TextIO
+
+from keys.errors import LocalError
+from keys.files import written_file
+from node.app.core.files import check_target
+from node.app.tables.cells import guard_cell, open_workbook_writer, unguard_cell
+from node.app.tables.table_rows import FROM, WHY
+from node.app.tables.write_workbook import text_into
+
+
+class RefusedRow(NamedTuple):
+    line: int
+    cells: list[str]
+    known_as: str
+    reason: str
+
+
+def save_refused_rows(path: Path, header: Sequence[str], rows: Iterable[RefusedRow]) -> None:
+    """Write rows with the reasons why they were refused. Raises LocalError or UsageError."""
+    with _open_refused_rows(path, header) as write_refused:
+        for row in rows:
+            write_refused(row)
+
+
+@contextmanager
+def _open_refused_rows(path: Path, header: Sequence[str]) -> Iterator[Callable[[RefusedRow], None]]:
+    """Yield a function that writes a refused row to `path`.
+
+    An .xlsx or .csv file is a table that can be fixed and imported again. Any other file gets JSON lines.
+    """
+    check_target(path)
+    try:
+        with written_file(path, mode=0o666) as file:
+            if path.suffix.lower() == ".xlsx":
+                with open_workbook_writer(file, path.resolve().parent) as append:
+                    yield _table_writer(append, header)
+            elif path.suffix.lower() == ".csv":
+                with text_into(file, "utf-8-sig") as out:
+                    writer = csv.writer(out, delimiter=";")
+                    yield _table_writer(lambda cells: writer.writerow(map(guard_cell, cells)), header)
+            else:
+                with text_into(file) as out:
+                    yield partial(_write_json_line, out)
+    except OSError as error:
+        raise LocalError("{refused}: {strerror}", refused=path, strerror=error) from None
+
+
+def _write_json_line(out: TextIO, row: RefusedRow) -> None:
+    out.write(json.dumps({"line": row.line, "reason": row.reason}, ensure_ascii=False) + "\n")
+
+
+def _table_writer(append: Callable[[Sequence[str]], object], header: Sequence[str]) -> Callable[[RefusedRow], None]:
+    """Write a header, and return a function that writes a refused row: the reason, its cells, and its identity."""
+    original_columns = [index for index, name in enumerate(header) if name not in (WHY, FROM)]
+    append([WHY, *(unguard_cell(header[index]) for index in original_columns), FROM])
+
+    def write_refused(row: RefusedRow) -> None:
+        cells = [row.cells[index] if index < len(row.cells) else "" for index in original_columns]
+        append([unguard_cell(cell) for cell in [row.reason, *cells, *row.cells[len(header) :], row.known_as]])
+
+    return write_refused

@@ -1,0 +1,214 @@
+"""Reads the fields of a record from the cells of one row, as a column map says."""
+
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from decimal import Decimal
+from functools import cache
+from typing import Final
+
+from keys.errors import UsageError
+from ledger.records.field_values import decimal
+from ledger.search.language.folding import fold
+from node.app.forms.fields import put_field
+from node.app.forms.normalize import AS_WRITTEN
+from node.app.tables.column_formats import Column, cleaned, is_empty, is_total_label
+from node.app.tables.column_maps import FieldSource, Map, schema_of
+from node.app.tables.workbooks.layout import cell_name
+from protocol.codec import Value
+from protocol.schema import Schema, resolve, type_schema
+
+_DATE_CHARS: Final = 10  # of a date without a time
+_NUMBERS: Final = ("amount", "decimal")
+_COORDINATES: Final = ("latitude", "longitude")
+_NAME_FIELDS: Final = ("suspects", "names", "aliases", "persons", "owner", "officer")
+_LOST_LETTER: Final = re.compile(r"\?[^\W\d_]|\ufffd")  # what a program writes for a letter that its encoding lacks
+_ERROR_CELL: Final = re.compile(  # as spreadsheets show it in English and Russian. #N/A counts as an empty cell
+    r"#(?:(?:REF|DIV/0|VALUE|NUM|NULL|SPILL|CALC|ССЫЛКА|ДЕЛ/0|ЗНАЧ|ЧИСЛО|ПУСТО)!|(?:NAME|ИМЯ)\?|#{2,})"
+)
+_NO_COUNTRY: Final = frozenset(map(fold, ("other", "другое", "другая", "прочие", "boshqa")))
+_CLOCK: Final = re.compile(r"(\d{1,2})[:.-](\d\d)(:\d\d)?")
+_MIDNIGHT: Final = re.compile(r" 0?0:00(?::00)?$")
+_LONG_FRACTION: Final = re.compile(r"-?\d{1,3}\.\d{10,30}", re.ASCII)
+
+
+@dataclass(slots=True)
+class FieldPlan:
+    """How to read one field: the indexes of its columns, and their format."""
+
+    source: FieldSource
+    indexes: tuple[int, ...]
+    column: Column | None = None  # the format of the first column
+    is_list: bool = False  # the field is a list of texts
+    has_codes: bool = False  # those texts contain no commas, so a comma separates them
+    original_field: str = ""  # the field that keeps the cell's original text
+    kind: str = ""  # "substance", "country", "name" or "coordinate", which have rules of their own
+    grams: "FieldPlan | None" = None  # the column with the grams of a weight in kilograms
+    is_copied: bool = False  # it is the text of one column, which the map does not change
+    item_key: str = ""  # for a part of the first seized item, such as "amount"; it is set in a faster way
+
+
+def cell_at(cells: Sequence[str], index: int) -> str:
+    """Return the cleaned text of a cell; "" if the row ends before it."""
+    return cleaned(cells[index]) if index < len(cells) else ""
+
+
+def is_clock_time(text: str) -> bool:
+    """Return whether a cell is a time of day without a date."""
+    return _CLOCK.fullmatch(text) is not None
+
+
+def has_lost_letter(text: str) -> bool:
+    """Return whether a text has "?" in place of a letter."""
+    return ("?" in text or "\ufffd" in text) and _LOST_LETTER.search(text) is not None
+
+
+def plan_field(source: FieldSource, type_name: str, column_map: Map, index_of: Callable[[str], int]) -> FieldPlan:
+    """Work out how to read a field, from its source in the map and its schema. `index_of` finds a column by name."""
+    indexes = tuple(map(index_of, source.columns))
+    schema: Schema = schema_of(type_name, source.field) or {}
+    resolved = resolve(schema)
+    items: Schema = resolved.get("items", {}) if resolved.get("type") == "array" else {}
+    reference = str(schema.get("$ref", "")).rpartition("/")[2]
+    is_date = resolved.get("format") == "date-time" or reference == "date"
+    head, bracket, rest = source.field.partition("[")
+    plan = FieldPlan(source, indexes)
+    if resolved.get("words") == "substance" or reference == "country":
+        plan.kind = "country" if reference == "country" else "substance"
+    elif head in _NAME_FIELDS or source.field.endswith(_COORDINATES):
+        plan.kind = "name" if head in _NAME_FIELDS else "coordinate"
+    is_number = len(indexes) == 1 and (reference in _NUMBERS or plan.kind == "coordinate")
+    if indexes and not source.values and (is_date or is_number):
+        map_format = column_map.option("dates" if is_date else "decimal")
+        plan.column = Column(source.columns[0], "date" if is_date else "number", map_format)
+    plan.is_list = bool(items) and resolve(items).get("type") == "string"
+    plan.has_codes = str(items.get("$ref", "")).rpartition("/")[2] not in ("", "text")
+    is_converted = bool(indexes) if is_date else len(indexes) == 1 and bool(source.values)
+    if is_converted and head + AS_WRITTEN in type_schema(type_name)["properties"]:
+        plan.original_field = head + AS_WRITTEN + bracket + rest
+    if source.grams:
+        plan.grams = plan_field(FieldSource(source.field, (source.grams,)), type_name, column_map, index_of)
+    if (head, rest[:3]) == ("items", "0].") and rest[3:].isidentifier():
+        plan.item_key = rest[3:]
+    plan.is_copied = len(indexes) == 1 and not source.values and not source.default
+    return plan
+
+
+def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> dict[str, Value]:
+    """Return the fields in a row. Raises UsageError if a cell cannot be read."""
+    fields: dict[str, Value] = {}
+    first_item: dict[str, Value] = {}
+    for plan in plans:
+        if not plan.indexes:
+            value = _split(plan, plan.source.value)
+        elif plan.grams is not None:
+            value = _combine_weight(_field_value(plan, cells, line), _field_value(plan.grams, cells, line))
+        else:
+            value = _field_value(plan, cells, line)
+        if not value:
+            continue
+        if plan.item_key and (first_item or "items" not in fields):
+            if not first_item:
+                fields["items"] = [first_item]
+            first_item[plan.item_key] = value
+        else:
+            put_field(fields, plan.source.field, value)
+        if plan.original_field and (original := _original_text(plan, cells, value)):
+            put_field(fields, plan.original_field, original)
+    return fields
+
+
+def _original_text(plan: FieldPlan, cells: Sequence[str], value: Value) -> str:
+    """Return the cell's original text if a code or a date replaced it; otherwise ""."""
+    original = cell_at(cells, plan.indexes[0])
+    if original == value or len(plan.indexes) > 2:
+        return ""
+    if plan.column is not None:
+        return original if len(str(value)) <= _DATE_CHARS or plan.column.is_span(original) else ""
+    return original if original in plan.source.values else ""
+
+
+def _field_value(plan: FieldPlan, cells: Sequence[str], line: int) -> Value:
+    """Return a row's value for a field; "" if it has none."""
+    if plan.is_copied:
+        text = _cell_value(plan, cells, plan.indexes[0], line)
+        has_value = bool(text)
+    else:
+        texts = [_cell_value(plan, cells, index, line) for index in plan.indexes]
+        if plan.column is not None and len(texts) > 1 and any(texts):
+            return _joined_date(plan.column, plan.source, texts)
+        text, has_value = plan.source.of(texts), any(texts)
+    if plan.column is not None and has_value:
+        text = plan.column.read(text)
+        return f"{round(Decimal(text), 9):f}" if plan.kind and _LONG_FRACTION.fullmatch(text) else text
+    return _split(plan, text) if plan.is_list else str(text)
+
+
+def _split(plan: FieldPlan, text: str) -> Value:
+    """Return the elements in the text of a list field, or the text of any other field."""
+    if not plan.is_list:
+        return text
+    parts = _splitter(plan.source.split or (",;" if plan.has_codes else ";")).split(text)
+    return [part for part in map(str.strip, parts) if not is_empty(part)]
+
+
+def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) -> str:
+    """Return a cell's text; "" for a placeholder. Raises UsageError if it does not show what its author meant."""
+    text = cleaned(cells[index]) if index < len(cells) else ""
+    if not text or text in plan.source.values:
+        return text
+    if text[0] == "#" and _ERROR_CELL.fullmatch(text):
+        raise UsageError("cell {cell} shows the error {text}", cell=cell_name(line, index), text=text[:20])
+    if plan.kind == "substance":  # for a drug, "unknown" is a real value
+        if is_total_label(text):
+            raise UsageError("it is a total of other rows")
+        if text in ("-", "—", "–", "?", "#N/A", "#Н/Д"):
+            return ""
+    elif is_empty(text) or (plan.kind == "country" and fold(text) in _NO_COUNTRY):
+        return ""
+    if plan.kind == "name" and plan.is_copied and not any(map(str.isalnum, text)):
+        return ""  # a rule or a row of dots
+    if plan.kind and has_lost_letter(text):
+        raise UsageError(
+            'cell {cell} has "?" in place of a letter: {text}; save the original table as xlsx or as UTF-8',
+            cell=cell_name(line, index),
+            text=text[:60],
+        )
+    return text
+
+
+def _joined_date(column: Column, source: FieldSource, texts: Sequence[str]) -> str:
+    """Return the date in several columns: a day and its time; or a day, a month, a year and perhaps a time."""
+    *day_parts, clock = texts if len(texts) in (2, 4) else [*texts, ""]
+    match = _CLOCK.fullmatch(clock)
+    if len(day_parts) == 3 and source.joined == "." and all(day_parts):
+        day = ("." if day_parts[1].isdecimal() else " ").join(day_parts)
+    elif len(day_parts) == 1 and day_parts[0] and (match or not clock):
+        day = column.read(day_parts[0])
+    else:
+        return source.of(texts)
+    clock = f"{match[1]}:{match[2]}{match[3] or ''}" if match else clock
+    return f"{_MIDNIGHT.sub('', day)} {clock}" if clock else day
+
+
+@cache
+def _splitter(separators: str) -> re.Pattern[str]:
+    return re.compile(f"[{re.escape(separators)}\n]")
+
+
+def _combine_weight(kilograms: Value, grams: Value) -> str:
+    """Return a weight in kilograms from two columns. Raises UsageError if they do not form one weight.
+
+    They may hold its two parts (2 and 350), only one of them, or the same weight twice (2.35 and 2350).
+    """
+    if not grams:
+        return str(kilograms)
+    kg, g = decimal(kilograms or 0), decimal(grams)
+    if kg is not None and g is not None and min(kg, g) >= 0:
+        if g in (0, kg * 1000):
+            return f"{kg:f}"
+        if not kg or (kg == int(kg) and g < 1000):
+            return f"{kg + g.scaleb(-3):f}"
+    raise UsageError(
+        "{kilograms} kg and {grams} g are not one weight; write it in one column", kilograms=kilograms or 0, grams=grams
+    )

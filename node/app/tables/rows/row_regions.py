@@ -1,0 +1,59 @@
+"""Settles the region of a seizure from all that its row says: the region's cell, the place, and the country."""
+
+import re
+from functools import lru_cache
+from typing import Final
+
+from keys.errors import UsageError
+from ledger.search.language.gazetteer import UNKNOWN_REGION
+from node.app.forms.countries import country_written
+from node.app.forms.normalize import AS_WRITTEN
+from node.app.forms.regions import find_regions, is_abroad
+from node.app.tables.column_maps import Map
+from protocol.codec import Value
+
+_CACHED_MAX: Final = 4096
+_PLACE_CHARS_MAX: Final = 2000  # the schema refuses a longer one
+UNCLEAR_PLACES_MAX: Final = 1000  # that are kept for the preview
+_REGION_CODE: Final = re.compile(r"[A-Za-z]{2}-[A-Za-z0-9]{1,3}")
+
+
+class RegionFinder:
+    """Fills in the regions of one table. `unclear` has the regions that each unsettled place may be in, if any."""
+
+    def __init__(self, column_map: Map) -> None:
+        self.unclear: dict[str, list[str]] = {}
+        self._answers: dict[str, str] = column_map.options.get("places", {})
+        self._allows_unknown = bool(column_map.options.get("unknown_regions"))
+        self._regions_of = lru_cache(_CACHED_MAX)(find_regions)
+        self._country_of = lru_cache(_CACHED_MAX)(country_written)
+
+    def fill(self, fields: dict[str, Value], country: str) -> None:
+        """Set the region unless its own cell settles it, or it is left to be refused. Raises UsageError."""
+        written, place = str(fields.get("region", ""))[:_PLACE_CHARS_MAX], str(fields.get("place", ""))
+        if country and self._country_of(country) not in (None, "UZ") and not _REGION_CODE.fullmatch(written):
+            raise UsageError("it was seized in {country}; give its region as a code such as TJ-DU", country=country)
+        codes = self._regions_of(written) if written else []
+        if len(codes) == 1 and codes[0] != UNKNOWN_REGION:
+            return
+        region = self._settle(written, [code for code in codes if code != UNKNOWN_REGION], place[:_PLACE_CHARS_MAX])
+        fields["region"] = region or written or place
+        if region and written:
+            fields.setdefault("region" + AS_WRITTEN, written)
+
+    def _settle(self, written: str, codes: list[str], place: str) -> str:
+        """Return the region, or "" if the row must be refused. `codes` are those that the region's cell may mean."""
+        place_codes = self._regions_of(place) if place else []
+        candidates = [code for code in place_codes if code in codes] if codes else place_codes
+        if len(candidates) == 1:
+            return candidates[0]
+        text = written if codes or not place else place
+        if not text or self._regions_of(text) == [UNKNOWN_REGION]:
+            return UNKNOWN_REGION
+        if text in self._answers:
+            return self._answers[text]
+        if not codes and (is_abroad(written) or is_abroad(place)):
+            return ""
+        if len(self.unclear) < UNCLEAR_PLACES_MAX:
+            self.unclear[text] = candidates or codes
+        return UNKNOWN_REGION if self._allows_unknown or not written else ""

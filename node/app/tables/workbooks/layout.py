@@ -1,0 +1,147 @@
+"""What the author of a sheet sees besides its values. Lines count from 1 and columns from 0, as in all tables."""
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from functools import lru_cache
+from typing import IO, Final, NamedTuple
+from xml.parsers import expat
+
+from keys.translatable import translatable
+from node.app.tables.limits import CELL_CHARS_MAX, CELLS_PER_VALUE_MAX, COLUMNS_MAX, LINES_MAX, SPARE_CELLS_MAX
+
+BLOCK_BYTES: Final = 1 << 20
+CELL_BYTES_MAX: Final = 10 * CELL_CHARS_MAX  # of XML, in which a character may be written as "&#1234567;"
+ERROR_TEXTS: Final = {  # by their code in xls and xlsb
+    0x00: "#NULL!", 0x07: "#DIV/0!", 0x0F: "#VALUE!", 0x17: "#REF!", 0x1D: "#NAME?", 0x24: "#NUM!", 0x2A: "#N/A",
+}  # fmt: skip
+UNKNOWN_ERROR: Final = "#VALUE!"
+
+
+class BeyondLimitError(Exception):
+    """A sheet exceeds a limit. The argument is a translatable message that names the cell."""
+
+
+class Merge(NamedTuple):
+    """Cells that are merged over several lines. The value is in the first line, in `column`."""
+
+    first_line: int
+    last_line: int
+    column: int
+
+
+@dataclass(slots=True)
+class SheetLayout:
+    """The layout of one sheet. A scanner fills it in by the methods below."""
+
+    name: str = ""
+    height: int = 0  # the last line with a value
+    width: int = 0
+    value_count: int = 0
+    filled_lines: int = 0
+    hidden_lines: set[int] = field(default_factory=set)
+    hidden_columns: set[int] = field(default_factory=set)
+    errors: dict[int, dict[int, str]] = field(default_factory=dict)  # line -> column -> a text such as "#REF!"
+    merges: list[Merge] = field(default_factory=list)
+    problem: str = ""  # why the sheet must not be loaded
+    _farthest: tuple[int, int, int] = (
+        0,
+        1,
+        0,
+    )  # the cell that enlarged the rectangle most: (by how much, line, column)
+
+    def add_value(self, line: int, column: int) -> None:
+        """Note a cell that has a value. Raises BeyondLimitError."""
+        self.value_count += 1
+        if line <= self.height and column < self.width:
+            return
+        if line > LINES_MAX or column >= COLUMNS_MAX:
+            raise BeyondLimitError(
+                translatable(
+                    "cell {cell} has a value, but a table may have at most {rows} rows and {columns} columns",
+                    cell=cell_name(line, column),
+                    rows=LINES_MAX,
+                    columns=COLUMNS_MAX,
+                )
+            )
+        self.filled_lines += line > self.height
+        area = self.height * self.width
+        self.height, self.width = max(self.height, line), max(self.width, column + 1)
+        self._farthest = max(self._farthest, (self.height * self.width - area, line, column))
+
+    def add_error(self, line: int, column: int, text: str) -> None:
+        self.errors.setdefault(line, {})[column] = text
+
+    def add_merge(self, first_line: int, last_line: int, column: int) -> None:
+        """Note merged cells. Those within one line, such as a title, hide no value."""
+        if last_line > first_line:
+            self.merges.append(Merge(first_line, last_line, column))
+
+    def hide_columns(self, first: int, last: int) -> None:
+        self.hidden_columns.update(range(first, min(last + 1, COLUMNS_MAX)))
+
+    @contextmanager
+    def scanning(self) -> Iterator[None]:
+        """Check the extent when the block ends. If a limit is exceeded, the block ends there and `problem` is set."""
+        try:
+            yield
+        except BeyondLimitError as error:
+            self.problem = error.args[0]
+        else:
+            self.check_extent()
+
+    def check_extent(self) -> None:
+        """Set `problem` if the rectangle that contains all values is nearly empty, and so large that this matters."""
+        if self.height * self.width > SPARE_CELLS_MAX + CELLS_PER_VALUE_MAX * self.value_count:
+            self.problem = translatable(
+                "cell {cell} has a value far away from the table; delete it, and save the file again",
+                cell=cell_name(*self._farthest[1:]),
+            )
+
+
+def cell_name(line: int, column: int) -> str:
+    """Return the name that a spreadsheet shows for a cell.
+
+    >>> cell_name(2, 4), cell_name(1048576, 51)
+    ('E2', 'AZ1048576')
+    """
+    letters, rest = "", column + 1
+    while rest > 0:
+        rest, letter = divmod(rest - 1, 26)
+        letters = chr(ord("A") + letter) + letters
+    return f"{letters}{line}"
+
+
+@lru_cache(COLUMNS_MAX)
+def column_index(letters: str) -> int:
+    """Return the index of a column such as "AZ". Raises ValueError."""
+    if not (letters.isascii() and letters.isalpha() and len(letters) <= 7):
+        raise ValueError(letters[:20])
+    index = 0
+    for letter in letters.upper():
+        index = index * 26 + ord(letter) - ord("A") + 1
+    return index - 1
+
+
+def parse_xml(file: IO[bytes], parser: expat.XMLParserType, position: Callable[[], tuple[int, int]]) -> None:
+    """Feed a sheet's XML to a parser. Raises BeyondLimitError if it stays too long in one cell, at `position()`."""
+
+    def refuse_doctype(*_declaration: object) -> None:
+        raise ValueError("DOCTYPE")  # its entities could expand without limit
+
+    parser.StartDoctypeDeclHandler = refuse_doctype
+    parser.buffer_text = True
+    last_position, bytes_there = position(), 0
+    while block := file.read(BLOCK_BYTES):
+        parser.Parse(block)
+        bytes_there = bytes_there + len(block) if position() == last_position else 0
+        last_position = position()
+        if bytes_there > CELL_BYTES_MAX:
+            raise BeyondLimitError(long_cell_message(*last_position))
+    parser.Parse(b"", True)  # noqa: FBT003  # it takes no name
+
+
+def long_cell_message(line: int, column: int) -> str:
+    return translatable(
+        "cell {cell} has more than {count} characters", cell=cell_name(line, column), count=CELL_CHARS_MAX
+    )

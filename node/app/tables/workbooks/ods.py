@@ -1,0 +1,86 @@
+"""Scans the sheets of an ods workbook (OpenDocument 1.3, part 3, section 9.1)."""
+
+from xml.parsers import expat
+from zipfile import ZipFile
+
+from node.app.tables.limits import LINES_MAX
+from node.app.tables.workbooks.layout import UNKNOWN_ERROR, BeyondLimitError, SheetLayout, parse_xml
+
+
+def scan_ods(archive: ZipFile) -> list[SheetLayout]:
+    """Return the layout of each sheet. The scan ends at the first sheet that exceeds a limit."""
+    scanner = _Scanner()
+    try:
+        with archive.open("content.xml") as file:
+            parse_xml(file, scanner.parser, scanner.position)
+    except BeyondLimitError as error:
+        scanner.layout.problem = error.args[0]
+        return [scanner.layout]
+    for layout in scanner.layouts:
+        layout.check_extent()
+    return scanner.layouts
+
+
+class _Scanner:
+    """Follows the elements of all sheets. Equal rows, columns and cells are written once, with their number."""
+
+    def __init__(self) -> None:
+        self.layouts: list[SheetLayout] = []
+        self.layout = SheetLayout()
+        self.parser = expat.ParserCreate()
+        self.parser.StartElementHandler = self._start
+        self._lines = range(1, 1)  # of the current row
+        self._columns = range(0)  # of the current cell
+        self._declared_columns = 0
+        self._is_row_hidden = False
+        self._preamble_elements = 0
+
+    def position(self) -> tuple[int, int]:
+        return (self._lines.start, self._columns.start) if self.layouts else (self._preamble_elements, 0)
+
+    def _start(self, tag: str, attributes: dict[str, str]) -> None:
+        if tag in ("table:table-cell", "table:covered-table-cell"):
+            self._start_cell(attributes)
+        elif tag == "table:table-row":
+            self._lines = _after(self._lines.stop, attributes.get("table:number-rows-repeated"))
+            self._columns = range(0)
+            self._is_row_hidden = _is_hidden(attributes)
+        elif tag == "table:table-column":
+            columns = _after(self._declared_columns, attributes.get("table:number-columns-repeated"))
+            self._declared_columns = columns.stop
+            if _is_hidden(attributes):
+                self.layout.hide_columns(columns.start, columns.stop - 1)
+        elif tag == "table:table":
+            self.layout = SheetLayout(attributes.get("table:name", ""))
+            self.layouts.append(self.layout)
+            self._lines, self._declared_columns = range(1, 1), 0
+        elif not self.layouts:
+            self._preamble_elements += 1
+
+    def _start_cell(self, attributes: dict[str, str]) -> None:
+        self.parser.CharacterDataHandler = None
+        self._columns = _after(self._columns.stop, attributes.get("table:number-columns-repeated"))
+        if "office:value-type" not in attributes:
+            return
+        layout, line, column = self.layout, self._lines.start, self._columns.start
+        layout.add_value(self._lines.stop - 1, self._columns.stop - 1)
+        layout.filled_lines += len(self._lines) > 1
+        if self._is_row_hidden and line not in layout.hidden_lines:
+            layout.hidden_lines.update(self._lines[:LINES_MAX])
+        if spanned := attributes.get("table:number-rows-spanned"):
+            layout.add_merge(line, line + int(spanned) - 1, column)
+        if attributes.get("calcext:value-type") == "error":  # a formula is never written as repeated
+            layout.add_error(line, column, UNKNOWN_ERROR)
+            self.parser.CharacterDataHandler = self._error_text
+
+    def _error_text(self, text: str) -> None:
+        if text.startswith("#"):
+            self.layout.add_error(self._lines.start, self._columns.start, text[:20])
+
+
+def _after(start: int, repeated: str | None) -> range:
+    return range(start, start + (max(1, int(repeated)) if repeated else 1))
+
+
+def _is_hidden(attributes: dict[str, str]) -> bool:
+    return attributes.get("table:visibility") in ("collapse", "filter")

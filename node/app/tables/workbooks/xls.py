@@ -1,0 +1,138 @@
+"""Scans the sheets of an xls workbook ([MS-XLS] 2.4), which is a stream in a compound file ([MS-CFB] 2)."""
+
+from collections.abc import Iterator, Sequence
+from struct import iter_unpack, unpack_from
+from typing import Final
+
+from node.app.tables.workbooks.layout import ERROR_TEXTS, UNKNOWN_ERROR, SheetLayout
+
+_LAST_SECTOR: Final = 0xFFFFFFFA  # greater numbers end a chain, or mark a free sector
+_DIRECTORY_ENTRY_BYTES: Final = 128
+_MINI_SECTOR_BYTES: Final = 64
+_BOF, _EOF, _BOUND_SHEET, _ROW, _COLUMN_INFO, _MERGE_CELLS = 0x809, 0x0A, 0x85, 0x208, 0x7D, 0xE5
+_FORMULA, _BOOL_OR_ERROR, _MULTIPLE_NUMBERS, _FILE_PASS = 0x06, 0x205, 0xBD, 0x2F
+_VALUES: Final = frozenset({_FORMULA, _BOOL_OR_ERROR, 0x203, 0x27E, 0xFD, 0x204, 0xD6})  # also numbers and texts
+
+
+class EncryptedError(Exception):
+    """The workbook has a password."""
+
+
+def scan_xls(content: bytes) -> list[SheetLayout]:
+    """Return the layout of each sheet. Their names are left to calamine, which knows the old code pages."""
+    stream = _CompoundFile(content).workbook()
+    starts = []
+    for kind, record in _records(stream, 0):
+        if kind == _FILE_PASS:
+            raise EncryptedError
+        if kind == _BOUND_SHEET:
+            starts.append(unpack_from("<I", record)[0])
+    if len(set(starts)) < len(starts):
+        raise ValueError("BoundSheet8")
+    ordered = sorted(starts)
+    ends = dict(zip(ordered, [*ordered[1:], len(stream)], strict=False))
+    return [_scan_sheet(stream[: ends[start]], start) for start in starts]
+
+
+def _records(stream: memoryview, start: int) -> Iterator[tuple[int, memoryview]]:
+    """Yield the kind and content of the records of one substream, without those of the charts inside it."""
+    depth = 0
+    while start + 4 <= len(stream):
+        kind, size = unpack_from("<HH", stream, start)
+        depth += (kind == _BOF) - (kind == _EOF)
+        if depth <= 0:
+            return
+        if depth == 1:
+            yield kind, stream[start + 4 : start + 4 + size]
+        start += 4 + size
+
+
+def _scan_sheet(stream: memoryview, start: int) -> SheetLayout:
+    layout = SheetLayout()
+    with layout.scanning():
+        for kind, record in _records(stream, start):
+            if kind in _VALUES:
+                row, column = unpack_from("<HH", record)
+                layout.add_value(row + 1, column)
+                if (code := _error_code(kind, record)) is not None:
+                    layout.add_error(row + 1, column, ERROR_TEXTS.get(code, UNKNOWN_ERROR))
+            elif kind == _MULTIPLE_NUMBERS:
+                layout.add_value(unpack_from("<H", record)[0] + 1, unpack_from("<H", record, len(record) - 2)[0])
+            elif kind == _ROW and record[12] & 0x20:
+                layout.hidden_lines.add(unpack_from("<H", record)[0] + 1)
+            elif kind == _COLUMN_INFO and record[8] & 1:
+                layout.hide_columns(*unpack_from("<HH", record))
+            elif kind == _MERGE_CELLS:
+                for first_row, last_row, column, _last_column in iter_unpack("<4H", record[2:]):
+                    layout.add_merge(first_row + 1, last_row + 1, column)
+    return layout
+
+
+def _error_code(kind: int, record: memoryview) -> int | None:
+    """Return the code of the error that a cell shows, or None."""
+    if kind == _BOOL_OR_ERROR and record[7]:
+        return record[6]
+    if kind == _FORMULA and record[6] == 2 and record[12] == record[13] == 0xFF:
+        return record[8]
+    return None
+
+
+class _CompoundFile:
+    """A small file system in a file: each stream is a chain of sectors."""
+
+    def __init__(self, content: bytes) -> None:
+        (sector_shift,) = unpack_from("<H", content, 30)
+        if sector_shift not in (9, 12):
+            raise ValueError("sector size")
+        self._content, self._sector_bytes = memoryview(content), 1 << sector_shift
+        self._sectors = self._content[self._sector_bytes :]
+        self._next = _numbers(b"".join(map(self._sector, self._table_sectors())))
+
+    def workbook(self) -> memoryview:
+        """Return the stream with the workbook. Raises ValueError or EncryptedError."""
+        directory_start, _signature, mini_bytes_max, mini_table_start = unpack_from("<4I", self._content, 48)
+        directory = self._stream(directory_start)
+        streams = {
+            directory[at : at + 64].decode("utf-16-le", "replace").partition("\0")[0].lower(): unpack_from(
+                "<II", directory, at + 116
+            )
+            for at in reversed(range(0, len(directory), _DIRECTORY_ENTRY_BYTES))
+        }
+        if "encryptedpackage" in streams:
+            raise EncryptedError
+        start, size = streams.get("workbook") or streams["book"]
+        if size >= mini_bytes_max:
+            return memoryview(self._stream(start))[:size]
+        mini_sectors = memoryview(self._stream(unpack_from("<I", directory, 116)[0]))
+        mini_table = _numbers(self._stream(mini_table_start))
+        return memoryview(_chain(mini_sectors, _MINI_SECTOR_BYTES, mini_table, start))[:size]
+
+    def _table_sectors(self) -> list[int]:
+        """Return the sectors of the table that says which sector follows which."""
+        count_max = len(self._sectors) // self._sector_bytes + 1
+        sectors, (more,) = _numbers(self._content[76:512]), unpack_from("<I", self._content, 68)
+        while more <= _LAST_SECTOR and len(sectors) < count_max:
+            *listed, more = _numbers(self._sector(more))
+            sectors += listed
+        return [sector for sector in sectors if sector <= _LAST_SECTOR][: count_max // 64 + 109]
+
+    def _sector(self, number: int) -> memoryview:
+        return self._sectors[number * self._sector_bytes : (number + 1) * self._sector_bytes]
+
+    def _stream(self, start: int) -> bytes:
+        return _chain(self._sectors, self._sector_bytes, self._next, start)
+
+
+def _numbers(raw: bytes | memoryview) -> list[int]:
+    return list(unpack_from(f"<{len(raw) // 4}I", raw))
+
+
+def _chain(sectors: memoryview, sector_bytes: int, next_sectors: Sequence[int], start: int) -> bytes:
+    """Return the sectors of a chain, joined. Raises ValueError if the chain is a loop."""
+    parts, number = [], start
+    while number <= _LAST_SECTOR and number < len(next_sectors):
+        parts.append(sectors[number * sector_bytes : (number + 1) * sector_bytes])
+        if len(parts) > len(sectors) // sector_bytes + 1:
+            raise ValueError("sector chain")
+        number = next_sectors[number]
+    return b"".join(parts)

@@ -1,0 +1,75 @@
+"""Scans the sheets of a binary xlsb workbook ([MS-XLSB] 2.1.4 and 2.4)."""
+
+from collections.abc import Iterator
+from io import BufferedReader
+from struct import unpack_from
+from typing import IO, Final
+from zipfile import ZipFile
+
+from node.app.tables.workbooks.layout import CELL_BYTES_MAX, ERROR_TEXTS, UNKNOWN_ERROR, SheetLayout
+from node.app.tables.workbooks.xlsx import relationships
+
+_ROW, _COLUMN_INFO, _BUNDLE_SHEET, _MERGE_CELL = 0, 60, 156, 176
+_VALUES: Final = frozenset({*range(2, 12), 62})
+_ERRORS: Final = (3, 11)
+
+
+def binary_sheet_members(archive: ZipFile, workbook: str) -> dict[str, str]:
+    """Return the archive's file for each sheet's name, in the workbook's order."""
+    targets, members = relationships(archive, workbook), {}
+    for kind, record in _records(archive, workbook):
+        if kind == _BUNDLE_SHEET:
+            relationship, name_start = _text(record, 8)
+            members[_text(record, name_start)[0]] = targets.get(relationship, "")
+    return members
+
+
+def scan_binary_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:
+    """Return the layout of the sheet in the archive's file `member`."""
+    layout, line = SheetLayout(name), 1
+    with layout.scanning():
+        for kind, record in _records(archive, member) if member else ():
+            if kind in _VALUES:
+                (column,) = unpack_from("<I", record)
+                layout.add_value(line, column)
+                if kind in _ERRORS:
+                    layout.add_error(line, column, ERROR_TEXTS.get(record[8], UNKNOWN_ERROR))
+            elif kind == _ROW:
+                line = unpack_from("<I", record)[0] + 1
+                if record[11] & 0x10:
+                    layout.hidden_lines.add(line)
+            elif kind == _COLUMN_INFO and record[16] & 1:
+                layout.hide_columns(*unpack_from("<II", record))
+            elif kind == _MERGE_CELL:
+                first_row, last_row, column = unpack_from("<III", record)
+                layout.add_merge(first_row + 1, last_row + 1, column)
+    return layout
+
+
+def _records(archive: ZipFile, member: str) -> Iterator[tuple[int, bytes]]:
+    """Yield the kind and content of each record in a file."""
+    with archive.open(member) as packed:
+        file = BufferedReader(packed)  # type: ignore[type-var]  # it reads single bytes much faster
+        while file.peek(1):
+            kind, size = _number(file), _number(file)
+            if size > CELL_BYTES_MAX:
+                raise ValueError(member)
+            yield kind, file.read(size)
+
+
+def _number(file: IO[bytes]) -> int:
+    """Read a number of up to four bytes, each with seven bits of it."""
+    number = 0
+    for shift in (0, 7, 14, 21):
+        byte = file.read(1)[0]
+        number |= (byte & 0x7F) << shift
+        if byte < 0x80:
+            break
+    return number
+
+
+def _text(record: bytes, start: int) -> tuple[str, int]:
+    """Return the text at an offset, and the offset after it."""
+    (length,) = unpack_from("<i", record, start)  # -1 if there is none
+    end = start + 4 + 2 * max(0, length)
+    return record[start + 4 : end].decode("utf-16-le", "replace"), end

@@ -1,0 +1,129 @@
+"""Scans the sheets of an xlsx workbook (ECMA-376, part 1, section 18.3)."""
+
+import posixpath
+from collections.abc import Mapping
+from typing import Final
+from xml.parsers import expat
+from zipfile import ZipFile
+
+from node.app.tables.workbooks.layout import UNKNOWN_ERROR, SheetLayout, column_index, parse_xml
+
+_DIGITS: Final = "0123456789"
+_TRUE: Final = ("1", "true")
+_INDEX_BYTES_MAX: Final = 16 << 20  # of a file that only lists other files
+
+
+def sheet_members(archive: ZipFile) -> dict[str, str]:
+    """Return the archive's file for each sheet's name, in the workbook's order."""
+    workbook = workbook_member(archive)
+    targets = relationships(archive, workbook)
+    members = {}
+    for attributes in _elements(archive, workbook, "sheet"):
+        relationship = next((value for name, value in attributes.items() if name.endswith(":id")), "")
+        members[attributes.get("name", "")] = targets.get(relationship, "")
+    return members
+
+
+def workbook_member(archive: ZipFile) -> str:
+    """Return the archive's main file, which is nearly always xl/workbook.xml, or xl/workbook.bin in xlsb."""
+    names = _members_by_lower_name(archive)
+    usual = [names[name] for name in ("xl/workbook.xml", "xl/workbook.bin") if name in names]
+    others = [name for lower_name, name in names.items() if posixpath.basename(lower_name) == "workbook.xml"]
+    return next(iter(usual + others), "")
+
+
+def relationships(archive: ZipFile, member: str) -> dict[str, str]:
+    """Return the archive's files that `member` refers to, by their ids. Those that are missing are left out."""
+    names = _members_by_lower_name(archive)
+    folder, name = posixpath.split(member.replace("\\", "/"))
+    targets: dict[str, str] = {}
+    for attributes in _elements(
+        archive, names[posixpath.join(folder, "_rels", f"{name}.rels").lower()], "Relationship"
+    ):
+        target = attributes.get("Target", "").replace("\\", "/").lower()
+        for path in (posixpath.normpath(posixpath.join(folder.lower(), target)).lstrip("/"), target):
+            if path in names:
+                targets.setdefault(attributes.get("Id", ""), names[path])
+    return targets
+
+
+def _members_by_lower_name(archive: ZipFile) -> dict[str, str]:
+    return {name.lower().replace("\\", "/"): name for name in archive.namelist()}
+
+
+def _elements(archive: ZipFile, member: str, tag: str) -> list[Mapping[str, str]]:
+    """Return the attributes of each element with this tag in a small XML file."""
+    if archive.getinfo(member).file_size > _INDEX_BYTES_MAX:
+        raise ValueError(member)
+    found: list[Mapping[str, str]] = []
+
+    def start(name: str, attributes: dict[str, str]) -> None:
+        if name.rpartition(":")[2] == tag:
+            found.append(attributes)
+
+    parser = expat.ParserCreate()
+    parser.StartElementHandler = start
+    with archive.open(member) as file:
+        parse_xml(file, parser, lambda: (len(found), 0))
+    return found
+
+
+def scan_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:
+    """Return the layout of the sheet in the archive's file `member`."""
+    scanner = _Scanner(SheetLayout(name))
+    if member:
+        with scanner.layout.scanning(), archive.open(member) as file:
+            parse_xml(file, scanner.parser, scanner.position)
+    return scanner.layout
+
+
+class _Scanner:
+    """Follows the elements of a sheet. A row or cell that does not say where it is comes after the previous one."""
+
+    def __init__(self, layout: SheetLayout) -> None:
+        self.layout = layout
+        self.parser = expat.ParserCreate()
+        self.parser.StartElementHandler = self._start
+        self._line, self._column = 0, -1
+        self._is_error = False
+        self._merge_count = 0
+
+    def position(self) -> tuple[int, int]:
+        return self._line + self._merge_count, self._column  # merges come after all cells
+
+    def _start(self, tag: str, attributes: dict[str, str]) -> None:
+        if ":" in tag:
+            tag = tag.rpartition(":")[2]
+        if tag == "c":
+            if reference := attributes.get("r"):
+                self._line, self._column = _parse_reference(reference)
+            else:
+                self._column += 1
+            if self._is_error:
+                self.parser.CharacterDataHandler = None
+            self._is_error = attributes.get("t") == "e"
+        elif tag in ("v", "is"):
+            self.layout.add_value(self._line, self._column)
+            if self._is_error:
+                self.layout.add_error(self._line, self._column, UNKNOWN_ERROR)
+                self.parser.CharacterDataHandler = self._error_text
+        elif tag == "row":
+            self._line, self._column = int(attributes.get("r") or self._line + 1), -1
+            if attributes.get("hidden") in _TRUE:
+                self.layout.hidden_lines.add(self._line)
+        elif tag == "col" and attributes.get("hidden") in _TRUE:
+            self.layout.hide_columns(int(attributes.get("min", 1)) - 1, int(attributes.get("max", 0)) - 1)
+        elif tag == "mergeCell" and ":" in attributes.get("ref", ""):
+            (first_line, column), (last_line, _last_column) = map(_parse_reference, attributes["ref"].split(":", 1))
+            self.layout.add_merge(first_line, last_line, column)
+            self._merge_count += 1
+
+    def _error_text(self, text: str) -> None:
+        if self._is_error and text.startswith("#"):
+            self.layout.add_error(self._line, self._column, text[:20])
+
+
+def _parse_reference(reference: str) -> tuple[int, int]:
+    """Return the line and column of a cell such as "E2"."""
+    letters = reference.rstrip(_DIGITS)
+    return int(reference[len(letters) :]), column_index(letters)

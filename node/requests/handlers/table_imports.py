@@ -1,0 +1,147 @@
+"""Answers the requests about imported rows: what the home has noted about them, and what became of their records."""
+
+from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager, suppress
+from pathlib import Path
+from threading import Lock
+from typing import Final
+
+from keys.entropy import system_entropy
+from keys.errors import FormatError, LocalError
+from keys.files import replace_file
+from ledger.entries.ledger import Ledger
+from ledger.records.imported import DIGEST_BYTES, content_digest, is_retracted_by_import
+from ledger.search.sqlite.import_notes import ImportNotes, RowNote, open_import_notes
+from node.api.calls.imports import (
+    ImportedRecordRow,
+    ImportedRecordsRequest,
+    ImportNotesAnswer,
+    ImportNotesRequest,
+    NoteImportsRequest,
+    RecordStatus,
+)
+from node.home import Home
+from node.requests.handlers.search import agency_of
+from node.requests.views.rows import author_row
+from node.requests.views.sources import Sources
+from protocol.body import parse_record
+
+NOTES_FILE: Final = "imports.db"
+_RECORD_END: Final = DIGEST_BYTES + 32  # in a row of `NoteImportsRequest`
+_PAGE_ROWS: Final = 20_000
+_HANDLES: Final = range(1 << 62)
+_creation_lock: Final = Lock()
+
+
+def imported_records(sources: Sources, request: ImportedRecordsRequest) -> list[ImportedRecordRow]:
+    """Return the status of these records, and of those that have these import ids."""
+    rows_by_id = {
+        import_id: [row for row in rows if not request.agency or agency_of(sources, row.record) == request.agency]
+        for import_id, rows in sources.index.imported_as(request.ids).items()
+    }
+    found = {
+        import_id: [row for row in rows if request.why or not row.marked] for import_id, rows in rows_by_id.items()
+    }
+    if marked := [row.record for rows in found.values() for row in rows if row.marked]:
+        raw_request = request.as_map()
+        sources.disclosure.note({**raw_request, "sign": False}, None, sources.disclosure.notes(raw_request, marked))
+    statuses = _statuses(sources, [*request.records, *(row.record for rows in found.values() for row in rows)])
+    answer: list[ImportedRecordRow] = [
+        {"record": record, "status": statuses[record]} for record in request.records if record in statuses
+    ]
+    for import_id, rows in found.items():
+        answer += [
+            {"record": row.record, "status": statuses[row.record], "import_id": import_id}
+            for row in rows
+            if row.record in statuses
+        ]
+    return answer
+
+
+def _statuses(sources: Sources, records: Sequence[bytes]) -> dict[bytes, RecordStatus]:
+    ledger = sources.ledger
+    statuses: dict[bytes, RecordStatus] = {}
+    for record in records:
+        if len(record) != 32 or (entry := ledger.entry(record)) is None:
+            continue
+        if entry.body is None and (text_state := ledger.text_state(entry)) != "kept":
+            statuses[record] = "erased" if text_state == "erased" else "closed"
+        elif ledger.status(entry) == "ok":
+            statuses[record] = "sealed" if entry.kind == "sealed" else "stands"
+    for record, document in sources.index.changed([one for one, status in statuses.items() if status == "stands"]):
+        if document.retracted is not None:
+            statuses[record] = "undone" if is_retracted_by_import(document.retracted) else "retracted"
+    return statuses
+
+
+def look_up_notes(home: Home, request: ImportNotesRequest) -> ImportNotesAnswer:
+    """Answer from the home's notes, without creating them. Raises LocalError."""
+    path = home.own_path / NOTES_FILE
+    answer: ImportNotesAnswer = {"is_empty": True, "has_sealed": False, "notes": [], "alike": [], "origin": []}
+    if not path.exists():
+        return answer
+    with _open(path) as notes:
+        notes.sort_in()
+        answer |= {"is_empty": False, "has_sealed": notes.has_sealed}
+        unnoted_digests: dict[bytes, bool] = {}
+        for at, (row_id, digest) in enumerate(zip(request.ids, request.digests, strict=False)):
+            if (note := notes.find(row_id, digest, request.source)) is not None:
+                record, is_same, is_same_source = note
+                answer["notes"].append(
+                    {"at": at, "record": record, "is_same": is_same, "is_same_source": is_same_source}
+                )
+            unnoted_digests[digest] = unnoted_digests.get(digest, False) or note is None or not note.is_same
+        for digest in [digest for digest, is_unnoted in unnoted_digests.items() if is_unnoted]:
+            if records := notes.records_like(digest):
+                answer["alike"].append({"digest": digest, "records": records})
+        if request.origin is not None and request.after in _HANDLES:
+            page = notes.of_origin(request.origin, request.after, _PAGE_ROWS)
+            answer["origin"] = [{"handle": handle, "record": record} for handle, record in page]
+    return answer
+
+
+def note_imports(home: Home, ledger: Ledger, request: NoteImportsRequest) -> None:
+    """Add to the home's notes. Raises LocalError."""
+    rows = [
+        RowNote(
+            row[:DIGEST_BYTES], row[DIGEST_BYTES:_RECORD_END], row[_RECORD_END:] or None, request.origin, request.source
+        )
+        for row in request.rows
+        if len(row) in (_RECORD_END, _RECORD_END + DIGEST_BYTES)
+    ]
+    from_records = list(_notes_from_records(ledger, request.records))
+    if not (rows or from_records or request.detach or request.supersede):
+        return
+    path = home.own_path / NOTES_FILE
+    with _creation_lock:
+        try:
+            if not path.exists():
+                replace_file(path, b"")  # with the owner and the mode of the home's other files
+        except OSError as error:
+            raise LocalError("{path} cannot be written: {strerror}", path=path, strerror=error) from None
+    with _open(path) as notes:
+        notes.detach([handle for handle in request.detach if handle in _HANDLES])
+        notes.detach([handle for handle in request.supersede if handle in _HANDLES], forget_content=True)
+        notes.add(rows, are_sealed=request.are_sealed)
+        if from_records:
+            notes.sort_in()
+            noted = [notes.find(note.id, b"", None) for note in from_records]
+            notes.add(
+                note for note, old in zip(from_records, noted, strict=True) if not old or old.record != note.record
+            )
+
+
+def _notes_from_records(ledger: Ledger, records: Sequence[bytes]) -> Iterator[RowNote]:
+    """Yield a note for each imported record among these. An earlier program or another node may have imported it."""
+    for record in records:
+        entry = ledger.entry(record) if len(record) == 32 else None
+        if entry is not None and entry.kind == "record" and entry.body is not None:
+            with suppress(FormatError, ValueError):  # no import wrote such a record
+                content = parse_record(entry.body)
+                if row_id := bytes.fromhex(str(content.fields.get("import_id", ""))):
+                    agency = author_row(ledger.authority, entry.key)["agency"]
+                    yield RowNote(row_id, record, content_digest(agency, content.type, content.fields))
+
+
+def _open(path: Path) -> AbstractContextManager[ImportNotes]:
+    return open_import_notes(path, system_entropy(32))

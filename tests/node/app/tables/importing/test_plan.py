@@ -1,0 +1,232 @@
+"""An import follows its source, and never brings back, drops or doubles a row in silence."""
+
+import json
+import shutil
+from collections.abc import Iterator
+from contextlib import chdir
+from itertools import count
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from keys.errors import BusyError
+from node.app.tables.importing import spool
+from node.client import writing
+from tests.support.clerk import saying
+from tests.support.sealed_town import Town
+
+_NUMBERS = count(1)
+SEIZURES = "№;Дата;Область;Вид;Вес, г;ФИО\n"
+
+
+@pytest.fixture(scope="module")
+def founded(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    folder = tmp_path_factory.mktemp("town")
+    with chdir(folder):
+        Town().found()
+        Path("key.toml").write_text('[options]\nkey = "no"\n')
+    return folder
+
+
+class Feed:
+    """One office's table of vehicles. Each test has its own file, keys and plates in the one network."""
+
+    def __init__(self) -> None:
+        self.town, self.number = Town(), next(_NUMBERS)
+        self.file, self.source = f"t{self.number}.csv", f"--source db{self.number}"
+
+    def plate(self, at: int) -> str:
+        return f"{self.number:02}A{at:03}BC"
+
+    def vehicles(self, options: str, rows: dict[int, str], status: int = 0) -> dict[str, Any]:
+        """Import a vehicle with each of these owners."""
+        lines = [f"K{self.number}-{at},{self.plate(at)},MAN,{owner}\n" for at, owner in rows.items()]
+        return self.take("no,plate,make,owner\n" + "".join(lines), f"--map key.toml {options}", status)
+
+    def take(self, table: str, options: str = "", status: int = 0) -> dict[str, Any]:
+        Path(self.file).write_text(table, "utf-8")
+        actual, out, err = self.town.run(f"import {self.file} --yes --json {options}", "Karimov")
+        assert actual == status, (out, err)
+        return json.loads(out)
+
+    def record(self, words: str) -> dict[str, Any]:
+        (found,) = [hit for hit in self.town.json(f"find {words}", "Karimov")["hits"] if not hit.get("retracted")]
+        return found
+
+    def erase(self, record: str, keys: tuple[str, ...] = ("Karimov", "mia")) -> None:
+        for key in keys:
+            self.town.ok(f"erase {record} --reason order --ground court --yes", key)
+
+
+@pytest.fixture
+def feed(founded: Path) -> Iterator[Feed]:
+    with chdir(founded):
+        yield Feed()
+
+
+def withheld(answer: dict[str, Any]) -> list[tuple[int, str]]:
+    return [(row["line"], row["why"]) for row in answer["withheld"]]
+
+
+def test_changed_row_corrects_only_what_changed_at_the_source(feed: Feed) -> None:
+    assert feed.vehicles(feed.source, {1: "Olimov", 2: "Aliyev"})["written"] == 2
+    record = feed.record(f"K{feed.number}-1")["id"]
+    feed.town.ok(f"fix {record} make=DAF", "Karimov")
+    assert feed.vehicles(feed.source, {1: "Olimov", 2: "Aliyev"})["known"] == 2
+    assert feed.vehicles(f"{feed.source} --dry-run", {1: "Olimova", 2: "Aliyev"})["corrected"] == 1
+    for owner, corrected in (("Olimova", 1), ("Olimova", 0), ("", 1), ("Olimov", 1)):
+        answer = feed.vehicles(feed.source, {1: owner, 2: "Aliyev"})
+        assert (answer["corrected"], answer["written"]) == (corrected, 0)
+        shown = feed.town.json(f"show {record}")
+        assert (shown["fields"].get("owner", ""), shown["fields"]["make"], shown["conflicts"]) == (owner, "DAF", {})
+
+
+def test_changed_row_without_a_source_is_reported_until_a_source_takes_it_over(feed: Feed) -> None:
+    feed.vehicles("", {1: "Olimov"})
+    (changed,) = feed.vehicles("", {1: "Olimova"}, status=1)["changed"]
+    record = feed.record(feed.plate(1))
+    assert changed == {"line": 2, "key": f"K{feed.number}-1", "id": record["id"], "fields": ["owner"]}
+    assert feed.vehicles(feed.source, {1: "Olimova"})["corrected"] == 1
+    assert feed.vehicles("", {1: "Olimova"})["known"] == 1
+    other = feed.take(f"no,plate,make\nK{feed.number}-1,{feed.plate(9)},DAF\n", "--map key.toml --source other")
+    assert (other["written"], feed.record(feed.plate(1))["fields"]["owner"]) == (1, "Olimova")
+
+
+def test_erased_closed_and_retracted_rows_are_withheld_however_they_change(feed: Feed) -> None:
+    rows = {1: "Olimov", 2: "Aliyev", 3: "Sobirov", 4: "Toshev"}
+    feed.vehicles(feed.source, rows)
+    records = [feed.record(feed.plate(at))["id"] for at in rows]
+    feed.erase(records[0])
+    feed.erase(records[1], ("Karimov",))
+    feed.town.ok(f"retract {records[2]} innocent", "Karimov")
+    right = [(2, "erased"), (3, "closed"), (4, "retracted")]
+    for options, owners in ((feed.source, rows), ("", rows), (feed.source, dict.fromkeys(rows, "Toshev"))):
+        answer = feed.vehicles(options, owners)
+        assert (withheld(answer), answer["written"], answer["known"]) == (right, 0, 1)
+    assert [row["id"] for row in answer["withheld"]] == records[:3]
+    notes = Path("mia-hq/imports.db").read_bytes()
+    assert not any(text.encode() in notes for text in ("Olimov", feed.plate(1), f"K{feed.number}-1"))
+    feed.town.ok(f"retract {records[2]} --undo", "Karimov")
+    assert feed.vehicles(feed.source, rows)["known"] == 2
+
+
+def test_erased_row_without_a_key_is_withheld_in_a_renumbered_and_renamed_file(feed: Feed) -> None:
+    row = "02.02.2026;Бухара;героин;250;Халилов Анвар\n"
+    feed.take(f"{SEIZURES}1;{row}")
+    feed.erase(feed.record("Халилов")["id"])
+    feed.file = "renamed.csv"
+    answer = feed.take(f"{SEIZURES}1;01.02.2026;Навои;опий;9;Шарипов\n2;{row}")
+    assert (withheld(answer), answer["written"]) == ([(3, "erased")], 1)
+
+
+def test_rows_that_were_imported_before_there_were_notes_are_withheld_too(feed: Feed) -> None:
+    rows = {1: "Olimov", 2: "Aliyev", 3: "Sobirov"}
+    feed.vehicles("", rows)
+    Path("mia-hq/imports.db").unlink()
+    feed.erase(feed.record(feed.plate(1))["id"])
+    answer = feed.vehicles("", rows)
+    assert (withheld(answer), answer["known"]) == ([(2, "erased")], 2)
+
+
+def test_whole_source_retracts_what_is_gone_and_that_withholds_nothing(feed: Feed) -> None:
+    rows = dict.fromkeys(range(1, 31), "Olimov")
+    whole = f"{feed.source} --whole"
+    feed.vehicles(whole, rows)
+    assert feed.vehicles(feed.source, {1: "Olimov"})["withdrawn"] == 0
+    status, _out, err = feed.town.run(f"import {feed.file} --map key.toml {whole}", "Karimov")
+    assert (status, "29 of the 30 rows" in err) == (2, True)
+    del rows[30]
+    assert feed.vehicles(whole, rows | {2: '"a"b'}, status=1)["withdrawn"] == 0, "a broken row may be the missing one"
+    assert feed.vehicles(whole, rows | {2: "?limov"}, status=1)["withdrawn"] == 1, "a refused row is not gone"
+    assert feed.vehicles(whole, rows)["withdrawn"] == 0
+    assert feed.vehicles(whole, rows | {30: "Olimov"})["written"] == 1
+    assert feed.town.json(f"import --undo {feed.file}", "Karimov")["retracted"] == 30
+    assert feed.vehicles(whole, rows)["written"] == 29
+
+
+def test_changed_row_without_a_key_is_not_doubled(feed: Feed) -> None:
+    first, second = "04.01.2026;Бухара;гашиш;{};Рустамов Жасур\n", "05.01.2026;Навои;опий;5;Ёқубов\n"
+    feed.take(f"{SEIZURES}1;{first.format(70)}2;{second}")
+    table = f"{SEIZURES}1;03.01.2026;Хорезм;героин;1;Бобоев\n2;{first.format(77)}3;{second}"
+    for written in (1, 0):
+        answer = feed.take(table, status=1)
+        assert (answer["written"], [(row["line"], row["fields"]) for row in answer["changed"]]) == (
+            written,
+            [(3, ["items"])],
+        )
+    with saying("correct"):
+        assert "corrected: 1" in feed.town.ok(f"import {feed.file}", "Karimov")
+    assert feed.record("Рустамов")["fields"]["items"][0]["amount"] == "77"
+    assert feed.take(table)["known"] == 3
+    assert feed.take(f"{SEIZURES}1;{first.format(70)}3;{second}", status=1)["changed_count"] == 1
+
+
+def test_another_table_under_the_same_name_is_new_and_a_copy_is_remarked_on(feed: Feed) -> None:
+    feed.take(SEIZURES + "".join(f"{at};0{at}.12.2025;Бухара;опий;{at};Эргашев\n" for at in (1, 2, 3)))
+    table = SEIZURES + "1;01.12.2025;Бухара;опий;50;Эргашев\n2;09.12.2025;Навои;героин;8;Назаров\n"
+    answer = feed.take(table)
+    assert (answer["written"], "no longer in" in answer["warnings"][0]) == (2, True)
+    feed.file = "copy.csv"
+    assert "may count twice" in feed.take(table, "--dry-run")["warnings"][0]
+
+
+def test_sealed_source_is_repeated_corrected_withheld_and_undone(feed: Feed) -> None:
+    sealed = f"{feed.source} --to scc"
+    assert feed.vehicles(sealed, {1: "Maxfiyev", 2: "Aliyev", 3: "Toshev", 4: "Nurov"})["written"] == 4
+    assert feed.vehicles("", {1: "Maxfiyev"})["known"] == 1, "so it is not published"
+    feed.town.ok(f"retract {feed.record(feed.plate(2))['id']} innocent", "Karimov")
+    feed.erase(feed.record(feed.plate(3))["id"])
+    answer = feed.vehicles(f"{sealed} --whole", {1: "Maxfiyeva", 2: "Aliyev", 3: "Toshev"})
+    assert (answer["corrected"], answer["withdrawn"], withheld(answer)) == (1, 1, [(3, "retracted"), (4, "erased")])
+    record = feed.record(feed.plate(1))
+    assert (record["sealed"], record["fields"]["owner"]) == (True, "Maxfiyeva")
+    feed.town.carry("mia-hq", "imt-4")
+    assert feed.town.json("find Maxfiyeva", at="imt-4")["hits"] == []
+    assert feed.town.json(f"import --undo {feed.file}", "Karimov")["retracted"] == 1
+
+
+def test_sealed_import_does_not_correct_an_unsealed_record(feed: Feed) -> None:
+    feed.vehicles(feed.source, {1: "Olimov"})
+    (problem,) = feed.vehicles(f"{feed.source} --to scc", {1: "Informer"}, status=1)["problems"]
+    assert "every agency would read" in problem["reason"]
+
+
+@pytest.mark.parametrize("is_submitted", [False, True])
+def test_crash_around_signing_leaves_no_row_unnoted_and_none_lost(feed: Feed, is_submitted: bool) -> None:
+    submit = writing._submit_run
+
+    def crash(*arguments: Any) -> None:
+        if is_submitted:
+            submit(*arguments)
+        raise BusyError("killed")
+
+    def crashing_import(owner: str) -> None:
+        Path(feed.file).write_text(f"no,plate,make,owner\nK{feed.number}-1,{feed.plate(1)},MAN,{owner}\n")
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(writing, "_submit_run", crash)
+            assert "killed" in feed.town.refused(f"import {feed.file} --map key.toml {feed.source} --yes", "Karimov")
+
+    crashing_import("Olimov")
+    assert feed.vehicles(feed.source, {1: "Olimov"})["written"] == (not is_submitted)
+    crashing_import("Olimova")
+    assert feed.vehicles(feed.source, {1: "Olimov"})["corrected"] == is_submitted
+    assert feed.record(feed.plate(1))["fields"]["owner"] == "Olimov"
+
+
+def test_plan_that_is_kept_in_a_file_is_the_same(feed: Feed, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(spool, "_IN_MEMORY_MAX", 2)
+    rows = dict.fromkeys(range(1, 6), "Olimov")
+    answer = feed.vehicles(f"{feed.source} --refused bad.csv", rows | dict.fromkeys(range(6, 9), "?limov"), status=1)
+    assert (answer["written"], len(Path("bad.csv").read_text("utf-8").splitlines())) == (5, 4)
+    assert feed.vehicles(feed.source, dict.fromkeys(rows, "Aliyev"))["corrected"] == 5
+
+
+def test_damaged_notes_stop_the_import_and_are_named(feed: Feed) -> None:
+    feed.vehicles("", {1: "Olimov"})
+    shutil.copy("mia-hq/imports.db", "good.db")
+    Path("mia-hq/imports.db").write_bytes(b"garbage" * 1000)
+    message = feed.town.refused(f"import {feed.file} --map key.toml --yes", "Karimov")
+    shutil.copy("good.db", "mia-hq/imports.db")
+    assert "imports.db, cannot be used" in message
+    assert "take it from a copy" in message
