@@ -86,7 +86,7 @@ TABLE: Final = {
     "teams": RequestSpec(subject="members", index=False),
     "units": RequestSpec(subject="members", index=False),
     "cannot": RequestSpec(subject="members", index=False, answers=False),
-    "visit": RequestSpec(action=True),
+    "visit": RequestSpec(action=True, operating=True),
     "prepare": RequestSpec(subject="writing", index=False, answers=False),
     "submit": RequestSpec(action=True),
     "sent": RequestSpec(action=True),
@@ -104,7 +104,7 @@ TABLE: Final = {
     "peers": RequestSpec(action=True),
     "heard": RequestSpec(action=True),
     "links": RequestSpec(action=True, operating=True),
-    "unlink": RequestSpec(action=True),
+    "unlink": RequestSpec(action=True, operating=True),
     "reindex": RequestSpec(action=True, operating=True),
 }
 UNKNOWN: Final = RequestSpec(index=False)  # any other request, which the node refuses

@@ -12,7 +12,7 @@ from node.cli.parsing.arguments import Commands, Parser, add_parser
 from node.cli.parsing.table import COMMANDS
 from node.cli.toplevel.errors import Chosen, Front, alone
 from node.cli.toplevel.version_option import PrintVersion
-from node.text.dashes import dashed_words
+from node.text.dashes import dashed_words, glued_words
 from node.text.i18n import LANGUAGES, _
 
 
@@ -21,6 +21,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     word = command_in(words)
     parser = build_parser(words, whole=False)
     _refuse_dashes(parser, words)
+    _refuse_glued_options(parser, words)
     if word is not None and word not in (commands := names_of(parser)):
         if not alone(words, word) and not _is_search(words[words.index(word) :]):
             from difflib import get_close_matches  # not above: it is needed for mistakes only
@@ -72,6 +73,23 @@ def _refuse_dashes(parser: Parser, words: Sequence[str]) -> None:
                     "{typed} has a long dash; nothing was done. Write {option}, outside any quotes. If it is text, put"
                     " a blank after the dash",
                     typed=word.typed,
+                    option=option,
+                )
+
+
+def _refuse_glued_options(parser: Parser, words: Sequence[str]) -> None:
+    """Raise UsageError for one of this command's options that a no-break space has joined to the word beside it.
+
+    Otherwise it would be signed as text, as with a long dash. After `--` everything is text.
+    """
+    for argument in takewhile(lambda word: word != "--", words):
+        for word in glued_words(argument) if not argument.isascii() else ():
+            option = f"--{word.name}" if len(word.name) > 1 else f"-{word.name}"
+            is_meant = word.is_mangled or word.typed.lower().startswith(option)
+            if is_meant and (option == "--sealed" or option in _list_options(parser)):
+                raise UsageError(
+                    "the space beside {option} is a no-break or invisible one, as chats and documents make them; "
+                    "nothing was done. Delete it and type an ordinary space",
                     option=option,
                 )
 

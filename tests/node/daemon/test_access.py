@@ -69,9 +69,10 @@ async def test_accounts_of_the_group_are_served_in_their_own_name_and_no_others(
             assert await told("find", GROUP) == expected
             assert await told("find") is None
             if group is not None:
-                refused = await told("links", GROUP)
-                assert isinstance(refused, dict)
-                assert "only the account that runs the node" in str(refused["error"])
+                for op in ("links", "unlink", "visit"):
+                    refused = await told(op, GROUP)
+                    assert isinstance(refused, dict)
+                    assert "only the account that runs the node" in str(refused["error"])
                 (folder / "control.sock").chmod(0o666)  # somebody's mistake
                 assert await told("find", GROUP) == expected
                 assert await told("find") == ""
