@@ -7,6 +7,7 @@ Neither needs libp2p. The guest chooses the protocol as any libp2p peer does, an
 The answer has the same form. A guest who does not know the secret gets a length of 0.
 """
 
+import os
 import socket
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -15,12 +16,15 @@ from threading import Event
 from typing import Final
 
 from keys.errors import BusyError, LocalError, UsageError
+from keys.translatable import translatable
 from node.home.addresses import PORT
+from node.system.proxy import ProxyServer
 from protocol.visit import ANSWER_BYTES_MAX, PROTOCOL, QUESTION_BYTES_MAX
 
 _CONNECT_S: Final = 10.0
 _ANSWER_S: Final = 60.0
 _QUESTION_WAIT_S: Final = 5.0
+_PROXY_VARIABLES: Final = ("https_proxy", "all_proxy")
 _VISITORS_MAX: Final = 16  # served at the same time
 _STOP_CHECK_S: Final = 0.2  # between checks whether the host still wants visitors
 
@@ -44,7 +48,7 @@ def split_address(text: str) -> tuple[str, int]:
 
 
 class Visited:
-    """The host's answer, and the address of this machine's end of the connection."""
+    """The host's answer, and the address of this machine's end of the connection, which is "" through a proxy."""
 
     __slots__ = ("answer", "own_host")
 
@@ -53,13 +57,17 @@ class Visited:
         self.own_host = own_host
 
 
-def visit(host: str, port: int, question: bytes) -> Visited:
+def visit(host: str, port: int, question: bytes, proxy: ProxyServer | None = None) -> Visited:
     """Send a question to a host and return its answer, which is empty if the host does not know the secret.
 
     Raises BusyError if the host expects nobody or breaks off, and LocalError if it cannot be reached.
     """
     try:
-        with socket.create_connection((host, port), timeout=_CONNECT_S) as stream:
+        with (
+            proxy.connect(host, port, _CONNECT_S)
+            if proxy
+            else socket.create_connection((host, port), _CONNECT_S) as stream
+        ):
             stream.sendall(OPENING + len(question).to_bytes(4, "big") + question)
             stream.settimeout(_ANSWER_S)
             with stream.makefile("rb") as file:
@@ -71,10 +79,18 @@ def visit(host: str, port: int, question: bytes) -> Visited:
                 answer = file.read(size) if size <= ANSWER_BYTES_MAX else b""
                 if len(answer) != size:
                     raise BusyError("{host} stopped in the middle of its answer; try again", host=host)
-            return Visited(answer, str(stream.getsockname()[0]))
+            return Visited(answer, "" if proxy else str(stream.getsockname()[0]))
     except OSError as error:
+        has_unused_proxy = proxy is None and any(
+            os.environ[name] for name in os.environ if name.lower() in _PROXY_VARIABLES
+        )
+        hint = translatable("hamkor ignores https_proxy and all_proxy; if it needs a proxy, give it with --proxy")
         raise LocalError(
-            "{host} cannot be reached at port {port}: {strerror}", host=host, port=port, strerror=error
+            "{host} cannot be reached at port {port}: {strerror}",
+            host=host,
+            port=port,
+            strerror=error,
+            hint=hint if has_unused_proxy else "",
         ) from None
 
 

@@ -46,7 +46,7 @@ from node.daemon.health_watch import watch_health
 from node.daemon.signing.address_watch import AddressWatcher
 from node.daemon.signing.hit_desk import DeskService
 from node.daemon.signing.key_sharing import share_missing_keys
-from node.daemon.support.log_file import configure_log
+from node.daemon.support.log_file import configure_log, name_peers_in_log
 from node.daemon.support.program_files import load_program
 from node.daemon.support.supervisor import report_failure
 from node.home import Home
@@ -56,6 +56,7 @@ from node.home.restart import mark_unreadable
 from node.home.scrub import scrub
 from node.home.store_repair import repair_store
 from node.requests.handlers.stick import take_met_note
+from node.system.proxy import parse_proxy
 from node.system.systemd import is_supervised, tell_systemd
 from node.text.i18n import _
 from node.transport.host import Transport, open_transport
@@ -83,6 +84,7 @@ async def run(
         mark_unreadable(home.store_path)
         storage, ledger = await _open_ledger(home)
     with closing(storage):
+        name_peers_in_log(ledger)
         if ledger.awaited:
             log.warning("the store was made anew", extra={"waits_for": "a linked node that has what was in it"})
         ledger.room = DiskQuota(storage)
@@ -162,6 +164,7 @@ async def _serve(driver: Driver, signer: SigningKey, end: Timer) -> None:
                 announce=settings.announce,
                 allowed=driver.allowed,
                 host=driver.visitors,
+                proxy=parse_proxy(settings.proxy),
             ) as transport:
                 driver.transport = transport
                 nursery.start_soon(driver.network, transport)

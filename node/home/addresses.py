@@ -4,10 +4,11 @@ A node that listens on every interface is found at the addresses that its machin
 saved in the settings.
 """
 
+import socket
 from collections.abc import Sequence
 from contextlib import suppress
-from ipaddress import ip_address
-from typing import Final
+from ipaddress import ip_address, ip_network
+from typing import Final, Literal
 
 from keys.errors import HamkorError, UsageError
 from keys.files import replace_file
@@ -18,6 +19,9 @@ from protocol.limits import ADDRESSES_MAX, CARD_BYTES_MAX
 
 PORT: Final = 4090
 EVERY_INTERFACE: Final = ("0.0.0.0", "::")  # noqa: S104
+# RFC 1918, carrier-grade NAT (RFC 6598), link-local addresses, and their IPv6 counterparts.
+_PRIVATE_NETWORKS: Final = "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 169.254.0.0/16 fc00::/7 fe80::/10"
+_PRIVATE_DOMAINS: Final = (".local", ".internal", ".lan", ".home.arpa")
 
 
 def address_of(host: str, port: int) -> str:
@@ -44,6 +48,29 @@ def as_typed(address: str) -> str:
     if port == PORT:
         return host
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+
+
+def address_scope(address: str) -> Literal["loopback", "private", "public"]:
+    """Return from how far an address can be dialled, judged by its host alone. Raises UsageError."""
+    host = host_and_port(address)[0].lower().removesuffix(".")
+    try:
+        number = ip_address(host)
+    except ValueError:
+        is_private = "." not in host or host.endswith(_PRIVATE_DOMAINS)
+        return "loopback" if host == "localhost" else "private" if is_private else "public"
+    if number.is_loopback or number.is_unspecified:
+        return "loopback"
+    return "private" if any(number in ip_network(network) for network in _PRIVATE_NETWORKS.split()) else "public"
+
+
+def is_own_host(host: str) -> bool:
+    """Return whether this machine can listen on an IP address now."""
+    try:
+        with socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET) as probe:
+            probe.bind((host, 0))
+    except OSError:
+        return False
+    return True
 
 
 def reachable_at(listen: Sequence[str], hosts: Sequence[str]) -> list[str]:

@@ -17,6 +17,7 @@ files/          attached files in chunks named by their hashes; in files/sealed,
 file-holders/   for each file attached here, another node that has it; may be deleted
 incoming/       a bundle that another account hands to the running node, for as long as that takes
 control.sock    where the running daemon listens: for its own account, and for those in the group of the settings
+copied-from     in a copy: the key of the node that it was taken from
 hamkor.log      what the daemon did, one JSON object a line
 """
 
@@ -30,7 +31,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from keys.errors import HamkorError, HomeError
+from keys.errors import HamkorError, HomeError, UsageError
 from keys.files import owned_folder, replace_file
 from keys.mark import Mark, mark_path
 from keys.signing import PublicKey
@@ -72,6 +73,10 @@ announce = {announce}
 # Nodes to connect to, beside those whose addresses are in the ledger.
 peers = {peers}
 
+# A proxy for every connection that this node opens: http://HOST:PORT (CONNECT) or socks5://HOST:PORT.
+# Put USER:PASSWORD@ before the host if it needs a login.
+{proxy}
+
 # How many links this node opens, to those above first; 8 unless it is set. Set 1 or 2 where each megabyte is paid for:
 # then others do not dial this node, and those that it dials pass everything on.
 {links}
@@ -111,6 +116,7 @@ class Settings:
     log_level: str = "info"
     group: str = ""
     links: int = 0
+    proxy: str = field(default="", repr=False)  # a URL, which may hold a password
 
     def store_bytes_max(self) -> int | None:
         """Return the size limit of the store in bytes, or None if there is none."""
@@ -394,6 +400,7 @@ def write_settings(home: Home) -> None:
         listen=_toml_list(values.listen),
         announce=_toml_list(values.announce),
         peers=_toml_list(values.peers),
+        proxy=f"proxy = {_toml_string(values.proxy)}" if values.proxy else '# proxy = "http://192.0.2.1:3128"',
         links=f"links = {values.links}" if values.links else "# links = 1",
         store_mib_max=values.store_mib_max,
         fetch_kib_max=values.fetch_kib_max,
@@ -423,8 +430,11 @@ def read_bounded(path: Path, size_max: int) -> bytes:
 
 def _toml_list(values: Sequence[str]) -> str:
     """Format strings as a TOML array."""
-    quoted = ['"' + value.replace("\\", "\\\\").replace('"', '\\"') + '"' for value in values]
-    return "[" + ", ".join(quoted) + "]"
+    return "[" + ", ".join(map(_toml_string, values)) + "]"
+
+
+def _toml_string(value: str) -> str:
+    return '"' + value.replace("\\", "\\\\").replace('"', '\\"') + '"'
 
 
 def _parse_settings(values: Mapping[str, object], path: Path) -> Settings:
@@ -450,6 +460,7 @@ def _parse_settings(values: Mapping[str, object], path: Path) -> Settings:
         checkpoint_s=_number_setting(values, "checkpoint_s", default.checkpoint_s, (0, 86_400), path),
         log_level=_choice_setting(values, "log_level", default.log_level, ("debug", "info", "warning", "error"), path),
         group=_group_setting(values, default.group, path),
+        proxy=_proxy_setting(values, path),
     )
 
 
@@ -516,9 +527,33 @@ def _group_setting(values: Mapping[str, object], default: str, path: Path) -> st
     return group
 
 
+def _proxy_setting(values: Mapping[str, object], path: Path) -> str:
+    """Return the `proxy` setting. Raises HomeError if it is not the URL of a proxy."""
+    url = str(values.get("proxy", ""))
+    if url:
+        from node.system.proxy import parse_proxy  # not above: few nodes have a proxy
+
+        try:
+            parse_proxy(url)
+        except UsageError as error:
+            raise HomeError("{path}: {why}", path=path, why=error.told) from None
+    return url
+
+
 def is_closed(home: Home) -> bool:
     """Return whether this account can enter the home to reach the node, but cannot list its files."""
     return home.path.is_dir() and not os.access(home.path, os.R_OK, effective_ids=True)
+
+
+def is_copy(home: Home) -> bool:
+    """Return whether a home has never had a node key. One that has lost its key still has the key's card."""
+    return not (is_closed(home) or home.key_path.exists() or home.card_path.exists())
+
+
+def refuse_copy(home: Home) -> None:
+    """Raise HomeError, which says how to get a node, if the home is a copy."""
+    if is_copy(home):
+        raise HomeError("{path} is a copy, not a node; make a node from it: hamkor restore {path}", path=home.path)
 
 
 def is_alive(home: Home) -> bool:

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Final
 from keys.errors import StorageError
 from node.system.clock import wall_ms
 from node.system.subprocesses import python
+from node.system.systemd import is_logging_to_journal, journal_line
 from node.text.i18n import _
 
 if TYPE_CHECKING:
@@ -85,12 +86,16 @@ def _restart_node(home: "Home", secret: bytes, options: Sequence[str]) -> None:
     restarts, since_s = (int(part) for part in os.environ.get(_RESTARTS_VARIABLE, f"0 {now_s}").split())
     restarts, since_s = (0, now_s) if now_s - since_s > _HOUR_S else (restarts, since_s)
     will_restart = restarts < _RESTARTS_MAX
+    event, details = "the disk does not give back a part of the store", {"begins_again": will_restart}
     line = {
         "time": time.strftime("%Y-%m-%dT%H:%M:%S%z"),
         "level": "error",
-        "event": "the disk does not give back a part of the store",
-        "begins_again": will_restart,
+        "event": event,
+        **details,
     }
+    if is_logging_to_journal():
+        with suppress(OSError):
+            os.write(2, f"{journal_line('error', event, details)}\n".encode())
     with suppress(OSError):
         file = os.open(home.log_path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
         os.write(file, json.dumps(line).encode() + b"\n")

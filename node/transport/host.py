@@ -24,6 +24,7 @@ import node.transport.ecdsa  # noqa: F401  # before libp2p
 from keys.errors import RemoteError
 from keys.signing import PublicKey
 from node.home.addresses import address_of
+from node.system.proxy import ProxyServer
 from node.transport.event import DialError, Down, Event, Got, Refused, TransportLimits, Up
 from node.transport.libp2p_patches import (
     DialTarget,
@@ -38,6 +39,7 @@ from node.transport.libp2p_patches import (
     send_answer,
 )
 from node.transport.listen import open_listeners, published_addresses
+from node.transport.proxy_dialler import ProxyDialler
 from node.transport.wire import REASON_CHARS_MAX, Inbox, Link, Wire
 from protocol.visit import PROTOCOL as VISIT
 from protocol.visit import QUESTION_BYTES_MAX
@@ -84,7 +86,9 @@ class Transport:
         limits: TransportLimits,
         nursery: trio.Nursery,
         host: VisitHost | None = None,
+        proxy: ProxyServer | None = None,
     ) -> None:
+        self._dials_through = ProxyDialler(proxy) if proxy is not None else None
         self._identity = identity
         self._allowed = allowed
         self._limits = limits
@@ -99,6 +103,10 @@ class Transport:
         self.addresses: tuple[str, ...] = ()  # for others to dial
         self.bound: tuple[str, ...] = ()  # where it listens, with the ports that were assigned
         self._closing = False
+
+    def proxy_trouble(self) -> str:
+        """Return why the last dial could not use the proxy at all, or "" if it could or there is no proxy."""
+        return self._dials_through.trouble if self._dials_through is not None else ""
 
     def send(self, peer: PublicKey, message: bytes) -> bool:
         """Queue a message for a peer. Return False if it is not connected, or is too slow and has been dropped.
@@ -189,9 +197,15 @@ class Transport:
             if not other.done.is_set() and other.stream is None and dial.stream is None:
                 try:
                     with trio.fail_after(self._limits.dial_timeout_s):
-                        dial.stream = await _connect(target)
+                        dial.stream = await self._connect(target)
                 except (OSError, ValueError, trio.TooSlowError) as error:
                     raise DialError(f"cannot reach {address}: {_describe_error(error)}") from error
+
+    async def _connect(self, target: DialTarget) -> trio.SocketStream:
+        """Open a TCP connection, through the proxy if there is one. Raises OSError."""
+        if self._dials_through is not None:
+            return await self._dials_through.connect(target.host, target.port)
+        return await trio.open_tcp_stream(target.host, target.port, happy_eyeballs_delay=_EYEBALLS_S)
 
     async def _dial_if_needed(self, address: str, target: DialTarget, dial: _PendingDial) -> None:
         """Dial unless the peer is already connected.
@@ -236,7 +250,7 @@ class Transport:
         try:
             with dial.scope:
                 began_s = trio.current_time()
-                dial.stream = dial.stream or await _connect(target)
+                dial.stream = dial.stream or await self._connect(target)
                 raw = RawStream(dial.stream)
                 raw.be_patient(dial.patience, self._limits.dial_timeout_s, self._limits.handshake_s_max)
                 if trio.current_time() - began_s > _SLOW_RTT_S and target.peer < self.public:
@@ -493,16 +507,17 @@ async def open_transport(
     allowed: Callable[[PublicKey], bool],
     limits: TransportLimits | None = None,
     host: VisitHost | None = None,
+    proxy: ProxyServer | None = None,
 ) -> AsyncIterator[Transport]:
     """Open a transport that listens until the block is left. Closing takes less than 2 s.
 
     `seed` is the 32-byte seed of the node's key. `listen` holds addresses such as "/ip4/127.0.0.1/tcp/0", where port 0
     takes any free port. `announce` holds the addresses to publish instead, for nodes behind 0.0.0.0 or a router; port 0
-    there stands for the port listened on. `host` answers machines that want to enrol. Raises UsageError for an invalid
-    address, and BusyError for one in use.
+    there stands for the port listened on. `host` answers machines that want to enrol. With `proxy`, every dial goes
+    through it. Raises UsageError for an invalid address, and BusyError for one in use.
     """
     async with trio.open_nursery() as nursery:
-        transport = Transport(Identity(seed, allowed), allowed, limits or TransportLimits(), nursery, host)
+        transport = Transport(Identity(seed, allowed), allowed, limits or TransportLimits(), nursery, host, proxy)
         listeners = await open_listeners(listen)
         ports = [int(listener.socket.getsockname()[1]) for listener in listeners]
         transport.bound = tuple(address_of(*listener.socket.getsockname()[:2]) for listener in listeners)
@@ -513,10 +528,6 @@ async def open_transport(
             yield transport
         finally:
             await transport._close()  # noqa: SLF001
-
-
-async def _connect(target: DialTarget) -> trio.SocketStream:
-    return await trio.open_tcp_stream(target.host, target.port, happy_eyeballs_delay=_EYEBALLS_S)
 
 
 def _describe_error(error: BaseException) -> str:

@@ -39,6 +39,12 @@ async def open_listeners(listen: Sequence[str]) -> list[trio.SocketListener]:
                 "cannot listen on {address}: this machine does not have that address now; change listen in hamkor.toml",
                 address=address,
             ) from None
+        if error.errno == errno.EACCES:
+            raise LocalError(
+                "cannot listen on {address}: a port below 1024 needs the capability CAP_NET_BIND_SERVICE, which the "
+                "Debian package's service has; or choose another port in hamkor.toml",
+                address=address,
+            ) from None
         raise LocalError("cannot listen on {address}: {strerror}", address=address, strerror=error) from None
     return listeners
 

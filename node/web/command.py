@@ -1,12 +1,17 @@
 """`hamkor page`: work in a window, without a terminal."""
 
+import os
 from pathlib import Path
+from typing import Final
 
+from keys.errors import UsageError
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Commands, add_parser, runs
 from node.cli.parsing.table import COMMANDS
-from node.cli.terminal.output import say
+from node.cli.terminal.output import note, say, say_lines
 from node.text.i18n import _
+
+_PORTS: Final = range(1024, 65536)  # those that an ordinary account may listen on
 
 
 def add(commands: Commands) -> None:
@@ -14,20 +19,30 @@ def add(commands: Commands) -> None:
     parser = add_parser(commands, "page", _(COMMANDS["page"].summary))
     runs(parser, page, "hamkor page", printing=False)
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
-    parser.add_argument("--icon", action="store_true", help=_("put an icon for it into the menu of applications"))
+    one_of = parser.add_mutually_exclusive_group()
+    one_of.add_argument("--icon", action="store_true", help=_("put an icon for it into the menu of applications"))
+    one_of.add_argument(
+        "--port", metavar="N", type=int, help=_("serve on this port of 127.0.0.1 for an SSH forward; open no browser")
+    )
     parser.add_argument(
         "--no-window", action="store_true", help=_("open no browser; print an address that works once, for a minute")
     )
 
 
-def page(session: Session, *, icon: bool, no_window: bool) -> int:
+def page(session: Session, *, icon: bool, no_window: bool, port: int | None = None) -> int:
     """Run `hamkor page`: open a window, and serve it unless another `hamkor page` already does."""
     from node.web.window import install_icon  # not above: help needs none of this
 
     if icon:
         say(_("hamkor is in the menu of applications now ({path})").format(path=install_icon(session)))
         return 0
+    if port is not None and port not in _PORTS:
+        raise UsageError("--port must be from {least} to {most}", least=_PORTS[0], most=_PORTS[-1])
     from node.web.server import open_page
 
-    open_page(session, show_address=say if no_window else None)
+    if no_window and port is None and "SSH_CONNECTION" in os.environ:
+        note(_("To use the page from the machine that you came from, forward a port and give it with --port."))
+    open_page(
+        session, show_address=(lambda address: say_lines([address])) if no_window or port else None, port=port or 0
+    )
     return 0

@@ -183,6 +183,37 @@ def test_start_says_what_is_wrong_and_a_taken_port_is_tried_again(machine: Debia
     until(lambda: machine.service("SubState") == "running", "the node runs")
 
 
+def test_service_listens_on_port_443(machine: Debian) -> None:
+    machine.runs(f"sed -i '/^listen/s/4094/443/' {HOME}/hamkor.toml; systemctl restart hamkor")
+    assert ":01BB 00000000:0000 0A" in machine.runs("cat /proc/net/tcp")
+    until(lambda: is_linked(machine), "the node is linked")
+    machine.runs("systemctl stop hamkor")
+    by_hand = f"runuser -u hamkor -- hamkor --home {HOME} run --passphrase-fd 0 <<<'the node'"
+    assert "CAP_NET_BIND_SERVICE" in machine.fails(by_hand)
+    machine.runs(f"sed -i '/^listen/s/443/4094/' {HOME}/hamkor.toml; systemctl start hamkor")
+
+
+def test_journal_has_the_log_with_levels_and_the_names_of_peers(machine: Debian) -> None:
+    until(lambda: 'peer up peer_name="hq"' in machine.runs("journalctl -u hamkor -o cat"), "the journal names hq")
+    errors = machine.runs("journalctl -u hamkor -o cat -p err")
+    assert "cannot listen on" in errors
+    assert "peer up" not in errors
+
+
+def test_group_gets_metrics_but_cannot_unlink(machine: Debian) -> None:
+    assert "\nhamkor_up 1\n" in machine.runs("hamkor metrics", "bek")
+    assert "only the account that runs the node" in machine.fails("hamkor unlink scc", "bek")
+    machine.runs("test -s /usr/share/doc/hamkor/docs/alerts.yml")
+
+
+def test_passphrase_that_systemd_cannot_decrypt_is_not_tried_for_ever(machine: Debian) -> None:
+    stored = "/etc/credstore.encrypted/hamkor"
+    machine.runs(f"mv {stored} credential; echo x | systemd-creds encrypt --name=another - {stored}")
+    machine.fails("systemctl restart hamkor")
+    assert machine.service("ActiveState") == "failed"
+    machine.runs(f"mv credential {stored}; systemctl start hamkor")
+
+
 def test_upgrade_stops_the_node_before_its_files_change_and_starts_it(machine: Debian) -> None:
     pid = machine.service("MainPID")
     machine.runs("dpkg --unpack /pkg/hamkor_*.deb")
@@ -200,6 +231,17 @@ def test_node_starts_at_boot(machine: Debian) -> None:
     start_hq(machine)
     until(lambda: is_linked(machine), "the node is linked")
     assert logged_errors(machine) == errors
+
+
+def test_backup_is_restored_into_the_service(machine: Debian) -> None:
+    machine.runs(f"hamkor backup /srv/copy; systemctl stop hamkor; find {HOME} -mindepth 1 -delete")
+    printed = machine.runs("sudo hamkor restore /srv/copy --no-passphrase", "admin")
+    assert "sudo systemctl enable --now hamkor" in printed
+    assert machine.runs(f"find {HOME} ! -user hamkor") == ""
+    machine.runs(f"install -o hq {HOME}/node.card ~hq/restored.card; systemctl start hamkor")
+    machine.runs(f"{HQ} certify restored.card --key scc.key {SECRET}", "hq")
+    until(lambda: is_linked(machine), "the restored node is linked")
+    assert "Denov" in machine.runs("hamkor find denov", "bek")
 
 
 def test_purge_stops_the_node_and_keeps_its_home(machine: Debian) -> None:

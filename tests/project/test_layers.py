@@ -38,6 +38,7 @@ LAYERS: dict[str, set[str]] = {  # the longest prefix that fits decides; the sta
     "node/app/forms/countries.py": BELOW_NODE | {"node", "pycountry"},
     "node/web": BELOW_NODE | {"node", "starlette", "uvicorn", "jinja2", "markupsafe"},
     "node/transport": {"node", "protocol", "keys", "trio", "libp2p", "multiaddr"},
+    "node/system/proxy.py": BELOW_NODE | {"node", "trio", "python_socks"},
     "sim": BELOW_NODE | {"sim", "node.engine"},
     "sim/vectors": {"sim.vectors", "protocol", "keys"},  # the vectors must not come from the code that they test
     "sim/vectors/formats/hit.py": {"sim.vectors", "protocol", "keys", "nacl"},  # it pins what libsodium does

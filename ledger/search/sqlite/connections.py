@@ -20,6 +20,16 @@ _IDLE_MAX: Final = 4  # connections kept open: each holds up to 2 MB of the file
 _File: TypeAlias = tuple[int, int] | None
 
 
+def check_sqlite_version() -> None:
+    """Raise LocalError if Python's SQLite is too old for the index."""
+    if sqlite3.sqlite_version_info < _SQLITE_MIN:
+        raise LocalError(
+            "hamkor needs SQLite {needed} or newer, and this Python has {found}: upgrade SQLite, or use another Python",
+            needed=".".join(map(str, _SQLITE_MIN)),
+            found=sqlite3.sqlite_version,
+        )
+
+
 class IndexFile:
     """An index file. Each call gets its own connection, so threads may read while one writes.
 
@@ -28,13 +38,7 @@ class IndexFile:
     """
 
     def __init__(self, path: Path) -> None:
-        if sqlite3.sqlite_version_info < _SQLITE_MIN:
-            raise LocalError(
-                "hamkor needs SQLite {needed} or newer, and this Python has {found}: upgrade SQLite, or use "
-                "another Python",
-                needed=".".join(map(str, _SQLITE_MIN)),
-                found=sqlite3.sqlite_version,
-            )
+        check_sqlite_version()
         self._path = path
         self._idle: list[tuple[_File, sqlite3.Connection]] = []  # idle connections, each with the file that it has open
         finalize(self, _close_all, self._idle)

@@ -48,6 +48,7 @@ class PeerRow(PeerTraffic):
     # Only while it is linked:
     since_ms: NotRequired[int]
     same_ms: NotRequired[int | None]  # when both last held the same entries
+    ahead_ms: NotRequired[int | None]  # how far its clock is ahead of ours, once it has said the time
     eager: NotRequired[bool]  # it is sent new entries at once
     admitted: NotRequired[int]
     duplicates: NotRequired[int]

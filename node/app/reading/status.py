@@ -1,10 +1,13 @@
 """Describe the node's state and its problems in sentences."""
 
 from collections.abc import Iterator
+from shlex import join
 
 from keys.translatable import split_advice
 from node.api.calls.status import StatusAnswer
+from node.home.layout import Home, is_closed, is_copy
 from node.requests.status.facts import requires_attention, status_notices
+from node.system.systemd import start_command
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.transfers import describe_download
@@ -13,7 +16,11 @@ from node.text.transfers import describe_download
 def status_notice(answer: StatusAnswer, start: str = "hamkor run") -> Notice:
     """Say in one line how the node is. `start` is the command that would start it."""
     owner = answer.get("node")
-    if not (owner and owner.get("name")):
+    if owner is None:
+        return Notice(
+            _("this folder has no node key, so it cannot run"), _("to make it a node: {command}").format(command=start)
+        )
+    if not owner.get("name"):
         if any(failure.get("part") == "store" for failure in answer.get("unwell") or ()):
             return Notice(_("this node lost its store, and gets it back from the others"))
         return Notice(_("this node is not certified yet: send its card (node.card) to its agency"))
@@ -34,6 +41,13 @@ def status_notice(answer: StatusAnswer, start: str = "hamkor run") -> Notice:
     if answer.get("far"):
         text += _(", and reaches {count} more through them").format(count=answer["far"])
     return Notice(text + (_(", all hold the same") if _all_nodes_agree(answer) else ""))
+
+
+def next_command(home: Home) -> str:
+    """Return the command that brings a home closer to running: it starts the node, or gives the home a key."""
+    if is_copy(home):
+        return join(["hamkor", "restore", str(home.path)])
+    return start_command(home.path) if is_closed(home) or home.key_path.exists() else "hamkor rekey"
 
 
 def sentence(answer: StatusAnswer, start: str = "hamkor run") -> str:

@@ -157,6 +157,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "peers": CommandRow(
         "node", "commands.admin.peers", noted("the other nodes: who is linked, who is not, who misbehaved")
     ),
+    "metrics": CommandRow("node", "commands.admin.metrics", noted("print this node's state for Prometheus")),
     "setup": CommandRow(
         "node", "commands.enrol.setup", noted("create this machine's node from a code or an invitation")
     ),
@@ -174,11 +175,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "node", "commands.enrol.init", noted("make a node's home from a charter: its key and card"), main_way="setup"
     ),
     "join": CommandRow("node", "commands.enrol.join", noted("take in an invitation"), main_way="setup"),
-    "stick": CommandRow(
-        "node",
-        "commands.admin.stick",
-        noted("without a link: take in what is on a stick, and leave what other nodes lack"),
-    ),
+    "stick": CommandRow("node", "commands.admin.stick", noted("sync by USB drive, without a link")),
     "offline": CommandRow("node", "commands.admin.offline", noted("close every link until 'online' or a restart")),
     "online": CommandRow("node", "commands.admin.online", noted("open links again")),
     "unlink": CommandRow(
@@ -194,9 +191,11 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "commands.import_export.import_",
         noted("import a bundle, a table (CSV, xlsx, ods) or JSON; the format is detected"),
     ),
-    "copy": CommandRow(
-        "node", "commands.admin.copy", noted("copy this home as it is now, without its key; the node may run")
+    "copy": CommandRow("node", "commands.admin.copy", noted("copy this node's home, without its key")),
+    "backup": CommandRow(
+        "node", "commands.admin.backup", noted("add a dated copy of this node's home to a folder"), main_way="copy"
     ),
+    "restore": CommandRow("node", "commands.admin.restore", noted("make a node with a new key from a copy or backup")),
     "heads": CommandRow(
         "node",
         "commands.admin.heads",
@@ -253,6 +252,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     ),
     "demo": CommandRow("more", "", noted("real nodes on this machine play a case")),
     "help": CommandRow("more", "toplevel.help", noted("the commands of a group, or one command")),
+    "version": CommandRow("more", "commands.admin.version", noted("print the version of this program")),
     "reindex": CommandRow("more", "commands.admin.reindex", noted("rebuild the search index; may be interrupted")),
     "completion": CommandRow(
         "more", "toplevel.completion", noted("a script that lets your shell complete commands, units and ids")

@@ -19,6 +19,10 @@ _NAMES: Final = {
     "stats": "статистика",
     "import": "импорт",
     "status": "статус состояние holat",
+    "version": "версия versiya",
+    "backup": "бэкап zaxira",
+    "restore": "восстановить tiklash",
+    "metrics": "метрики",
     "stolen": "украли украден o‘g‘irlandi",
 }
 

@@ -19,9 +19,8 @@ from node.cli.terminal.prompter import print_notices
 from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.errors import near
 from node.cli.toplevel.parser import parse
-from node.home.layout import SETTINGS
+from node.home.layout import SETTINGS, Home
 from node.system.clock import wall_ms
-from node.system.systemd import start_command
 from node.text.formatting import when
 from node.text.i18n import _
 
@@ -77,7 +76,7 @@ def show_first_screen(session: Session) -> int:
 
 def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, silent_links: int) -> list[str]:
     """Return the heading with the node, the officer and the links, and in red whatever is wrong with the node."""
-    from node.app.reading.status import links, sentence, troubles
+    from node.app.reading.status import links, next_command, sentence, troubles
     from node.requests.status.facts import requires_attention
 
     officer, own_node = officer_of(session), status["node"]
@@ -97,7 +96,7 @@ def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, si
         first_trouble = next(troubles(status), ("", ""))[1]
         lines += [*hanging_lines("", f"{sentence(status)}: {first_trouble}", 2, red), "  hamkor status"]
     elif not status["running"] or not status["certified"]:
-        lines += hanging_lines("", sentence(status, start_command(session.home_path)), 2, red)
+        lines += hanging_lines("", sentence(status, next_command(Home(session.home_path))), 2, red)
     elif peer_count and not linked and not stale_warning:
         lines += hanging_lines("", _("NO LINK: new alerts and answers do not reach you"), 2, red)
     if stale_warning and status["running"]:

@@ -24,8 +24,8 @@ Then each runs its node:
   hamkor run
 By mail, the first types: hamkor found --mail
 and the others: hamkor found --mail --join
-Step by step, with root keys on machines of their own:
-  hamkor agency new, hamkor charter draft, sign; hamkor init"""),
+Add further machines with: hamkor invite, then hamkor setup
+To keep root keys off these machines, see setup.md in the docs."""),
     "joining": noted("""\
 Call somebody of your agency whose node runs. They type:
   hamkor invite --key scc.key

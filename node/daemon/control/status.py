@@ -9,7 +9,7 @@ from ledger.authority.evaluate import Standing
 from node.api.calls.checkpoints import EntryBacklog
 from node.api.calls.operating import PeerRow, PeersAnswer, PeerTraffic, StrangerRow
 from node.api.calls.rows import IncomingEntries, SentenceParts
-from node.api.calls.status import DisagreeingNode, StatusAnswer
+from node.api.calls.status import DisagreeingNode, FailedPart, StatusAnswer
 from node.daemon.driver import Driver
 from node.daemon.health_watch import own_clock
 from node.engine.link_choice import is_metered
@@ -40,7 +40,10 @@ def running_status(driver: Driver, sources: Sources, counts: dict[str, int] | No
         "failure": str(driver.engine.failure or driver.ledger.damage) or None,
         "failed_services": [cast("SentenceParts", serialize_message(reason)) for reason in service_failures],
         "crowded": sorted(quota.full) if quota is not None else [],
-        "unwell": failed_parts(sources, driver.home, index_trouble, driver.own.failure, driver.dialler.wrong),
+        "unwell": [
+            *failed_parts(sources, driver.home, index_trouble, driver.own.failure, driver.dialler.wrong),
+            *_failed_proxy(driver),
+        ],
         "disagreements": disagreements(driver),
         "clock": own_clock(driver),
         "cut_off_ms": _cut_off_ms(driver),
@@ -55,6 +58,12 @@ def running_status(driver: Driver, sources: Sources, counts: dict[str, int] | No
         "bytes_received": driver.bytes_received,
         "memory_items": driver.engine.size(),
     }
+
+
+def _failed_proxy(driver: Driver) -> list[FailedPart]:
+    """Return the proxy as a failed part if it is unusable and the node has no link. With a link, it may dial nobody."""
+    why = "" if driver.transport is None or driver.engine.peers or driver.offline else driver.transport.proxy_trouble()
+    return [{"part": "peers", "why": str(why), "told": cast("SentenceParts", serialize_message(why))}] if why else []
 
 
 def _cut_off_ms(driver: Driver) -> int | None:
@@ -146,6 +155,7 @@ def _peer_row(
         **row,
         "since_ms": peer.since_ms,
         "same_ms": peer.same_ms,
+        "ahead_ms": peer.ahead_ms,
         "eager": peer.eager,
         "admitted": peer.admitted,
         "duplicates": peer.duplicates,

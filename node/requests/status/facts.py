@@ -71,6 +71,12 @@ def requires_attention(answer: StatusAnswer) -> bool:
     return bool(_alarming_facts(answer))
 
 
+def alarms(answer: StatusAnswer) -> dict[str, bool]:
+    """Return, for the key of each fact that can need attention, whether it does now."""
+    alarming_keys = {fact.key for fact in _alarming_facts(answer)}
+    return {fact.key: fact.key in alarming_keys for fact in FACTS if fact.alarm}
+
+
 def passes_check(answer: StatusAnswer) -> bool:
     """Return whether the node runs, is certified, and needs no attention."""
     return bool(answer["running"] and answer.get("certified", True)) and not requires_attention(answer)

@@ -6,10 +6,13 @@
 | another site in the same browser | `Origin` on a POST, `Sec-Fetch-Site` always, a strict cookie, no frames |
 | a DNS name that points to 127.0.0.1 | `Host` must be exactly ours |
 | whoever copies the address, or lists processes | the cookie needs a ticket, valid once and for a minute |
-| a false page on our old port | a browser profile of our own (`node/web/window.py`) |
+| a false page on our old port | a browser profile of our own (`node/web/window.py`); a taken port prints no ticket |
 | the next person at this machine | `no-store`; addresses and titles hold no typed word; Lock (`shift.py`) |
 | another officer on this account | every signature asks for the passphrase (`shift.py`) |
 | text and files from other agencies | templates escape; only our own scripts run; files open in a sandbox |
+
+An SSH port forward passes the same checks: sshd connects under the account that logged in, and both ends use one
+port number, so `Host` is ours. On the far machine, only the cookie keeps other accounts out.
 
 Root, and programs of the officer's own account, cannot be kept out.
 """
@@ -77,7 +80,8 @@ class PageGate:
         """Check a request, and return what answers it: the application, the page that sets the cookie, or a refusal."""
         headers, client = request.headers, request.client
         if headers.get("host") != self._host:
-            return _refuse(421)
+            text = _("Open the address exactly as hamkor printed it. Over SSH, use the same port number at both ends.")
+            return PlainTextResponse(text, 421)
         if client is None or socket_owner(client, (LOOPBACK, self._port)) != os.getuid():
             return _refuse(403)
         if seconds_since_boot() < self._tickets.pop(request.scope["path"], 0.0):

@@ -51,6 +51,7 @@ def test_issue_commands_are_all_there() -> None:
         |review due|review keep|review erase|review terms
         |seizure|new|news|handover|ask|reply|fix|help|setup|found|unlink|text|completion|copy"""
     wanted += "|alert cancel|hit|hits|desk"
+    wanted += "|backup|restore|metrics|version"
     assert {f"hamkor {name.strip()}" for name in wanted.split("|")} == set(COMMANDS)
 
 
@@ -64,7 +65,9 @@ def test_help_of_each_command_shows_an_example_of_it(name: str) -> None:
     assert " ".join(words).startswith(name), example
 
 
-@pytest.mark.parametrize("name", sorted(set(COMMANDS) - {"hamkor run", "hamkor help", "hamkor completion"}))
+@pytest.mark.parametrize(
+    "name", sorted(set(COMMANDS) - {"hamkor run", "hamkor help", "hamkor completion", "hamkor metrics"})
+)
 def test_each_command_that_prints_has_json(name: str) -> None:
     assert "--json" in COMMANDS[name].format_help()
 

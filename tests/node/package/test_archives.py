@@ -91,4 +91,5 @@ def test_command_names_the_pythons_that_it_needs(tmp_path: Path) -> None:
 
 def test_service_is_not_restarted_after_errors_that_need_a_person() -> None:
     codes = " ".join(str(error.exit_code) for error in (UsageError, KeyFileError, HomeError))
+    codes += " 243"  # systemd's own status for a credential that it cannot decrypt
     assert f"\nRestartPreventExitStatus={codes}\n" in (ROOT / "node/package/debian/hamkor.service").read_text()

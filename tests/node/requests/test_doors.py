@@ -197,6 +197,7 @@ def commands(parser: argparse.ArgumentParser, name: str = "") -> Iterator[tuple[
 
 
 MAKING = {  # commands that make or check files of keys, acts and charters: no record is near them
+    "restore", "version",
     "agency new", "agency card", "charter draft", "charter sign", "charter merge", "charter show", "charter verify",
     "certify", "unit", "council propose admit", "council propose remove", "council propose rekey",
     "council propose threshold", "council approve", "council show", "revoke", "rekey", "init", "join", "officer new",
@@ -259,6 +260,7 @@ def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:
         "review keep": [(case, "--reason=x")], "review erase": [(case, "--reason=x")],
         "review terms": [(), ("person", "--months=1")],
         "sitrep add": [("unit=unit-1", "period:={}")], "sitrep list": [(), ("--json",)],
+        "backup": [(folder,)], "metrics": [()],
     }  # fmt: skip
 
 

@@ -100,7 +100,7 @@ def test_found_names_the_service_and_systemd_hears_why_it_does_not_start(
     assert b"hamkor setup" in systemd.recv(4096)
     assert found() == 0
     printed = capsys.readouterr().out
-    assert "systemd-creds encrypt - /etc/credstore.encrypted/hamkor'\n  sudo systemctl enable --now hamkor\n" in printed
+    assert "encrypt --tpm2-pcrs= - /etc/credstore.encrypted/hamkor'\n  sudo systemctl enable --now hamkor\n" in printed
     assert main(run) == UsageError.exit_code
     assert b"STATUS=the node's key has a passphrase; hand it to systemd: sudo sh -c" in systemd.recv(4096)
     Path("hamkor").write_text("another\n")

@@ -1,8 +1,7 @@
 """`hamkor copy`: copy this home as it is now, without its key; the node may run."""
 
-from contextlib import suppress
 from pathlib import Path
-from shutil import copyfile, rmtree
+from shutil import rmtree
 
 from keys.errors import LocalError
 from keys.files import owned_folder, replace_file, sync_disk, sync_folder
@@ -13,7 +12,7 @@ from node.app.reading.store import open_reader
 from node.cli.parsing.arguments import Parser, add_why, runs
 from node.cli.terminal.output import note, print_json, say
 from node.home import Home
-from node.home.layout import SETTINGS
+from node.home.copies import save_files, save_settings
 from node.text.i18n import _
 
 
@@ -60,13 +59,9 @@ def _copy_home(home: Home, folder: Path) -> bool:
             storage.copy_to(folder / "store", view)
     finally:
         storage.close()
-    for chunk in home.files_path.glob("??/[!.]*"):  # skips unfinished files; copies no modes, which FAT refuses
-        target = folder / "files" / chunk.parent.name
-        owned_folder(target)
-        with suppress(FileNotFoundError):  # erased meanwhile
-            copyfile(chunk, target / chunk.name)
+    save_files(home, Home(folder))
     sync_disk(folder)  # before the settings, which make it a home
     replace_file(folder / "charter", home.charter_file())
-    replace_file(folder / SETTINGS, (home.path / SETTINGS).read_bytes())
+    save_settings(home, Home(folder))
     sync_folder(folder.parent)
     return settled

@@ -13,6 +13,7 @@ from node.cli.commands.enrol.new_node import NO_PASSPHRASE_COST
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import note
 from node.home import Home
+from node.home.layout import refuse_copy
 from node.home.write_check import is_read_only, why_unwritable
 from node.system.systemd import (
     is_service_home,
@@ -44,6 +45,7 @@ def _run(session: Session) -> int:
     if session.found_machine_home and is_service_home(home.path) and not is_supervised():
         raise UsageError("systemd runs this machine's node; start it with: {command}", command=systemctl_line("start"))
     home.charter()
+    refuse_copy(home)
     if is_read_only(home.path):
         raise LocalError(why_unwritable(home.path))
     signer, secret = _unlock_node(session, home)

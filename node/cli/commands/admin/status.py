@@ -7,13 +7,13 @@ from keys.unlocked_key import find_unlocked_key
 from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.request import send
 from node.app.core.session import Session
-from node.app.reading.status import sentence, troubles
+from node.app.reading.status import next_command, sentence, troubles
 from node.cli.commands.trust.unlock import opened_rows, opened_view
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say, terminal_width, wrapped
 from node.client import open_node
+from node.home import Home
 from node.requests.status.facts import always_fails, lines, passes_check, requires_attention
-from node.system.systemd import start_command
 from node.text.i18n import _
 
 _ANSWER_S: Final = 8.0  # with the command's own start, a node that hangs is reported within ten seconds
@@ -43,7 +43,7 @@ def status(session: Session, *, verbose: bool, check: bool = False) -> int:
     rows = [*(troubles(answer) if needs_attention or verbose else lines(answer, "trouble"))]
     rows += [*opened_rows(open_key), *lines(answer, "note"), *(details(answer) if verbose else ())]
     for line in wrapped(
-        sentence(answer, start_command(session.home_path)) + (":" if needs_attention else ""), terminal_width()
+        sentence(answer, next_command(Home(session.home_path))) + (":" if needs_attention else ""), terminal_width()
     ):
         say(line)
     width = max((len(label) + 2 for label, _text in rows), default=0)

@@ -53,7 +53,13 @@ def make_key(
             raise KeyFileError("{taken} exists already; nothing was changed: choose another name", taken=existing)
     write_key(path, signer, session.passphrase(name, new=True), card, card_path(path), COSTS[kdf])
     if not session.json:
-        say(_("key of {name}: {path} (keep it; it is never copied)").format(name=card.name, path=path))
+        is_root = rank == "agency"  # it is backed up if the council could not replace it
+        text = (
+            _("key of {name}: {path} (keep it in a safe)")
+            if is_root
+            else _("key of {name}: {path} (keep it; it is never copied)")
+        )
+        say(text.format(name=card.name, path=path))
     return card
 
 

@@ -8,6 +8,7 @@ from node.app.core.file_input import begins, handed
 from node.app.core.files import read_cards, rewrite, write_new
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
+from node.cli.commands.enrol.threshold import warn_if_unanimous
 from node.cli.parsing.arguments import Parser, add_clock, add_signing, command, list_of, subcommands
 from node.cli.terminal.output import print_json, say, table
 from node.system.clock import wall_ms
@@ -84,6 +85,7 @@ def draft(session: Session, *, cards: list[Path], network: str, threshold: int, 
     with as_usage_error():
         signed = draft_charter(founders, network=network, threshold=threshold, founded_ms=now_ms, nonce=nonce)
     write_new(output, encode_charter_file(signed))
+    warn_if_unanimous(threshold, len(founders))
     return _print_charter(session, signed)
 
 
@@ -92,6 +94,7 @@ def sign(session: Session, *, charter: Path, key: Path, output: Path | None) -> 
     signed = _read_charter(charter)
     check_founding_date(signed.charter.founded_ms, wall_ms(), insisted=session.clock_is_right)
     signer, _ = session.unlock(key, "agency")
+    warn_if_unanimous(signed.charter.threshold, len(signed.charter.agencies))
     signed = sign_charter(signed, signer)
     if output is None and not begins(charter, b"hamkor "):  # it came by mail, and goes back so
         return _print_charter(session, signed, to_text(encode_charter_file(signed)))

@@ -35,15 +35,20 @@ from node.cli.commands.enrol.invite import invitation_of
 from node.cli.commands.enrol.new_node import (
     NodePlan,
     add_node_options,
+    ask_unattended,
     confirm_own_node,
+    create_node_key,
     listen_addresses,
     new_home,
     own_key,
+    planned_settings,
     refuse_home,
     say_where_it_listens,
     take_in,
 )
+from node.cli.commands.enrol.reachability import warn_if_unreachable
 from node.cli.commands.enrol.setup import ask_names, ask_option, say_how_to_run, say_words
+from node.cli.commands.enrol.threshold import ask_threshold, is_unanimous, warn_if_unanimous
 from node.cli.commands.enrol.visit import Visit
 from node.cli.parsing.arguments import Parser, add_clock, list_of, runs
 from node.cli.terminal.output import note, print_json, say
@@ -130,14 +135,23 @@ class FoundingPlan(NodePlan):
         """How many other agencies the host waits for."""
         return int(self.count or 1) - 1
 
+    @property
+    def votes_needed(self) -> int:
+        """The council's threshold, which is a majority unless it was chosen."""
+        return self.threshold or (self.guests + 1) // 2 + 1
+
 
 def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: FoundingPlan) -> int:
     """Run `hamkor found`. Return 1 if the founders did not all see the same words."""
     refuse_home(session, plan=plan)
     confirm_own_node(session)
-    visit = Visit(code) if code else None
-    _ask_agency(hosts=visit is None and not (mail and join), plan=plan)
-    _check_plan(session, plan, hosts=visit is None and not (mail and join))
+    visit = Visit(code, plan.proxy) if code else None
+    hosts = visit is None and not (mail and join)
+    _ask_agency(hosts=hosts, plan=plan)
+    _check_plan(session, plan, hosts=hosts)
+    if hosts:
+        _settle_threshold(session, plan)
+    ask_unattended(session, plan)
     signer, owner, key_path = _open_or_create_root_key(session, plan=plan)
     card = encode_card_file(Card("agency", signer.public, owner.name, owner.agency), signer)
     founder = _Founder(session, signer, owner, key_path, plan=plan)
@@ -168,7 +182,7 @@ def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: Fo
 
 
 class _Founder:
-    """One founding agency, with its root key unlocked."""
+    """One founding agency, with its root key unlocked and the key of its first node made."""
 
     def __init__(
         self, session: Session, signer: SigningKey, owner: KeyOwner, key_path: Path, *, plan: FoundingPlan
@@ -178,6 +192,8 @@ class _Founder:
         self._signer = signer
         self._owner = owner
         self._key_path = key_path
+        # The passphrase is asked for now, so that the other founders do not have to wait for it.
+        self._node_key = create_node_key(session, plan, planned_settings(plan))
 
     def lead(self, card: bytes, guests: Guests) -> Home | None:
         """Found the network as its host. Return the new home, or None if the words differed."""
@@ -189,7 +205,7 @@ class _Founder:
             signed = draft_charter(
                 cards,
                 network=plan.network or "",
-                threshold=plan.threshold or (others + 1) // 2 + 1,
+                threshold=plan.votes_needed,
                 founded_ms=now_ms,
                 nonce=system_entropy(NONCE_BYTES),
             )
@@ -215,6 +231,7 @@ class _Founder:
         if all(agency.key != self._signer.public for agency in signed.charter.agencies):
             raise LocalError("this charter does not include your agency: it is an old one, or of another network")
         check_founding_date(signed.charter.founded_ms, wall_ms(), insisted=self._session.clock_is_right)
+        warn_if_unanimous(signed.charter.threshold, len(signed.charter.agencies))
         if not self._compare_words(signed):
             host.finish(_MISMATCH)
             return None
@@ -226,7 +243,7 @@ class _Founder:
         home = self._create_first_node(invitation.charter_file)
         with _last_exchange(home):
             take_in(home, invitation, host_addresses)
-            seen_as = [host.visit.own_host] if isinstance(host, _LiveHost) else []
+            seen_as = [host.visit.own_host] if isinstance(host, _LiveHost) and host.visit.own_host else []
             seen_at = [] if self._plan.announce else reachable_at(home.settings.listen, seen_as)
             own_invitation = _encode_invitation(home, [whole_address(address, own_key(home)) for address in seen_at])
             if (raw := host.finish(own_invitation)) is not None:
@@ -250,7 +267,7 @@ class _Founder:
 
     def _create_first_node(self, charter_file: bytes) -> Home:
         """Create and certify this agency's first node. If that fails, no home remains and the key can found again."""
-        with new_home(self._session, charter_file, self._plan, keeps_files=True) as home:
+        with new_home(self._session, charter_file, self._plan, keeps_files=True, key=self._node_key) as home:
             try:
                 certify_own_node(self._session, home, self._signer, self._owner, self._key_path)
             except BaseException:
@@ -362,6 +379,8 @@ def _host_meeting(session: Session, *, plan: FoundingPlan) -> Iterator[_LiveGues
         announced = [address for address in plan.announce if host_and_port(address)[1]]
         hosts = list(dict.fromkeys(map(as_typed, [*announced, *own])))
         words = to_words(secret)
+        if warn_if_unreachable([*announced, *own][:1], is_behind_proxy=bool(plan.proxy) and not announced):
+            note(_("If the others are elsewhere, let one that they can reach begin, or use: hamkor found --mail"))
         if session.json:
             print_json({"code": words, "hosts": hosts})
         else:
@@ -472,6 +491,16 @@ def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
                 "a network is founded by 1 to {most} agencies, not {count}", most=AGENCIES_MAX, count=count
             )
     ask_names(plan=plan)
+
+
+def _settle_threshold(session: Session, plan: FoundingPlan) -> None:
+    """Warn the host if all agencies would have to agree. If that is only the default, a person may choose otherwise."""
+    count = plan.guests + 1
+    may_choose = plan.guests and not plan.threshold and can_ask() and not (session.yes or session.json)
+    if may_choose and is_unanimous(plan.votes_needed, count):
+        plan.threshold = ask_threshold(count)
+    else:
+        warn_if_unanimous(plan.votes_needed, count)
 
 
 def _check_plan(session: Session, plan: FoundingPlan, *, hosts: bool) -> None:

@@ -6,6 +6,8 @@ from node.app.core.file_input import handed
 from node.app.core.session import Session
 from node.cli.commands.enrol.new_node import (
     NodePlan,
+    add_proxy_option,
+    ask_unattended,
     confirm_own_node,
     make_node,
     own_key,
@@ -27,6 +29,7 @@ def declare(parser: Parser) -> None:
         "--listen", action="append", metavar="ADDRESS", help=_("such as /ip4/0.0.0.0/tcp/4090 (the default)")
     )
     parser.add_argument("--announce", action="append", default=[], metavar="ADDRESS", help=_("what others should dial"))
+    add_proxy_option(parser)
     parser.add_argument("--no-passphrase", action="store_true", help=_("for a machine that must start unattended"))
     add_passphrase(parser, creates=True)
 
@@ -35,7 +38,9 @@ def init(session: Session, *, charter: Path, plan: NodePlan) -> int:
     """Run `hamkor init`, which creates a node's home, key and card from a charter."""
     refuse_home(session, plan=plan)
     confirm_own_node(session)
-    home = make_node(session, handed(charter, "charter"), plan=plan)
+    charter_file = handed(charter, "charter")
+    ask_unattended(session, plan)
+    home = make_node(session, charter_file, plan=plan)
     if session.json:
         print_json({"home": str(home.path), "key": own_key(home), "card": str(home.card_path)})
     else:

@@ -6,7 +6,7 @@ A code is valid for one machine and ten minutes. The running node answers the ma
 
 import io
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -25,6 +25,7 @@ from node.cli.commands.enrol.cards import card_text
 from node.cli.commands.enrol.certify import certificate
 from node.cli.commands.enrol.namesakes import with_own_names
 from node.cli.commands.enrol.new_node import import_invitation
+from node.cli.commands.enrol.reachability import warn_if_unreachable
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import note, print_json, say
 from node.cli.views.bundles import print_admitted
@@ -32,7 +33,7 @@ from node.client import Node, open_node
 from node.client.sealed_access import fetch_people
 from node.home import Home
 from node.home.addresses import announced, as_typed, host_and_port, reachable_at
-from node.home.layout import peer_id, whole_address
+from node.home.layout import peer_id, refuse_copy, whole_address
 from node.system.interfaces import machine_hosts
 from node.text.i18n import _
 from protocol.acts import encode_act
@@ -58,11 +59,15 @@ def declare(parser: Parser) -> None:
 def invite(session: Session, *, output: Path | None, text: bool, key: Path | None) -> int:
     """Run `hamkor invite`, which makes a file (-o), a text (--text) or a code. Return 1 if nobody used the code."""
     home = session.home
+    refuse_copy(home)
     _warn_of_foreign_address(home)
     if output is None and not text:
         return invite_by_code(session, home, key=key)
     invitation, logs = invitation_of(home)
     content = encode_invitation(invitation)
+    if output is not None:
+        rewrite(output, content)
+    _warn_if_unreachable(home, invitation.addresses)
     about = {"bytes": len(content), "logs": logs, "addresses": list(invitation.addresses)}
     if output is None:
         if session.json:
@@ -71,7 +76,6 @@ def invite(session: Session, *, output: Path | None, text: bool, key: Path | Non
             say(to_text(content).rstrip("\n"))
             note(_("send this text to the new node's steward, who types: hamkor setup -"))
         return 0
-    rewrite(output, content)
     if session.json:
         print_json({"file": str(output), **about})
     else:
@@ -117,6 +121,8 @@ def invite_by_code(session: Session, home: Home, *, key: Path | None, for_office
             raise BusyError("a code needs a running node: hamkor run; or make a file: hamkor invite -o FILE")
         meeting = send(node, VisitRequest(state="open", file=encode_invitation(invitation_of(home)[0])))
         try:
+            if not for_officer:
+                _warn_if_unreachable(home, own_addresses(home)[:1])
             _print_code(session, home, meeting, for_officer=for_officer)
             delivery = _wait_for_guest(node, meeting["secret"])
             if delivery is None:
@@ -202,8 +208,7 @@ def _decide_on_guest(
             send(node, VisitRequest(secret=secret, state="refused"))
             return 1
     act = certificate(card, owner)
-    if card.rank != "node":
-        (act,) = with_own_names(fetch_people(home.charter(), node), owner.public, [act], same_person=False)
+    (act,) = with_own_names(fetch_people(home.charter(), node), owner.public, [act], same_person=False)
     with as_usage_error():
         body = encode_act(act)
     ids = session.sign(node, signer, key, "act", [("act", body, ())])
@@ -261,6 +266,28 @@ def own_addresses(home: Home) -> list[str]:
 def own_hosts(home: Home) -> Iterator[str]:
     """Return `own_addresses` in the form that people type."""
     return map(as_typed, own_addresses(home))
+
+
+def _warn_if_unreachable(home: Home, addresses: Sequence[str]) -> None:
+    """Warn if a new node elsewhere could probably dial none of the addresses that it is given, and say what helps."""
+    dialable = [address for address in addresses if _is_valid(address)]
+    own = () if home.settings.announce else tuple(f"{address}/" for address in own_addresses(home))
+    are_all_own = all(f"{address}/".startswith(own) for address in dialable)
+    if warn_if_unreachable(dialable, is_behind_proxy=bool(home.settings.proxy) and are_all_own):
+        text = _(
+            "If the new machine is elsewhere, invite it from a node that it can reach, or forward a port to this one "
+            "and set announce in {path}"
+        )
+        note(text.format(path=home.settings_path))
+
+
+def _is_valid(address: str) -> bool:
+    """Return whether an address has a host and a port. Other nodes may publish anything."""
+    try:
+        host_and_port(address)
+    except UsageError:
+        return False
+    return True
 
 
 def _warn_of_foreign_address(home: Home) -> None:

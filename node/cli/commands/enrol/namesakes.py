@@ -1,10 +1,14 @@
-"""Stops two people from having one name, since what is sealed for a name opens for all its keys (SPEC.md 13.1)."""
+"""Stops two people, or two nodes, of one agency from having the same name.
+
+What is sealed for a person's name opens for all its keys (SPEC.md 13.1), and `revoke NAME` cannot tell two nodes apart.
+"""
 
 from collections.abc import Sequence
 from dataclasses import replace
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
+from ledger.authority.evaluate import Authority, Standing
 from ledger.compartments.people import People
 from node.app.core.interaction import agreed, can_ask
 from node.cli.terminal.output import note
@@ -13,15 +17,30 @@ from node.text.i18n import _, translate
 from protocol.acts import Certify, encode_act
 
 
+def node_named(authority: Authority, agency: str, name: str) -> Standing | None:
+    """Return the agency's certified node that has this name in any letter case, or None."""
+    nodes = (standing for key, standing in sorted(authority.standings.items()) if authority.is_node(key))
+    return next((node for node in nodes if node.agency == agency and node.name.casefold() == name.casefold()), None)
+
+
+def warn_of_node_namesake(authority: Authority, act: Certify) -> None:
+    """Say how to revoke the older node if a certificate gives its name to a second one, as it does after `rekey`."""
+    older = node_named(authority, act.agency, act.name) if act.rank == "node" else None
+    if older is not None and older.key != act.subject:
+        text = _("two nodes will be called {name}; if this one replaces the other, revoke that: hamkor revoke {key}")
+        note(text.format(name=act.name, key=older.key.hex()[:12]))
+
+
 def with_own_names(who: People, certifier: PublicKey, acts: Sequence[Certify], *, same_person: bool) -> list[Certify]:
     """Return the certificates, asking for another name where a person only shares one with somebody in the agency.
 
-    Without a terminal they stay as they are, and a warning is printed. With `same_person`, nothing is asked or printed.
+    Without a terminal they stay as they are, and a warning is printed. With `same_person`, no person is asked about.
     """
     agency = who.agency(certifier)
     bearers = [act for signer, act in who.leaving.certified() if who.agency(signer) == agency and act.rank != "node"]
     settled: list[Certify] = []
     for act in acts:
+        warn_of_node_namesake(who.authority, act)
         people = [*bearers, *(earlier for earlier in settled if earlier.rank != "node")]
         keeps_name = (standing := who.authority.of(act.subject)) is not None and standing.name == act.name
         settled.append(act if act.rank == "node" or same_person or keeps_name else _resolve_name_clash(act, people))

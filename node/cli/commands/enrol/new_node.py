@@ -1,11 +1,11 @@
-"""Creates a new node's home and imports its invitation: for `init`, `join`, `setup` and `found`."""
+"""Creates a new node's home and imports its invitation: for `init`, `join`, `setup`, `found`, `restore`."""
 
 import argparse
 import os
 import tempfile
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from shutil import rmtree
 from typing import Final
@@ -31,6 +31,8 @@ from node.home.bundle_import import commit_bundle
 from node.home.layout import SETTINGS, Settings, create_home, dialable, peer_id, write_settings
 from node.home.lost_store import renew
 from node.system.interfaces import machine_hosts
+from node.system.proxy import parse_proxy
+from node.system.systemd import is_service_home
 from node.text.i18n import _
 from protocol.card import Card, encode_card_file
 from protocol.charter import decode_charter_file, verify_charter
@@ -52,6 +54,21 @@ class NodePlan:
     no_passphrase: bool = False
     kdf: str = "moderate"
     metered: bool = False
+    proxy: str | None = field(default=None, repr=False)  # never asked for; the URL may hold a password
+
+
+@dataclass(frozen=True, slots=True, repr=False)
+class NewNodeKey:
+    """A node's key that is not on the disk yet."""
+
+    signer: SigningKey
+    card: Card
+    passphrase: bytes
+    cost: KdfCost
+
+    def save(self, home: Home) -> None:
+        """Write the key, its mark and its card into a home. Raises LocalError."""
+        write_key(home.key_path, self.signer, self.passphrase, self.card, home.card_path, self.cost)
 
 
 def add_node_options(parser: argparse.ArgumentParser) -> None:
@@ -62,15 +79,30 @@ def add_node_options(parser: argparse.ArgumentParser) -> None:
         "--listen", action="append", metavar="ADDRESS", help=_("such as /ip4/0.0.0.0/tcp/4090 (the default)")
     )
     parser.add_argument("--announce", action="append", default=[], metavar="ADDRESS", help=_("what others should dial"))
+    add_proxy_option(parser)
     parser.add_argument("--no-passphrase", action="store_true", help=_("for a machine that must start unattended"))
     add_passphrase(parser, creates=True)
 
 
+def add_proxy_option(parser: argparse.ArgumentParser) -> None:
+    """Add --proxy, which the command uses and saves in the node's settings."""
+    parser.add_argument("--proxy", metavar="URL", help=_("dial through http://HOST:PORT or socks5://HOST:PORT"))
+
+
 def refuse_home(session: Session, *, plan: NodePlan) -> None:
-    """Raise HomeError if the new home already exists, and UsageError if an address in the plan is invalid."""
+    """Raise HomeError if the new home already exists, and otherwise do what `check_new_node` does."""
     path = session.new_home_path
     if (path / SETTINGS).exists():
         raise HomeError("{path} is a hamkor home already; nothing was changed", path=path)
+    check_new_node(plan)
+
+
+def check_new_node(plan: NodePlan) -> None:
+    """Raise LocalError if this Python could not run a node, and UsageError if an address in the plan is invalid."""
+    from ledger.search.sqlite.connections import check_sqlite_version  # not above: `run` and `join` import this file
+
+    check_sqlite_version()
+    parse_proxy(plan.proxy or "")
     for address in [*(plan.listen or ()), *plan.announce]:
         if not address.startswith("/"):
             raise UsageError("{address} is no address; one looks like /ip4/192.0.2.7/tcp/4090", address=repr(address))
@@ -116,16 +148,41 @@ def make_node(session: Session, charter_file: bytes, *, plan: NodePlan) -> Home:
 
 @contextmanager
 def new_home(
-    session: Session, charter_file: bytes, plan: NodePlan, *, keeps_files: bool = False, members: Sequence[str] = ()
+    session: Session,
+    charter_file: bytes,
+    plan: NodePlan,
+    *,
+    keeps_files: bool = False,
+    members: Sequence[str] = (),
+    key: NewNodeKey | None = None,
 ) -> Iterator[Home]:
     """Create a home as `make_node` does, and remove it again if the block fails.
 
     With `keeps_files` the node fetches every attached file. `members` is the current council, if known; otherwise the
-    founders are assumed.
+    founders are assumed. `key` is the node's key, if it was made beforehand.
     """
     path = session.new_home_path
     charter = verify_charter(decode_charter_file(charter_file))
-    agencies = members or [agency.name for agency in charter.agencies]
+    check_agency(plan, members or [agency.name for agency in charter.agencies])
+    settings = planned_settings(plan, keeps_files=keeps_files)
+    key = key or create_node_key(session, plan, settings)
+    refuse_home(session, plan=plan)  # another command may have made it while this one asked
+    new_parts = [part for part in home_parts(Home(path)) if not os.path.lexists(part)]
+    try:
+        home = create_home(path, charter_file, settings)
+        key.save(home)
+        _create_store(home, charter_file)
+        yield home
+    except BaseException:
+        remove_parts(part for part in new_parts if part != path)
+        if path in new_parts:
+            with suppress(OSError):  # it was never created, or holds other files
+                path.rmdir()
+        raise
+
+
+def check_agency(plan: NodePlan, agencies: Sequence[str]) -> None:
+    """Raise LocalError unless the plan's agency is one of `agencies`."""
     if plan.agency is None or plan.agency not in agencies:
         raise LocalError(
             "{agency} is not an agency of this charter; its agencies are {names}. One admitted later needs a new"
@@ -133,43 +190,51 @@ def new_home(
             agency=plan.agency,
             names=", ".join(agencies),
         )
-    signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
-    settings = Settings(listen_addresses(plan), tuple(plan.announce))
+
+
+def planned_settings(plan: NodePlan, *, keeps_files: bool = False) -> Settings:
+    """Return the settings of a new node. With `keeps_files` it fetches every attached file, unless it is metered."""
+    settings = Settings(listen_addresses(plan), tuple(plan.announce), proxy=plan.proxy or "")
     if plan.metered:
-        settings = replace(settings, links=1)
-    elif keeps_files:
-        settings = replace(settings, fetch_kib_max=FILE_BYTES_MAX // 1024)
-    card = Card(
-        "node", signer.public, plan.name or "", plan.agency, plan.unit or "", (), dialable(settings, signer.public)
-    )
+        return replace(settings, links=1)
+    return replace(settings, fetch_kib_max=FILE_BYTES_MAX // 1024) if keeps_files else settings
+
+
+def ask_unattended(session: Session, plan: NodePlan) -> None:
+    """Ask whether the node must start without anybody typing a passphrase, unless an option has settled that."""
+    if plan.no_passphrase or session.passphrase_fd is not None or session.yes or session.json or not can_ask():
+        return
+    if is_service_home(session.new_home_path):
+        note(_("A passphrase protects the node's sealed records if its disk is stolen. systemd can keep it for you."))
+    else:
+        note(_("A passphrase protects the node's sealed records if its disk is stolen, but is typed at every start."))
+    plan.no_passphrase = agreed("  " + _("Must this node start unattended, without a passphrase?"), default=False)
+
+
+def create_node_key(session: Session, plan: NodePlan, settings: Settings) -> NewNodeKey:
+    """Make a node's key and card in memory, and ask for its passphrase if the plan wants one. Raises UsageError."""
+    signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
+    addresses = dialable(settings, signer.public)
+    card = Card("node", signer.public, plan.name or "", plan.agency or "", plan.unit or "", (), addresses)
     with as_usage_error():
         encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
-    secret = (
-        b""
-        if plan.no_passphrase
-        else session.passphrase(translatable("node {name}", name=plan.name), new=True, is_optional=True)
-    )
-    cost = NO_PASSPHRASE_COST if plan.no_passphrase else COSTS[plan.kdf]
-    refuse_home(session, plan=plan)  # another command may have made it while this one asked
-    new_parts = [part for part in _home_parts(Home(path)) if not os.path.lexists(part)]
-    try:
-        home = create_home(path, charter_file, settings)
-        write_key(home.key_path, signer, secret, card, home.card_path, cost)
-        _create_store(home, charter_file)
-        yield home
-    except BaseException:
-        for part in new_parts:
-            with suppress(OSError):  # it was never created, or holds other files
-                if part == path:
-                    part.rmdir()
-                elif part.is_dir():
-                    rmtree(part)
-                else:
-                    part.unlink()
-        raise
+    if plan.no_passphrase:
+        return NewNodeKey(signer, card, b"", NO_PASSPHRASE_COST)
+    passphrase = session.passphrase(translatable("node {name}", name=plan.name), new=True, is_optional=True)
+    return NewNodeKey(signer, card, passphrase, COSTS[plan.kdf])
 
 
-def _home_parts(home: Home) -> list[Path]:
+def remove_parts(parts: Iterable[Path]) -> None:
+    """Delete the files and folders of a home that could not be finished, as far as that is possible."""
+    for part in parts:
+        with suppress(OSError):  # it was never created
+            if part.is_dir():
+                rmtree(part)
+            else:
+                part.unlink()
+
+
+def home_parts(home: Home) -> list[Path]:
     """Return the paths of a new home in the order of removal. The settings go first, since they make it a home."""
     index = [Path(f"{home.search_path}{end}") for end in ("", "-wal", "-shm")]
     key = [home.key_path, home.mark_path, home.card_path]

@@ -104,11 +104,14 @@ def send_card(session: Session, key_path: Path, *, in_call: bool = False) -> int
 
 def _send_card_by_code(session: Session, card_file: bytes) -> str:
     """Ask for a code until one works. Return how the visit ended, or "" if the user has no code."""
-    typed = ""
+    typed = proxy = ""
+    with suppress(HamkorError):  # an officer's machine may have no node
+        proxy = session.home.settings.proxy
     with suppress(EOFError):
         while typed := line("  > ", typed):
             try:
-                return _deliver_card(session, Visit(typed.removeprefix("hamkor setup").split() or [typed]), card_file)
+                words = typed.removeprefix("hamkor setup").split() or [typed]
+                return _deliver_card(session, Visit(words, proxy), card_file)
             except HamkorError as error:
                 alarm(translate(error.told))
     return ""

@@ -12,14 +12,17 @@ from keys.errors import FormatError, HamkorError, LocalError, UsageError
 from keys.keyfile import read_owner
 from keys.mark import Mark, mark_path
 from keys.signing import PublicKey
+from ledger.authority.evaluate import Authority
 from node.app.core.file_input import handed
 from node.app.core.interaction import Likeliest, Unranked, agreed, can_ask, choose
 from node.app.core.session import Session
 from node.app.reading.store import open_reader, write_bundle
 from node.cli.commands.enrol.certify import certify_own_node
+from node.cli.commands.enrol.namesakes import node_named
 from node.cli.commands.enrol.new_node import (
     NodePlan,
     add_node_options,
+    ask_unattended,
     authority_in,
     confirm_own_node,
     new_home,
@@ -63,7 +66,7 @@ def setup(session: Session, *, invitation: list[str], plan: NodePlan) -> int:
     confirm_own_node(session)
     words: list[str] = invitation
     if len(words) > 1:
-        return _set_up_by_code(session, Visit(words), plan=plan)
+        return _set_up_by_code(session, Visit(words, plan.proxy), plan=plan)
     path = Path(words[0])
     if path != Path("-") and not path.exists():
         raise UsageError("{word} is not a file here; a code is an address and five words", word=words[0])
@@ -158,9 +161,11 @@ def _create_node(
     if key_path is not None:
         plan.agency = plan.agency or read_owner(key_path).agency
     plan.agency = plan.agency or _ask_agency(names, host.agency if host else "")
+    ask_free_name(authority, plan=plan)
     ask_names(plan=plan)
     if not plan.metered and not session.yes and not session.json and can_ask():
         plan.metered = agreed("  " + _("Is each megabyte paid for here?"), default=False)
+    ask_unattended(session, plan)
     with new_home(session, invitation.charter_file, plan, keeps_files=key_path is not None, members=names) as home:
         take_in(home, invitation, also or ())
         file = _certify(session, home, key_path, by_code=bool(also)) if key_path else home.card_path.read_bytes()
@@ -200,6 +205,26 @@ def _certify(session: Session, home: Home, key_path: Path, *, by_code: bool) -> 
     with open_reader(home) as ledger:
         write_bundle(ledger, bundle.write, {signer.public: head.size})
     return encode_invitation(Invitation(home.charter_file(), bundle.getvalue(), ()))
+
+
+def ask_free_name(authority: Authority, *, plan: NodePlan) -> None:
+    """Ask for the node's name until no certified node of its agency has it. Raises UsageError without a terminal."""
+    while True:
+        if plan.name is None:
+            plan.name = ask_option("name", _("What is the node called?"))
+        namesake = node_named(authority, plan.agency or "", plan.name)
+        if namesake is None:
+            return
+        error = UsageError(
+            "{agency} has a certified node called {name} already ({key}); choose another name, or revoke it first",
+            agency=namesake.agency,
+            name=namesake.name,
+            key=namesake.key.hex()[:12],
+        )
+        if not can_ask():
+            raise error
+        note(f"  {translate(error.told)}")
+        plan.name = None
 
 
 def ask_names(*, plan: NodePlan) -> None:

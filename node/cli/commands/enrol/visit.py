@@ -11,6 +11,7 @@ from keys.signing import PublicKey
 from node.client.enrolment import split_address, visit
 from node.home.addresses import address_of
 from node.home.layout import whole_address
+from node.system.proxy import parse_proxy
 from protocol.spoken_words import from_words
 from protocol.visit import GUEST_BYTES, SECRET_BYTES, Answer, GuestQuestion, open_answer, seal_question
 
@@ -20,9 +21,13 @@ _FAILED_MAX: Final = 5  # consecutive failed polls
 
 
 class Visit:
-    """The connection of this machine, as a guest, to the host whose address and code are in `words`."""
+    """The connection of this machine, as a guest, to the host whose address and code are in `words`.
 
-    def __init__(self, words: list[str]) -> None:
+    `proxy` is the URL of a proxy to connect through, if one is needed.
+    """
+
+    def __init__(self, words: list[str], proxy: str | None = None) -> None:
+        self._proxy = parse_proxy(proxy or "")
         address, *code = words
         if len(words) == SECRET_BYTES // 2 and all(map(str.isalpha, words)):
             raise UsageError(
@@ -38,12 +43,12 @@ class Visit:
             )
         self._guest = system_entropy(GUEST_BYTES)
         self._node: PublicKey | None = None
-        self.own_host = ""  # this machine's address on the connection to the host
+        self.own_host = ""  # this machine's address on the connection to the host; unknown through a proxy
 
     def ask(self, file: bytes | None = None) -> Answer:
         """Send a file, if any, and return the host's answer."""
         question = seal_question(self._secret, GuestQuestion(self._guest, file), system_entropy(NONCE_BYTES))
-        visited = visit(self.host, self.port, question)
+        visited = visit(self.host, self.port, question, self._proxy)
         self.own_host = visited.own_host
         if not visited.answer:
             raise LocalError(

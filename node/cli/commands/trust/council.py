@@ -30,6 +30,7 @@ from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed
 from node.app.core.session import Session
 from node.app.reading.store import open_reader
+from node.cli.commands.enrol.threshold import warn_if_unanimous
 from node.cli.parsing.arguments import Parser, add_agency_key, command, group, subcommands
 from node.cli.terminal.output import note, print_json, red, say, table
 from node.requests.views.key_lookup import one_standing
@@ -398,6 +399,7 @@ def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
         refs = deciding_acts(ledger.authority)
         name = ledger.authority.council.roots[root_key].name
         votes_needed = ledger.authority.council.threshold - (name in eligible)
+    _warn_if_all_must_agree(change, new_authority)
     if not session.json:
         say(_("{agency} proposes: {what}").format(agency=name, what=change_sentence(change)))
         _print_effects(change)
@@ -492,6 +494,12 @@ def entry_of(ledger: Ledger, key: PublicKey, prefix: str) -> Entry:
     return matches[0]
 
 
+def _warn_if_all_must_agree(change: Change, authority: Authority) -> None:
+    """Warn if a change leads to a council in which all must agree. `authority` is the state after the change."""
+    if isinstance(change, Threshold | Remove):
+        warn_if_unanimous(authority.council.threshold, len(authority.council.members))
+
+
 def _print_effects(change: Change) -> None:
     """Print what an admitted agency will read, or where the logs of a removed agency end."""
     if isinstance(change, Admit):
@@ -529,6 +537,7 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
         votes_needed = max(0, ledger.authority.council.threshold - vote_count)
         description = change_sentence(proposal.change)
         refs = deciding_acts(ledger.authority)
+    _warn_if_all_must_agree(proposal.change, new_authority)
     if not session.json:
         say(_("{agency} says yes to: {what}").format(agency=name, what=description))
         _print_effects(proposal.change)

@@ -19,16 +19,18 @@ from ledger.entries.ledger import Ledger, load
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
 from node.app.core.files import card_path, read_card, write_key
+from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
 from node.app.reading.store import open_reader
 from node.cli.commands.enrol.cards import roles_of
 from node.cli.commands.enrol.new_node import NO_PASSPHRASE_COST
+from node.cli.commands.enrol.threshold import is_unanimous
 from node.cli.parsing.arguments import Parser, add_passphrase, runs
 from node.cli.terminal.output import note, print_json, say
 from node.client.sealed_access import fetch
 from node.client.writing import write
 from node.home import Home
-from node.home.layout import dialable, is_alive
+from node.home.layout import dialable, is_alive, refuse_copy
 from node.requests.audit_log.journal import ReadingJournal
 from node.text.i18n import _
 from protocol.card import Card
@@ -46,6 +48,7 @@ def declare(parser: Parser) -> None:
         help=_("an officer's new, certified key, which gets access to what only the old one opens"),
     )
     parser.add_argument("--no-passphrase", action="store_true", help=_("for a machine that must start unattended"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask before a root key stops signing"))
     add_passphrase(parser, creates=True)
 
 
@@ -67,6 +70,7 @@ def rekey(
 def _replace_node_key(session: Session, *, no_passphrase: bool, kdf: str) -> int:
     """Give the stopped node a new key, and print the commands that certify it and revoke the old one."""
     home = session.home
+    refuse_copy(home)
     if is_alive(home):
         raise BusyError("the node runs with the old key; stop it first")
     old_card = _load_card(home.card_path, home.key_path)
@@ -137,16 +141,61 @@ def _replace_key_file(session: Session, old_path: Path, path: Path, *, kdf: str)
     for new_file in (path, card_path(path)):
         if new_file.exists():
             raise KeyFileError("{file} exists already; nothing was changed: choose another name", file=new_file)
-    passphrase = session.passphrase(old_card.name, new=True)
-    signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     home = None
     with suppress(HamkorError):  # without a home, only the mark says where the old log ends
         home = session.home
+    retires = old_card.rank != "agency" or _check_council(home, old_card)
+    if retires and old_card.rank == "agency" and not _confirm_root_key(session, old_path):
+        note(_("nothing was changed"))
+        return 1
+    passphrase = session.passphrase(old_card.name, new=True)
+    signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
     last_id = _find_last_signed(home, old_card.key, mark_path(old_path))
     card = replace(old_card, key=signer.public)
     write_key(path, signer, passphrase, card, card_path(path), COSTS[kdf])
-    _retire(old_path, old_card.key)
-    return _print_next_steps(session, card, path, card_path(path), old_card.key, last_id)
+    if retires:
+        _retire(old_path, old_card.key)
+    else:
+        text = _(
+            "No node here shows whether the council can replace this root key, so {path} can still sign. Keep it, "
+            "and sign nothing with it, until the council has voted."
+        )
+        note(text.format(path=old_path))
+    return _print_next_steps(session, card, path, card_path(path), old_card.key, last_id, is_retired=retires)
+
+
+def _check_council(home: Home | None, root_card: Card) -> bool:
+    """Return True if the other agencies can replace a root key, and False if no ledger here knows that key.
+
+    Raises LocalError if they cannot: retiring the key would then block the council for good.
+    """
+    council = None
+    with suppress(HamkorError):  # a missing or damaged store knows nothing either
+        if home is not None:
+            with open_reader(home) as ledger:
+                council = ledger.authority.council
+    if council is None or root_card.key not in council.roots:
+        return False
+    if is_unanimous(council.threshold, len(council.members)):
+        raise LocalError(
+            "the council needs {count} of {count} agencies, and {agency} has no vote on its own key, so a new root key "
+            "could never be approved. Nothing was changed. First admit another agency or lower the threshold: "
+            "hamkor council propose",
+            count=len(council.members),
+            agency=root_card.agency,
+        )
+    return True
+
+
+def _confirm_root_key(session: Session, path: Path) -> bool:
+    """Ask a person whether a root key should stop signing. A script is not asked."""
+    if session.yes or not can_ask():
+        return True
+    text = _(
+        "{path} will stop signing at once, and the new key cannot sign until the other agencies have voted for it."
+    )
+    note(text.format(path=path))
+    return agreed(_("Replace the root key?"), default=False)
 
 
 def _load_card(card: Path, key_path: Path) -> Card:
@@ -196,7 +245,14 @@ def _find_last_signed(home: Home | None, old_key: PublicKey, mark: Path) -> byte
 
 
 def _print_next_steps(
-    session: Session, card: Card, path: Path, card_file: Path, old_key: PublicKey, last_id: bytes | None
+    session: Session,
+    card: Card,
+    path: Path,
+    card_file: Path,
+    old_key: PublicKey,
+    last_id: bytes | None,
+    *,
+    is_retired: bool = True,
 ) -> int:
     """Print where the new key is, and the commands that make it replace the old one. Return the exit status."""
     if card.rank == "agency":
@@ -219,10 +275,14 @@ def _print_next_steps(
                 "old": old_key,
                 "last": last_id,
                 "commands": steps,
+                "retired": is_retired,
             }
         )
         return 0
-    say(_("new key of {name}: {file}; the old one signs nothing more").format(name=card.name, file=path))
+    text = (
+        _("new key of {name}: {file}; the old one signs nothing more") if is_retired else _("new key of {name}: {file}")
+    )
+    say(text.format(name=card.name, file=path))
     certifier = _("another agency's council") if card.rank == "agency" else card.agency
     say(_("for {agency} to run, with its own key file:").format(agency=certifier))
     for step in steps:

@@ -71,9 +71,9 @@ def test_a_new_node_says_where_it_listens_and_invites_to_where_it_is_now(
 
 def test_setup_with_the_root_key_brings_its_own_certificate(capsys: pytest.CaptureFixture[str]) -> None:
     assert hamkor(FOUND) == hamkor("--home hq invite -o invitation") == 0
-    assert hamkor(f"--home new setup invitation --key mia.key {NODE}", b"wrong") == 4
+    assert hamkor(f"--home new setup invitation --key mia.key {NODE} --name hq-2", b"wrong") == 4
     assert not Path("new").exists()
-    assert hamkor(f"--home new setup invitation --key mia.key {NODE}") == 0
+    assert hamkor(f"--home new setup invitation --key mia.key {NODE} --name hq-2") == 0
     Path("mail").write_text(capsys.readouterr().out)
     assert main(["--home", "hq", "join", "mail"]) == 0
     first, new = open_home(Path("hq")), open_home(Path("new"))

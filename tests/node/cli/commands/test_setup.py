@@ -18,6 +18,7 @@ from typing import ClassVar
 import pytest
 
 from node.home import open_home
+from node.home.health import has_passphrase
 from node.system.accounts import machine_home
 from protocol.card import Card, encode_card_file
 from tests.support.cluster import HANGS_S, free_ports, until
@@ -112,6 +113,9 @@ def founder(folder: Path, command: str, agency: str, port: int, network: tuple[s
         at.answers("How many agencies", network[1])
     at.answers("node called", f"{agency}-hq")
     at.answers("Which unit", f"{agency}-hq")
+    if network[1:] == ("2",):
+        at.reads("WARNING: the council needs 2 of 2")
+        at.answers("[1] >", "2")
     at.answers("passphrase", "secret")
     at.answers("Once more", "secret")
     return at
@@ -216,6 +220,7 @@ def test_two_agencies_found_by_mail(tmp_path: Path) -> None:
     for terminal in (first, second):
         terminal.reads("The network is founded")
         terminal.ends()
+    assert open_home(tmp_path / "scc" / ".hamkor").charter().threshold == 1
     nodes = [Terminal(tmp_path / agency, "hamkor run") for agency in ("mia", "scc")]
     try:
         for node in nodes:
@@ -230,8 +235,24 @@ def test_a_team_that_pays_for_each_megabyte_is_set_to_one_link(tmp_path: Path) -
     first = office.nodes[0]
     first.home.card_path.write_bytes(encode_card_file(Card("node", first.key.public, first.name, "mia"), first.key))
     office.ok(0, "invite", "-o", tmp_path / "invitation")
-    team = Terminal(tmp_path / "team", "hamkor setup ../invitation --agency mia --name v --unit v --no-passphrase")
+    team = Terminal(tmp_path / "team", "hamkor setup ../invitation --agency mia --name Node-0 --unit v")
     team.answers("the same words?", "y")
+    team.reads("mia has a certified node called node-0 already")
+    team.answers("node called? >", "v")
     team.answers("Is each megabyte paid for here?", "y")
+    team.answers("start unattended, without a passphrase? [y/N]", "y")
     team.ends()
+    assert not has_passphrase(open_home(tmp_path / "team" / ".hamkor"))
     assert open_home(tmp_path / "team" / ".hamkor").settings.links == 1
+
+
+def test_founder_is_asked_everything_before_the_others_are_called(tmp_path: Path) -> None:
+    plan = "--agency mia --title M --network n --count 2 --name hq --unit hq --kdf interactive"
+    first = Terminal(tmp_path, f"hamkor found {plan} --listen /ip4/127.0.0.1/tcp/{free_ports(1)[0]}")
+    first.answers("[1] >", "")
+    first.answers("start unattended, without a passphrase? [y/N]", "")
+    for question in ("passphrase for M", "Once more", "passphrase for node hq", "Once more"):
+        first.answers(question, "secret")
+    first.reads("can be reached only from this machine")
+    first.reads("hamkor found 127.0.0.1")
+    first.stop()

@@ -1,0 +1,120 @@
+"""Copies of a home: what `hamkor copy` puts into one besides the ledger, and what `hamkor restore` takes out again.
+
+A copy is a home without a node key. Its file `copied-from` holds the public key of the node that it was taken from,
+in hexadecimal; copies that earlier versions made lack it.
+"""
+
+import grp
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import replace
+from hashlib import sha256
+from itertools import islice
+from pathlib import Path
+from shutil import copyfile
+from typing import Final
+
+from keys.errors import HamkorError, HomeError
+from keys.files import owned_folder, replace_file
+from keys.keyfile import read_owner
+from keys.signing import PublicKey
+from node.files.store import SAVED_TOGETHER, FileStore
+from node.home.addresses import EVERY_INTERFACE, address_of, host_and_port, is_own_host
+from node.home.layout import SETTINGS, Home, Settings, read_bounded, write_settings
+from node.system.proxy import parse_proxy
+from protocol.limits import CHUNK_BYTES_MAX
+
+# The files of a home that record people's decisions, and that neither the ledger nor the peers can bring back.
+CARRIED_FILES: Final = ("unlinked.json", "searches.json", "imports.db", "first-address")
+_ORIGIN: Final = "copied-from"
+_CHUNKS: Final = "??/[!.]*"  # leaves out unfinished files
+
+
+def origin_of(home: Home) -> PublicKey | None:
+    """Return the key of a home's node or, for a copy, of the node that it was taken from. None if that is unknown."""
+    with suppress(OSError, HamkorError, ValueError):
+        if home.key_path.exists():
+            return read_owner(home.key_path).public
+        return PublicKey(bytes.fromhex(read_bounded(home.path / _ORIGIN, 128).decode("ascii")))
+    return None
+
+
+def save_files(home: Home, copy: Home) -> None:
+    """Put the attached files and the local state of a home into its copy, without syncing them. Raises OSError."""
+    for chunk in home.files_path.glob(_CHUNKS):
+        target = copy.files_path / chunk.parent.name
+        owned_folder(target)
+        with suppress(FileNotFoundError):  # erased meanwhile
+            copyfile(chunk, target / chunk.name)  # copies no modes, which FAT refuses
+    _carry_local_state(home, copy)
+    if (origin := origin_of(home)) is not None:
+        replace_file(copy.path / _ORIGIN, f"{origin.hex()}\n".encode())
+
+
+def save_settings(home: Home, copy: Home) -> None:
+    """Put a home's settings into its copy, without the proxy's password: auditors get copies too. Raises OSError."""
+    proxy = parse_proxy(home.settings.proxy)
+    if proxy is not None and proxy.password:
+        write_settings(Home(copy.path, replace(home.settings, proxy=str(proxy))))
+    else:
+        replace_file(copy.path / SETTINGS, home.settings_path.read_bytes())
+
+
+def restore_files(copy: Home, home: Home) -> int:
+    """Put a copy's attached files and local state into a new home. Return how many chunks were damaged and left out.
+
+    Raises OSError or LocalError if the home cannot be written.
+    """
+    store, damaged = FileStore(home.files_path), 0
+    chunks = _read_chunks(copy.files_path)
+    while batch := list(islice(chunks, SAVED_TOGETHER)):
+        damaged += batch.count(None)
+        store.save_all(dict(filter(None, batch)))
+    _carry_local_state(copy, home)
+    return damaged
+
+
+def settings_for_this_machine(settings: Settings) -> Settings:
+    """Return another machine's settings, without a group or listening addresses that this machine does not have."""
+    listen = []
+    for address in settings.listen:
+        host, port = host_and_port(address)
+        listen.append(address if is_own_host(host) else address_of(EVERY_INTERFACE[0], port))
+    wildcards = {address for address in listen if host_and_port(address)[0] == EVERY_INTERFACE[0]}
+    # A port cannot be bound both on every interface and on one of them.
+    listen = [address for address in dict.fromkeys(listen) if address in wildcards or not _is_in(address, wildcards)]
+    try:
+        group = grp.getgrnam(settings.group).gr_name
+    except KeyError:
+        group = ""
+    return replace(settings, listen=tuple(listen), group=group)
+
+
+def _is_in(address: str, wildcards: set[str]) -> bool:
+    host, port = host_and_port(address)
+    return ":" not in host and address_of(EVERY_INTERFACE[0], port) in wildcards
+
+
+def _read_chunks(folder: Path) -> Iterator[tuple[bytes, bytes] | None]:
+    """Yield the hash and content of each chunk in a folder, or None for one that is unreadable or not what it says."""
+    for path in folder.glob(_CHUNKS):
+        try:
+            content = read_bounded(path, CHUNK_BYTES_MAX) if path.is_file() else b""
+        except (OSError, HomeError):
+            yield None
+            continue
+        digest = sha256(content).digest()
+        yield (digest, content) if digest.hex() == path.parent.name + path.name else None
+
+
+def _carry_local_state(source: Home, target: Home) -> None:
+    """Copy CARRIED_FILES, and the notes without which a sealed file would not be protected or erased."""
+    for name in CARRIED_FILES:
+        if (source.path / name).is_file():
+            replace_file(target.path / name, (source.path / name).read_bytes())
+    source_files, target_files = FileStore(source.files_path), FileStore(target.files_path)
+    for list_hash in source_files.pinned():
+        target_files.pin(list_hash)
+    for list_hash, steps in source_files.steps().items():
+        for step in steps:
+            target_files.note_step(list_hash, step)

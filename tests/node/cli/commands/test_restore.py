@@ -1,0 +1,167 @@
+"""`copy`, `backup` and `restore`: a lost node comes back with a new key, its files and its settings."""
+
+import json
+import os
+import shlex
+import shutil
+import stat
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from keys.keyfile import COSTS
+from node.app.reading.store import open_reader
+from node.cli.commands.admin import restore
+from node.cli.commands.enrol.new_node import own_key
+from node.files.store import FileStore
+from node.home import Home, open_home
+from node.home.copies import settings_for_this_machine
+from node.home.layout import Settings, write_settings
+from tests.support.cluster import CHEAP
+from tests.support.shell import SECRET, Shell
+from tests.support.typed_network import Network
+
+PHOTO = bytes(range(256)) * 1200
+SEALED_FILE, STEP = b"f" * 32, b"s" * 32
+
+
+@pytest.fixture(scope="module")
+def network(tmp_path_factory: pytest.TempPathFactory) -> Network:
+    """A network in which `copy` is a copy of scc's node, with a record, an attached file and changed settings."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setitem(COSTS, "interactive", CHEAP)
+        network = Network(tmp_path_factory.mktemp("restore"))
+    (network.folder / "photo.bin").write_bytes(PHOTO)
+    network.write("tosheva", "attach", network.write("tosheva", "add", "case", "title=Boysun"), "photo.bin")
+    home = open_home(network.folder / "scc")
+    settings = replace(home.settings, fetch_kib_max=77, proxy="http://ali:hunter2@127.0.0.1:3128")
+    write_settings(Home(home.path, settings))
+    FileStore(home.files_path).pin(SEALED_FILE)
+    FileStore(home.files_path).note_step(SEALED_FILE, STEP)
+    network.text("--home", "scc", "unlink", "sss")
+    network.text("--home", "scc", "copy", "copy")
+    return network
+
+
+@pytest.fixture
+def shell(network: Network, tmp_path: Path) -> Shell:
+    """A shell in an empty folder that holds only the copy."""
+    shutil.copytree(network.folder / "copy", tmp_path / "copy")
+    return Shell(tmp_path)
+
+
+def test_restored_node_has_the_ledger_files_and_settings_and_a_new_key(network: Network, shell: Shell) -> None:
+    status, printed, remarks = shell.here("--home", "new", "restore", "copy", "--no-passphrase", "--json")
+    assert status == 0, remarks
+    result, old, new = json.loads(printed), open_home(network.folder / "scc"), open_home(shell.folder / "new")
+    assert result["name"] == "scc-hq-2"
+    assert own_key(new) != own_key(old)
+    assert stat.S_IMODE(new.path.stat().st_mode) == 0o700
+    assert new.settings == replace(old.settings, proxy="http://ali@127.0.0.1:3128")
+    assert "proxy's password" in remarks
+    assert json.loads(new.unlinked_path.read_text()) == ["sss"]
+    assert FileStore(new.files_path).pinned() == {SEALED_FILE}
+    assert FileStore(new.files_path).steps() == {SEALED_FILE: {STEP}}
+    record = json.loads(shell.ok("--home", "new", "find", "boysun", "--json"))["hits"][0]["id"]
+    shell.ok("--home", "new", "fetch", record, "-o", ".")
+    assert (shell.folder / "photo.bin").read_bytes() == PHOTO
+    for step, more in (("certify", ()), ("revoke", ("--yes",))):
+        words = shlex.split(result[step])[1:-1]
+        shell.ok("--home", "new", *words, network.folder / "scc.key", *more, secret=SECRET)
+    assert "scc-hq-2 (scc) is stopped" in shell.ok("--home", "new", "status")
+
+
+def test_copy_holds_neither_a_key_nor_the_password_of_the_proxy(shell: Shell) -> None:
+    files = [path for path in (shell.folder / "copy").rglob("*") if path.is_file()]
+    assert not [path for path in files if b"hunter2" in path.read_bytes() or "key" in path.name]
+
+
+@pytest.mark.parametrize("command", ["status", "", "run", "rekey", "invite"])
+def test_commands_on_a_copy_say_how_to_restore_it(shell: Shell, command: str) -> None:
+    _status, printed, error = shell.here("--home", "copy", *command.split())
+    assert "hamkor restore copy" in printed + error
+    assert "node.card" not in printed + error
+
+
+def test_copy_that_was_put_back_as_the_home_is_restored_where_it_is(shell: Shell) -> None:
+    assert "One step is left: scc certifies" in shell.ok("--home", "copy", "restore", "copy", "--no-passphrase")
+    assert "node.card" in shell.ok("--home", "copy", "status")
+    assert "Boysun" in shell.ok("--home", "copy", "find", "boysun")
+    (shell.folder / "copy" / "node.key").unlink()
+    assert "hamkor rekey" in shell.ok("--home", "copy", "status")
+
+
+def test_copy_of_an_earlier_version_needs_the_names(shell: Shell) -> None:
+    (shell.folder / "copy" / "copied-from").unlink()
+    words = ("--home", "new", "restore", "copy", "--no-passphrase")
+    assert "give --agency, --name and --unit" in shell.here(*words)[2]
+    assert "certified node called scc-hq already" in shell.here(*words, "--agency=scc", "--name=SCC-HQ", "--unit=u")[2]
+    assert not (shell.folder / "new").exists()
+    assert "revoke" not in shell.ok(*words, "--agency=scc", "--name=second", "--unit=u")
+
+
+def test_damaged_piece_of_a_file_is_left_out_and_reported(shell: Shell) -> None:
+    chunk = next((shell.folder / "copy" / "files").glob("??/*"))
+    chunk.write_bytes(b"x" + chunk.read_bytes())
+    status, _printed, error = shell.here("--home", "new", "restore", "copy", "--no-passphrase")
+    assert status == 1
+    assert "1 pieces of attached files are damaged" in error
+    assert not (shell.folder / "new" / chunk.relative_to(shell.folder / "copy")).exists()
+
+
+@pytest.mark.parametrize(("is_act", "words"), [(True, "the copy copy is damaged"), (False, "entries are intact")])
+def test_altered_entry_never_reaches_the_new_node(network: Network, shell: Shell, is_act: bool, words: str) -> None:
+    record = network.run("--home", "scc", "find", "boysun", secret=None)["hits"][0]["id"]
+    with open_reader(open_home(shell.folder / "copy")) as ledger:
+        signature = ledger.entry(ledger.acts[0].id if is_act else bytes.fromhex(record)).signature
+    store = shell.folder / "copy" / "store" / "data.mdb"
+    assert signature in store.read_bytes()
+    store.write_bytes(store.read_bytes().replace(signature, signature[::-1]))
+    status, _printed, error = shell.here("--home", "new", "restore", "copy", "--no-passphrase")
+    assert status != 0
+    assert words in error
+    assert (shell.folder / "new").exists() != is_act
+    assert shell.here("--home", "new", "find", "boysun")[0] != 0
+
+
+def test_restore_that_fails_or_is_killed_can_be_repeated(shell: Shell, monkeypatch: pytest.MonkeyPatch) -> None:
+    def full_disk(*_arguments: object) -> None:
+        shutil.copytree(shell.folder / "new", shell.folder / "killed")  # as kill -9 would leave it
+        raise OSError(28, os.strerror(28))
+
+    with monkeypatch.context() as patch:
+        patch.setattr(restore, "create_home", full_disk)
+        assert "No space left" in shell.here("--home", "new", "restore", "copy", "--no-passphrase")[2]
+    assert not (shell.folder / "new").exists()
+    assert "not a hamkor home" in shell.here("--home", "killed", "status")[2]
+    shell.ok("--home", "killed", "restore", "copy", "--no-passphrase")
+    assert "Boysun" in shell.ok("--home", "killed", "find", "boysun")
+
+
+def test_restore_never_touches_a_node_or_its_remains(network: Network, shell: Shell) -> None:
+    assert "is a hamkor home already" in shell.here("--home", network.folder / "mia", "restore", "copy")[2]
+    assert "is the home of a node" in shell.here("--home", "new", "restore", network.folder / "mia")[2]
+    assert "not a finished copy" in shell.here("--home", "new", "restore", "missing")[2]
+    (shell.folder / "new" / "files").mkdir(parents=True)
+    assert "new/files exists already" in shell.here("--home", "new", "restore", "copy", "--no-passphrase")[2]
+    assert (shell.folder / "new" / "files").exists()
+
+
+def test_backups_into_one_folder_are_dated_and_restore_names_the_newest(network: Network, shell: Shell) -> None:
+    (shell.folder / "usb").mkdir()
+    commands = [shell.ok("--home", network.folder / "mia", "backup", "usb").splitlines()[-1].strip() for _ in range(2)]
+    assert len(set(commands)) == 2
+    assert commands[-1] in shell.here("--home", "new", "restore", "usb")[2]
+    assert "mia-hq-2" in shell.ok("--home", "new", *commands[-1].split()[1:], "--no-passphrase")
+
+
+def test_addresses_and_group_of_another_machine_are_replaced() -> None:
+    listen = ("/ip4/203.0.113.9/tcp/443", "/ip4/127.0.0.1/tcp/443", "/ip4/127.0.0.1/tcp/4090")
+    settings = settings_for_this_machine(Settings(listen, group="nobody-is-in-it"))
+    assert settings == Settings(("/ip4/0.0.0.0/tcp/443", "/ip4/127.0.0.1/tcp/4090"))
+
+
+def test_version_needs_no_node(tmp_path: Path) -> None:
+    shell = Shell(tmp_path)
+    assert shell.ok("--home", "none", "version") == shell.ok("--version")
