@@ -3,8 +3,12 @@
 import asyncio
 import io
 import json
+import os
 import random
 import re
+import signal
+import socket
+import struct
 import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager, redirect_stdout
@@ -24,6 +28,7 @@ from node.app.core.session import Session
 from node.cli.parsing.adapter import session_of
 from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.parser import parse
+from node.home.layout import Home, is_alive, socket_address
 from node.system.clock import wall_ms
 from node.system.subprocesses import python
 from node.web.core.shift import Workplace
@@ -124,6 +129,16 @@ def running_units(folder: Path, nodes: int) -> Iterator[Units]:
         units.cluster.stop()
 
 
+def stop_node(home: Home) -> None:
+    """Stop the node that a page has started in this home, if it runs. The kernel says which process that is."""
+    with socket.socket(socket.AF_UNIX) as stream, socket_address(home.socket_path) as address:
+        if stream.connect_ex(address) == 0:
+            os.kill(
+                struct.unpack("3i", stream.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0], signal.SIGTERM
+            )
+    until(lambda: not is_alive(home), 60, "the node has stopped")
+
+
 @dataclass
 class Reply:
     status: int
@@ -158,7 +173,7 @@ class Window:
 
     def get(self, path: str, **headers: str) -> str:
         reply = self.request("GET", path, **headers)
-        assert reply.status == 200, reply.text
+        assert reply.status == 200, reply.text.partition("<main")[2].partition("</main")[0] or reply.text
         return reply.text
 
     def follow(self, path: str) -> str:
@@ -211,9 +226,16 @@ class Served:
 @contextmanager
 def serving(units: Units, key: Path | None = None) -> Iterator[Served]:
     """Tosheva's page, in a thread of this process; nobody has entered."""
-    workplace = Workplace(Session(home_option=units.nodes["tosheva"].home.path, key_option=key or units.key("tosheva")))
+    with serving_home(units.nodes["tosheva"].home, key or units.key("tosheva"), units.folder) as served:
+        yield served
+
+
+@contextmanager
+def serving_home(home: Home, key: Path, folder: Path) -> Iterator[Served]:
+    """The page of any home and key, which keeps its socket in `folder`."""
+    workplace = Workplace(Session(home_option=home.path, key_option=key))
     server, tickets = PageServer(workplace), Queue[str]()
-    thread = Thread(target=asyncio.run, args=(server.serve(units.folder / "tickets", tickets.put),))
+    thread = Thread(target=asyncio.run, args=(server.serve(folder / "tickets", tickets.put),))
     thread.start()
     try:
         yield Served(server, workplace, Window(tickets.get(timeout=HANGS_S)), thread)

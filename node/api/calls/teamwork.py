@@ -69,6 +69,7 @@ class RfisRequest(NodeRequest[RfisAnswer]):
 
     op = "requests"
     due: bool = False  # only the unanswered ones, the most urgent first
+    only: Sequence[bytes] = ()  # if any are given, only the records with these ids
 
 
 class AlertUnit(TypedDict):
@@ -175,6 +176,7 @@ class CustodyRequest(NodeRequest[CustodyAnswer]):
 
     op = "custody"
     by: bytes | None = None  # say which handovers this key may complete
+    only: Sequence[bytes] = ()  # if any are given, only the records with these ids
 
 
 class MoveRow(CustodyMove):

@@ -4,15 +4,20 @@ Usually the record is linked to the case as `part_of`. That would tell everybody
 so such a case is linked to the record instead, as `includes`, and the link is as protected as the case.
 """
 
+from collections.abc import Iterable
 from typing import Final
 
 from keys.errors import UsageError
 from ledger.records.document import LINK
 from node.api.calls.records import ShowAnswer
+from node.api.calls.search import SearchMatch
+from node.api.calls.states import StateRow
+from node.app.cases.linked import load_linked
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.records.links import write_link
 from node.app.records.write import target_of
+from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -24,6 +29,12 @@ def member_ids(case: ShowAnswer) -> list[str]:
     """Return the ids of the records in a case. Marked ones that are linked to it are known only with a purpose."""
     parts = [link["from"] for link in case.get("linked_from") or () if link["relation"] == PART_OF]
     return [*dict.fromkeys([*parts, *(link["to"] for link in case.get("links") or () if link["relation"] == INCLUDES)])]
+
+
+def load_cases_of(session: Session, node: Node, records: Iterable[SearchMatch]) -> list[StateRow]:
+    """Return the standing cases that these records say they are part of. The records must have their links."""
+    ids = {link["to"]: None for record in records for link in record.get("links") or () if link["relation"] == PART_OF}
+    return [row for row in load_linked(session, node, ids) if row["type"] == "case" and not row["retracted"]]
 
 
 def add_to_case(session: Session, record_id: str, case_id: str, *, remove: bool = False) -> WriteResult:

@@ -66,11 +66,16 @@ def point_text(point: Value) -> str:
 
 def describe_point(point: Value) -> str:
     """Return a point with its distance from the nearest town, by which a person notices a wrong digit."""
+    return ": ".join(filter(None, (point_text(point), describe_vicinity(point))))
+
+
+def describe_vicinity(point: Value) -> str:
+    """Say how far a point is from the nearest town; "" if it is no valid point."""
     if (place := position(point)) is None:
-        return point_text(point)
+        return ""
     metres, town = min((distance_m(*place, float(town.latitude), float(town.longitude)), town) for town in list_towns())
     template = _("{km} km from {town}") if metres >= 500 else _("the centre of {town}")
-    return f"{point_text(point)}: {template.format(km=round(metres / 1000), town=_town_label(town))}"
+    return template.format(km=round(metres / 1000), town=_town_label(town))
 
 
 def _town_label(town: TownCentre) -> str:

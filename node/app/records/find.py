@@ -51,16 +51,18 @@ def search(
     partly: bool = True,
     with_older_alerts: bool = True,
     refuses_unknown: bool = True,
+    links: bool = False,
 ) -> SearchResult:
     """Return at most `limit` records that match `query`, newest first.
 
     `total` also counts the matches beyond the limit, and `partly` fills the list with partial matches.
-    With `with_older_alerts`, a full list costs a second request.
+    With `with_older_alerts`, a full list costs a second request. `links` adds the links of each match.
 
     Raises:
         UsageError: the query is malformed; or, with `refuses_unknown`, a mistyped selector is why nothing matches.
     """
-    answer = send(node, FindRequest(words=query, limit=limit, total=total, partly=partly, **session.purpose()))
+    request = FindRequest(words=query, limit=limit, total=total, partly=partly, links=links)
+    answer = send(node, request.with_purpose(session.purpose()))
     matches = [row for row in answer["hits"] if "fits" not in row]
     note_subjects(session, query, matches)
     add_awaited(session, node, answer)

@@ -15,6 +15,7 @@ from node.api.request import send
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
 from node.app.forms.questions import Answers
+from node.app.subjects.dossier import Dossier
 from node.text.entities import entities_in
 from node.text.i18n import _
 from node.text.labels import amount_text, describe_item
@@ -34,8 +35,16 @@ class FormStart:
     source: str = ""  # the id of the record to link it to
 
 
-def start_from_subjects(type_name: str, subjects: Sequence[tuple[str, str]]) -> FormStart:
-    """Return the start of a seizure, alert or question about these (kind of entity, its text)."""
+def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
+    """Return the start of a seizure, alert or question about a subject, which is secret if all its records are."""
+    texts = _subject_texts(type_name, [(dossier.subject.kind, dossier.subject.text)])
+    rows = [judged.event.row for judged in dossier.events]
+    is_secret = bool(rows) and all(row.get("sealed") or row["marked"] for row in rows)
+    return FormStart(texts, is_sealed=is_secret and any(row.get("sealed") for row in rows), is_marked=is_secret)
+
+
+def _subject_texts(type_name: str, subjects: Sequence[tuple[str, str]]) -> dict[str, Sequence[str]]:
+    """Return the answers that name these (kind of entity, its text) in a seizure, alert or question."""
     texts: dict[str, list[str]] = {}
     subject_texts = [*dict.fromkeys(text for _kind, text in subjects)]
     if type_name == "seizure":
@@ -45,14 +54,14 @@ def start_from_subjects(type_name: str, subjects: Sequence[tuple[str, str]]) -> 
         texts["targets"] = subject_texts
     elif type_name == "rfi" and subjects:
         texts["question"] = [_("What is known about {subjects}?").format(subjects="; ".join(subject_texts))]
-    return FormStart(texts)
+    return {**texts}
 
 
 def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> FormStart:
     """Return the start of a record of this type that follows from a readable record, or that belongs to a case."""
     fields = record["fields"]
     subjects = [(kind, text) for _field, kind, _tie, text in entities_in(fields) if kind in _SEIZURE_FIELDS]
-    texts = dict(start_from_subjects(type_name, subjects).texts) | _handling_texts(fields)
+    texts = _subject_texts(type_name, subjects) | _handling_texts(fields)
     is_exhibit = (record["type"], type_name) == ("seizure", "evidence")
     if is_exhibit:
         texts |= {"record": [record["short"]], **_exhibit_texts(fields)}

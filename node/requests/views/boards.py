@@ -66,7 +66,9 @@ class Boards:
 
     def list_rfis(self, request: teamwork.RfisRequest) -> teamwork.RfisAnswer:
         now_ms, voices = wall_ms(), self._projection.voices(self._ledger)
-        ids = self.ids("rfi", "unanswered" if request.due else "")
+        ids = (
+            self._select("rfi", request.only) if request.only else self.ids("rfi", "unanswered" if request.due else "")
+        )
         rows = [self.request_row(document, voices, now_ms) for document in self.documents(ids[:ROWS_MAX])]
         if request.due:
             rows = sorted((row for row in rows if row["open"]), key=lambda row: row["due_ms"] or 0)
@@ -163,7 +165,8 @@ class Boards:
         }
 
     def list_exhibits(self, request: teamwork.CustodyRequest) -> teamwork.CustodyAnswer:
-        ids, receivers = self.ids("evidence"), self.receivers()
+        ids = self._select("evidence", request.only) if request.only else self.ids("evidence")
+        receivers = self.receivers()
         if len(ids) > ROWS_MAX:
             ids = list(dict.fromkeys([*self.ids("evidence", "pending"), *ids]))
         rows = [self.exhibit_row(document, receivers, request.by) for document in self.documents(ids[:ROWS_MAX])]
@@ -303,6 +306,13 @@ class Boards:
             records = [listed for listed in records if status in listed.status.split()]
             records.sort(key=lambda listed: _NEVER_MS if listed.due_ms is None else listed.due_ms)
         return [listed.record for listed in records]
+
+    def _select(self, type_name: str, ids: Sequence[bytes]) -> list[EntryId]:
+        """Return those of these ids whose records have this type and are not retracted, without listing all others."""
+        stored = self._projection.documents(self._ledger, ids[:ROWS_MAX])
+        return [
+            document.record for name, _entry, document in stored if name == type_name and document.retracted is None
+        ]
 
     def documents(self, ids: Sequence[bytes]) -> Iterator[Document]:
         """Yield the current state of the records with these ids, loading them in batches."""

@@ -9,7 +9,6 @@ from starlette.responses import JSONResponse, Response
 from node.api.calls.members import UnitsRequest
 from node.api.request import send
 from node.app.forms.all_fields import POINT_FIELDS
-from node.app.forms.prompts import code_explained
 from node.app.forms.questions import Answers, Question, questions_of
 from node.app.records.addressees import ADDRESSED
 from node.text.i18n import _
@@ -22,6 +21,16 @@ _UNFOLDED_FIELDS: Final = {  # what a long form shows at once; the other fields 
     "alert": ("to", "instruction", "targets", "valid_until"),
     "rfi": ("to", "question", "urgency"),
     "intel": ("narrative", "report_no", "source_grade", "info_grade", "vehicles", "phones", "persons"),
+    "operation": (
+        "kind",
+        "window.from",
+        "window.to",
+        "area.point",
+        "area.radius_m",
+        "lead_unit",
+        "targets",
+        "narrative",
+    ),
     "evidence": ("record", "object", "exhibit_no", "seal_no", "net_mass_g", "place", "narrative"),
 }
 FormLines = Mapping[str, Sequence[FormLine]]
@@ -46,7 +55,6 @@ def render_form(
         units=units and dict.fromkeys(texts.get("to", ()), "") | units,
         point_map=draw_point_map() if any(question.name in POINT_FIELDS for question in first) else None,
         point_fields=POINT_FIELDS,
-        code_explained=code_explained,
         **values,
     )
 

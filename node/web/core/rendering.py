@@ -9,7 +9,9 @@ from typing import Any, Final
 from jinja2 import Environment, FileSystemLoader
 from markupsafe import Markup, escape
 
+from node.app.cases.case_file import describe_exhibit, describe_keeping
 from node.app.core.interaction import notify
+from node.app.forms.prompts import code_explained
 from node.app.records.duplicates import seizure_text
 from node.app.records.history import history_sentences, missing_entry_sentences
 from node.app.teamwork.inbox import clock_of, describe_lost_steps, describe_owing_units
@@ -19,7 +21,7 @@ from node.system.clock import wall_ms
 from node.text.access import reader_lines
 from node.text.audience import TextAudience
 from node.text.changes import describe_handover_differences, describe_step, describe_take_differences
-from node.text.formatting import entry_note, moment, span, time_left, when, who_of
+from node.text.formatting import entry_note, moment, shorten_ids, span, time_left, when, who_of
 from node.text.i18n import _, language
 from node.text.labels import (
     code_label,
@@ -41,7 +43,6 @@ from node.text.record_state import (
     state_sentences,
 )
 from node.text.summaries import detail_lines, printable_fields, row_marks, row_text
-from node.web.core.links import entities_of
 from protocol.schema import type_names
 
 _HERE: Final = Path(__file__).parents[1]
@@ -114,6 +115,7 @@ def _environment() -> Environment:
         _,
         clock_of,
         clock_time,
+        code_explained,
         code_label,
         event_and_writing_days,
         detail_lines,
@@ -121,7 +123,6 @@ def _environment() -> Environment:
         entry_type_text,
         ground_text,
         missing_entry_sentences,
-        entities_of,
         history_sentences,
         is_bookkeeping,
         label,
@@ -139,8 +140,11 @@ def _environment() -> Environment:
         row_text,
         seizure_text,
         sender_name,
+        shorten_ids,
         span,
         state_sentences,
+        describe_exhibit,
+        describe_keeping,
         describe_step,
         describe_take_differences,
         time_left,

@@ -51,7 +51,8 @@ class Shift:
     purpose: str = ""
     purpose_address: str = ""  # the screen for which the purpose was given
     waiting: list[str] = field(default_factory=list)  # ids of what needs an answer
-    alerts_seen: set[str] = field(default_factory=set)  # ids of the alerts that the screen "Now" has shown
+    alerts_seen: set[str] = field(default_factory=set)  # those that the screen "Now" showed last
+    has_alarms: bool = False  # other alerts have come since
     is_certified: bool = False  # the key is known to have a certificate
     hit_views: dict[str, HitsAnswer] = field(default_factory=dict)  # see `read_hit_news`
     status: StatusAnswer | None = None  # these three: see `PageCall.status`

@@ -27,7 +27,7 @@ from node.app.teamwork.operations import describe_overlaps
 from node.app.teamwork.reviews import load_due_records
 from node.app.teamwork.steps import unauthorised_step_warnings
 from node.requests.handlers.waiting import holder, is_held_by, pending_gives, units_owing
-from node.web.core.request import PageCall
+from node.web.core.request import PageCall, Responder
 
 _SETTLED_MAX: Final = 5  # rows that need nobody any more, until the officer asks for all
 _REVIEWS_MAX: Final = 20
@@ -107,3 +107,11 @@ def _shorten(call: PageCall, rows: Sequence[SummaryRow], pressing: Sequence[Summ
     settled = [row for row in rows if row["id"] not in pressing_ids]
     listed = [*pressing, *settled[: None if call.part("all") else _SETTLED_MAX]]
     return _ShortList(listed, cut_sentence(len(listed), total, counted=True))
+
+
+ADDRESSES: Final[dict[str, Responder]] = {
+    "GET /board": board,
+    "GET /custody": custody,
+    "GET /review": review,
+    "GET /handover": handover,
+}

@@ -6,21 +6,28 @@ from starlette.responses import Response
 
 from node.api.calls.records import ShowRequest
 from node.api.calls.seizures import StatsRequest
-from node.api.calls.teamwork import WaitingRequest
+from node.api.calls.teamwork import AlertRow, WaitingRequest
 from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import notify
+from node.app.forms.points import describe_vicinity
 from node.app.reading.gaps import unread_notices
 from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.reading.overlaps import load_overlaps
-from node.app.teamwork.inbox import load_inbox, mark_read, must_wait_for_node
+from node.app.teamwork.decisions import describe_proposals, load_decisions
+from node.app.teamwork.inbox import InboxRow, load_inbox, mark_read, must_wait_for_node
 from node.app.teamwork.news import reader_list_notices
 from node.app.teamwork.waiting import load_duties, own_unit, receiver_names
-from node.web.core.request import PageCall
+from node.text.i18n import _
+from node.text.labels import type_label
+from node.web.core.request import PageCall, Responder
+from node.web.core.unsent import TypedForm
 from node.web.screens.hit_cards import hit_cards, mark_hits_seen
 from node.web.screens.picture import figures
 
 _NEWS_ROWS_MAX: Final = 12  # until the officer asks for all
+_DECISIONS_MAX: Final = 3  # of each kind, likewise
+_ALARMS_MAX: Final = 3  # new alerts that are shown over another screen
 
 
 def now(call: PageCall) -> Response:
@@ -32,16 +39,27 @@ def now(call: PageCall) -> Response:
         seized = figures(send(node, StatsRequest(words="since:24h", by="substance")), "substance")
         hits = hit_cards(call, node, inbox.now_ms)
         list_notices = reader_list_notices(session, node, status, inbox)
+        decisions = load_decisions(node, call.shift.owner)
+        shown_max = None if call.part("all") else _DECISIONS_MAX
+        proposed_changes = describe_proposals(node, decisions.unsettled[:shown_max])
     for notice in unread_notices(inbox.answer) if must_wait_for_node(inbox) else ():
         notify(notice)
     # The oldest first: a new alert must not slide under the pointer of somebody who acknowledges another.
     alerts = sorted((row for row in inbox.alerts if row.get("waits")), key=lambda row: row["time_ms"])
     settled = [row for row in inbox.alerts if not row.get("waits")]
     call.shift.waiting = [inject["short"] for inject in inbox.happens] + [row["short"] for row in inbox.duties()]
+    call.shift.waiting += decisions.short_ids()
+    call.shift.alerts_seen, call.shift.has_alarms = {_version_of(row) for row in alerts}, False
     return call.screen(
         "now",
         inbox=inbox,
         alerts=alerts,
+        decisions=decisions,
+        unsettled=decisions.unsettled[:shown_max],
+        procedures=decisions.procedures[:shown_max],
+        proposed_changes=proposed_changes,
+        unfinished=_list_unfinished(call),
+        describe_vicinity=describe_vicinity,
         seized=seized,
         hits=hits,
         list_changes=[notice.text for notice in list_notices if notice.text],
@@ -52,17 +70,22 @@ def now(call: PageCall) -> Response:
 
 
 def frame(call: PageCall) -> Response:
-    """Show only the frame of a screen, to update its count of what waits.
+    """Show only the frame of a screen: the count of what waits, and the alerts that came since the officer saw "Now".
 
-    In an exercise the count stays as it is, because the request would count as a reading there.
+    In an exercise the request would count as a reading, so a hidden window keeps its count.
     """
-    if not call.workplace.home.exercise:
+    shift, alarms = call.shift, []
+    if not (call.workplace.home.exercise and call.part("hidden")):
         unit = own_unit(call.session, call.status)
         with call.reading() as node:
             duties = load_duties(node, WaitingRequest(unit=unit, given=receiver_names(call.session, unit)))
-            overlaps = load_overlaps(node, unit, call.shift.owner.public)
-        call.shift.waiting = [row["short"] for row in (*duties, *overlaps)]
-    return call.screen("base")
+            overlaps = load_overlaps(node, unit, shift.owner.public)
+            decisions = load_decisions(node, shift.owner)
+        shift.waiting = [*(row["short"] for row in (*duties, *overlaps)), *decisions.short_ids()]
+        alarms = [row for row in duties if "message" in row and _version_of(row) not in shift.alerts_seen]
+    shift.has_alarms = bool(alarms)
+    alarms.sort(key=lambda row: row["time_ms"])
+    return call.screen("base", alarms=alarms[:_ALARMS_MAX], more_alarms=len(alarms[_ALARMS_MAX:]))
 
 
 def mark_seen(call: PageCall) -> Response:
@@ -79,3 +102,27 @@ def mark_shown(call: PageCall) -> Response:
     """Report that an alert or a question is in a visible window. Asking the node to show it sends the read receipt."""
     send(call.session, ShowRequest(prefix=parse_id_prefix(call.part("id"))))
     return Response(status_code=204)
+
+
+def _version_of(alert: InboxRow | AlertRow) -> str:
+    """Return what tells an alert from the same one after its text has changed."""
+    return " ".join([alert["id"], *alert.get("amendments", ())])
+
+
+def _list_unfinished(call: PageCall) -> list[tuple[str, TypedForm, str]]:
+    """Return the key, form and name of what the officer has typed on other screens and not sent, the latest first."""
+    rows = []
+    for key, form in reversed(call.shift.typed.forms.items()):
+        if form.is_touched and form.screen.startswith(("/new/", "/r/")):
+            new_type = form.screen.partition("?")[0].partition("/new/")[2]
+            name = _("correction") if key == form.screen else _("a text on a record")
+            rows.append((key, form, type_label(new_type) if new_type else name))
+    return rows
+
+
+ADDRESSES: Final[dict[str, Responder]] = {
+    "GET /": now,
+    "GET /frame": frame,
+    "POST /seen": mark_seen,
+    "POST /r/{id}/read": mark_shown,
+}

@@ -1,23 +1,35 @@
 """The screen of one record: its current state, its history, and the steps that the officer can take."""
 
+from collections.abc import Sequence
 from itertools import groupby
 from operator import attrgetter
+from typing import Final
 
 from starlette.responses import Response
 
+from ledger.records.field_values import names
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import Fields
-from node.api.calls.teamwork import ProgressRequest
+from node.api.calls.states import StateRow
+from node.api.calls.teamwork import ExhibitRow, ProgressRequest
 from node.api.request import as_value, send
 from node.api.signed_reading import check_purpose
+from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
+from node.app.cases.linked import load_linked
+from node.app.cases.membership import INCLUDES, PART_OF
 from node.app.merging.conflict_choices import worded_conflicts
 from node.app.records.duplicates import TwinCheck
 from node.app.records.history import AUTOMATIC_STEPS, handover_warnings
 from node.app.records.show import displayed_fields, load_entry
-from node.web.core.request import PageCall
+from node.app.subjects.identity import mentions_in
+from node.app.teamwork.exhibits import can_give, takeable_gives
+from node.web.core.request import PageCall, Responder
+from node.web.screens.case import case_values
 from node.web.screens.files import listed_files
 from node.web.screens.steps import offered_steps
 from protocol.schema import type_names, type_schema
+
+_LINKED_MAX: Final = 50  # linked records that are described; further ones are shown by their ids
 
 
 def record(call: PageCall) -> Response:
@@ -35,8 +47,14 @@ def record(call: PageCall) -> Response:
         return call.screen("entry", view=view, warnings=outcome.notices)
     is_ours = view["author"]["agency"] == call.shift.owner.agency
     progress = ProgressRequest(records=[bytes.fromhex(view["id"])])
+    is_case = view["type"] == "case"
+    exhibits, steps = _load_exhibits(call, view), offered_steps(call, view)
+    if view["type"] == "evidence" and exhibits:
+        impossible = {"give": not can_give(call.session, exhibits[0]), "take": not takeable_gives(exhibits)}
+        steps = [step for step in steps if not impossible.get(step.name)]
     return call.screen(
-        "record",
+        "case" if is_case else "record",
+        renews=True,
         view=view,
         warnings=outcome.notices,
         fields=_order_fields(view),
@@ -45,10 +63,15 @@ def record(call: PageCall) -> Response:
         history=[row for row in view["history"] if row["step"] not in AUTOMATIC_STEPS],
         handover_warnings=handover_warnings(view["steps"]),
         files=listed_files(call, view),
-        steps=offered_steps(call, view),
+        steps=steps,
+        exhibits=exhibits,
+        linked=_load_linked(call, view),
+        subjects={mention.text: mention.subject for mention in mentions_in(view["fields"])},
+        case_relations=(PART_OF, INCLUDES),
         twin=_find_twin(call, view) if is_ours else None,
         progress=send(call, progress)["rows"] if view["type"] == "alert" else [],
         has_form=view["type"] in type_names(),
+        **(case_values(call, view) if is_case else {}),
     )
 
 
@@ -57,6 +80,25 @@ def give_purpose(call: PageCall) -> Response:
     check_purpose(call.field("why"))
     call.shift.purpose, call.shift.purpose_address = call.field("why"), call.back().partition("?")[0]
     return call.go(call.back())
+
+
+def _load_exhibits(call: PageCall, view: ShowAnswer) -> Sequence[ExhibitRow]:
+    """Return a seizure's exhibits, or an exhibit's own row unless that would be a second reading of a marked one."""
+    if view["type"] != "seizure" and (view["type"] != "evidence" or view["marked"]):
+        return []
+    with call.reading() as node:
+        ids = find_exhibit_ids(call.session, node, view["id"]) if view["type"] == "seizure" else [view["id"]]
+        return load_exhibits(call.session, node, ids)
+
+
+def _load_linked(call: PageCall, view: ShowAnswer) -> dict[str, StateRow]:
+    """Return the first records to and from which this one is linked, by their ids."""
+    ids = [*names(view["fields"].get("record")), *(link["to"] for link in view["links"])]
+    ids += [link["from"] for link in view["linked_from"]]
+    if not ids:
+        return {}
+    with call.reading() as node:
+        return {row["id"]: row for row in load_linked(call.session, node, ids[:_LINKED_MAX])}
 
 
 def _order_fields(view: ShowAnswer) -> Fields:
@@ -73,3 +115,6 @@ def _find_twin(call: PageCall, view: ShowAnswer) -> object:
         return None
     answered_links = [link for link in view["links"] if owner.agency in link["by"]]
     return TwinCheck(call.session).find_twin({**view["fields"], "links": as_value(answered_links)})
+
+
+ADDRESSES: Final[dict[str, Responder]] = {"GET /r/{id}": record, "POST /purpose": give_purpose}

@@ -15,7 +15,7 @@ let readTimer, keepTimer;
 function show(field, html) {
   const reading = field.closest(".line").querySelector(".reading");
   if (reading.dataset.html !== html) reading.innerHTML = reading.dataset.html = html;
-  field.ariaInvalid = reading.querySelector(".problem") ? "true" : null;
+  field.ariaInvalid = reading.querySelector(".problem:not(.notice)") ? "true" : null;
   return reading;
 }
 

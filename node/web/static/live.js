@@ -37,11 +37,12 @@ function update(old, fresh) {
 
 // A hidden window, a form and a marked record get only the frame: each reading of a record may be written down.
 async function fetchScreen(whole) {
-  const response = await fetch(whole ? location.href : "/frame", { headers: { "X-Renewal": "1" } });
+  const response = await fetch(whole ? location.href : `/frame${document.hidden ? "?hidden=1" : ""}`, { headers: { "X-Renewal": "1" } });
   if (!response.ok) return;
   const fresh = new DOMParser().parseFromString(await response.text(), "text/html");
   if (!("entered" in fresh.body.dataset)) return leave();
-  for (const id of ["count", "state", ...(whole ? ["screen"] : [])]) {
+  const isNow = location.pathname === "/"; // it shows every alert itself
+  for (const id of ["count", "state", "key-warnings", ...(whole ? ["screen"] : isNow ? [] : ["alarms"])]) {
     update(document.getElementById(id), fresh.getElementById(id));
   }
   if (fresh.body.dataset.waiting.split(" ").some(id => !page.waiting.includes(id))) ring();
@@ -127,8 +128,9 @@ windows.onmessage = event => hear(event.data);
 windows.postMessage({}); // asks the listening window what has changed since this screen was made
 navigator.locks.request("changes", () => new Promise(listen));
 setInterval(renewWhileServed, CLOCKS_MS);
+document.addEventListener("signed", renew);
 document.addEventListener("visibilitychange", () => document.hidden || renewWhileServed());
 addEventListener("pagehide", () => document.body.replaceChildren()); // "back" shows nothing from before Lock
 addEventListener("pageshow", event => event.persisted && location.reload());
-if (document.querySelector("main > [role]")) renew(); // what was just signed may change the count of what waits
+if ("hasAlarms" in page || document.querySelector("main > [role]")) renew(); // a signature may change what waits
 reportRead();

@@ -17,7 +17,7 @@ function search() {
 }
 
 function answerNext() {
-  const next = document.querySelector("#waiting :is(input[name=answer], .primary)");
+  const next = document.querySelector("#waiting :is(input[name=answer], .danger)");
   if (next) next.focus();
   else location.assign("/");
 }
@@ -52,6 +52,7 @@ addEventListener("click", event => {
     event.preventDefault();
     view(target.closest("[data-view]"));
   }
+  if (target.hash === "#why") document.querySelector("#purpose").open = true;
   if (target.closest("[data-print]")) print();
   const region = target.closest(".map g[id]");
   if (region) document.querySelector(`[data-region="${region.id}"]`)?.click();

@@ -37,6 +37,7 @@ async function leave(form, address) {
   await forget(form);
   if (!("stay" in form.dataset)) return location.assign(address);
   document.activeElement.blur(); // or the form would count as in use, and stay
+  document.dispatchEvent(new CustomEvent("signed"));
 }
 
 async function send(form, button) {

@@ -1,19 +1,14 @@
 """The network screen: who is within reach, starting the node, and the exchange by USB drive."""
 
-import os
 import re
-import signal
-import socket
-import struct
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from node.app.stick import drives
-from node.home.layout import is_alive, socket_address
 from tests.support.cluster import until
-from tests.support.page_world import Units, Window, running_units, serving
+from tests.support.page_world import Units, Window, running_units, serving, stop_node
 
 pytestmark = pytest.mark.live
 
@@ -68,13 +63,10 @@ def test_drive_carries_an_alert_between_stopped_nodes(units: Units, window: Wind
 
 def test_stopped_node_is_started_from_the_page(units: Units, window: Window) -> None:
     units.nodes["tosheva"].kill()
-    home = units.nodes["tosheva"].home
-    screen = window.get(window.send("/network/start"))
-    with socket.socket(socket.AF_UNIX) as stream, socket_address(home.socket_path) as address:
-        stream.connect(address)
-        pid = struct.unpack("3i", stream.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0]
-    os.kill(pid, signal.SIGTERM)
-    until(lambda: not is_alive(home), 60, "the node has stopped")
+    try:
+        screen = window.get(window.send("/network/start"))
+    finally:
+        stop_node(units.nodes["tosheva"].home)
     assert "Units within reach: 0 of 1" in screen
 
 

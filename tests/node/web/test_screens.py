@@ -64,9 +64,10 @@ def test_screens_keep_to_their_requests_and_bytes(
 ) -> None:
     record = units.run("tosheva", "find", "type:seizure")["hits"][0]["id"]
     requests_max = {
-        "/": 9, "/frame": 3, "/board": 5, "/picture": 6, "/handover": 5, "/custody": 3, "/review": 3, f"/r/{record}": 4,
-        "/new/seizure": 2, "/new/alert": 3, window.send("/find", {"words": "type:seizure"}): 4,
-        window.send("/links", {"entity": f"Vehicle:{PLATE}"}): 3, "/network": 7, "/cases": 3,
+        "/": 13, "/frame": 6, "/board": 5, "/picture": 6, "/handover": 5, "/custody": 3, "/review": 3,
+        f"/r/{record}": 5, "/new/seizure": 2, "/new/alert": 3, window.send("/find", {"words": "type:seizure"}): 4,
+        window.send("/links", {"entity": f"Vehicle:{PLATE}"}): 3, window.send("/find", {"words": PLATE}): 9,
+        "/network": 7, "/cases": 3,
     }  # fmt: skip
     monkeypatch.setattr("node.web.core.request.STATUS_S", 1e-9)  # as when something has just arrived
     asked, request = [], connection.request
@@ -85,6 +86,7 @@ def test_screens_keep_to_their_requests_and_bytes(
 def test_no_english_is_left_in_any_form(window: Window, code: str) -> None:
     def phrases() -> set[str]:
         html = "".join(window.get(address) for address in ("/picture", *(f"/new/{name}" for name in type_names())))
+        html = re.sub("<a href=[^>]*>[0-9a-f]{7}</a>", "", html)  # an id is the same in every language
         texts = re.findall(r'>([^<]+)<|(?:placeholder|aria-label)="([^"]+)"', html)
         return {text for pair in texts if re.search("[a-z]{3}", text := "".join(pair).strip(" \n*"))}
 
@@ -191,7 +193,7 @@ def test_alert_is_read_only_when_a_window_says_so_and_its_end_stands_first(units
     own = window.send("/new/alert", {"kind": "alert", "status": "actual", "to": "oct", "instruction": "Stop 60C414DA"})
     window.send(f"{own}/step/cancel", {"reason": "Child found"})
     for address in (own, window.send("/find", {"words": "60C414DA"})):
-        assert re.search("(?s)CANCELLED[^<]*Child found.*Stop 60C414DA", window.get(address))
+        assert re.search("(?s)CANCELLED[^<]*Child found.*Stop 60C414DA", re.sub("</?a[^>]*>", "", window.get(address)))
 
 
 def test_seen_covers_only_what_the_screen_showed(units: Units, window: Window) -> None:

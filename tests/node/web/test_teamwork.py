@@ -6,7 +6,7 @@ from html import unescape
 
 import pytest
 
-from tests.support.page_world import Units, Window, running_units, serving
+from tests.support.page_world import Units, Window, form_inputs, running_units, serving
 
 pytestmark = pytest.mark.live
 
@@ -94,5 +94,37 @@ def test_overlap_waits_on_now_and_is_on_the_screen_of_the_operation(units: Units
     now = window.get("/")
     assert ours[:7] in waiting_ids(now)
     assert sorted(waiting_ids(window.get("/frame"))) == sorted(waiting_ids(now))
-    assert f"meets {theirs[:7]} of imt-4 in place and time · " in now
-    assert f"overlaps {theirs[:7]} of imt-4 (according to oct)" in window.get(f"/r/{ours}")
+    assert f"{theirs[:7]}</a> of imt-4 in place and time · " in now
+    assert f"{theirs[:7]}</a> of imt-4 (according to oct)" in window.get(f"/r/{ours}")
+
+
+def test_proposal_conflict_and_procedure_wait_until_they_are_settled(units: Units, window: Window) -> None:
+    record = units.write("tosheva", "add", "vehicle", "plate=01A777BC", "colour=white")
+    proposal = units.write("karimov", "amend", record, "colour=silver")
+    procedure = units.write("karimov", "sop", "publish", "--title=Fuel tanks", "--version-of=2")
+    now = window.get("/")
+    assert "white → silver" in now
+    assert {record[:7], procedure[:7]} <= set(waiting_ids(now))
+    assert waiting_ids(window.get("/frame")) == waiting_ids(now)
+    form = form_inputs(window.get(f"/r/{record}/correct"))
+    window.send(f"/r/{proposal}/step/accept")
+    window.send(f"/r/{procedure}/step/ack")
+    assert {record[:7], procedure[:7]}.isdisjoint(waiting_ids(window.get("/")))
+    window.send(f"/r/{record}/correct", form | {"colour": "grey"})
+    assert "colour: IN CONFLICT" in window.get("/")
+
+
+def test_frame_has_the_text_of_an_alert_until_the_first_screen_showed_it(units: Units, window: Window) -> None:
+    window.get("/")
+    alert = units.write("karimov", "alert", "send", "--to=imt-4", "Close the road")
+    assert "Close the road" in window.get("/frame")
+    window.get("/")
+    assert "Close the road" not in window.get("/frame")
+    units.write("karimov", "amend", alert, "instruction=Close the bridge")
+    assert "Close the bridge" in window.get("/frame")
+
+
+def test_record_of_an_exhibit_offers_only_the_possible_side_of_a_handover(units: Units, window: Window) -> None:
+    exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=E-19", "object=bag")
+    units.write("tosheva", "evidence", "give", exhibit, "--to=oct", "--seal=A1", "--mass=5")
+    assert "step/take" not in window.get(f"/r/{exhibit}")

@@ -36,6 +36,10 @@ def show(session: Session, *, id_: str) -> int:
         from node.cli.views.record_page import record_page  # imported late: --json needs none of it
 
         record_page(entry, wall_ms())
+        if entry["type"] == "case":
+            from node.cli.views.case_page import case_page  # imported late: few records are cases
+
+            case_page(session, entry, wall_ms())
     else:
         entry_page(entry)
     return 0

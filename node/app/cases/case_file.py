@@ -1,0 +1,212 @@
+"""Gathers what a case contains: its story, people, exhibits and questions, and what remains to be done.
+
+The terminal, the page and the printed file all show this. Nothing of it is stored.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import Final
+
+from ledger.records.field_values import decimal
+from node.api.calls.records import ShowAnswer, ShowRequest
+from node.api.calls.states import StateRow
+from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
+from node.api.request import send
+from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
+from node.app.cases.linked import load_linked
+from node.app.cases.membership import member_ids
+from node.app.core.session import Session
+from node.app.subjects.associates import Associate, count_associates
+from node.app.subjects.events import RecordEvent, describe_event
+from node.client import Node
+from node.requests.handlers.waiting import holder, units_owing
+from node.text.changes import describe_handover_differences
+from node.text.i18n import _
+from node.text.labels import amount_text, describe_item, step_label, value_text
+from node.text.record_state import sender_name
+from node.text.summaries import row_text
+
+MEMBERS_MAX: Final = 300  # records of one case that are shown
+_STORY_STEPS: Final = {"comment": "text", "reply": "answer", "refuse": "reason"}  # and the field with their text
+
+
+@dataclass(frozen=True, slots=True)
+class CaseTask:
+    """Something that should be settled before a case is closed."""
+
+    text: str
+    record_id: str  # on whose screen it is settled
+
+
+@dataclass(frozen=True, slots=True)
+class CaseFile:
+    case: ShowAnswer
+    records: Sequence[StateRow]  # its members whose text is here
+    events: Sequence[RecordEvent]  # the oldest first
+    seized: Sequence[str]  # the total of each drug
+    associates: Sequence[Associate]
+    exhibits: Sequence[ExhibitRow]
+    open_questions: Sequence[RfiRow]
+    tasks: Sequence[CaseTask]
+    gaps: Sequence[str]  # sentences on the members that are not shown
+
+
+def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
+    """Return the content of a readable case. The number of requests grows with its seizures and answered questions."""
+    ids = member_ids(case)
+    records = load_linked(session, node, ids[:MEMBERS_MAX])
+    standing = [row for row in records if not (row["retracted"] or row.get("masked"))]
+    seizures = [row for row in standing if row["type"] == "seizure"]
+    exhibit_ids = {seizure["id"]: find_exhibit_ids(session, node, seizure["id"]) for seizure in seizures}
+    own_exhibit_ids = [row["id"] for row in standing if row["type"] == "evidence"]
+    exhibits = load_exhibits(
+        session, node, [*(id_ for found in exhibit_ids.values() for id_ in found), *own_exhibit_ids]
+    )
+    questions = _load_questions(session, node, [row["id"] for row in standing if row["type"] == "rfi"])
+    # Only these records' steps belong to the story, so only they are read in full.
+    told_ids = [row["id"] for row in questions if any(unit["answer"] for unit in row["units"])]
+    told_ids += [row["id"] for row in exhibits if row["moves"]]
+    told = {id_: view for id_ in told_ids if (view := send(node, ShowRequest(prefix=id_, **session.purpose())))}
+    events = [
+        *map(describe_event, records),
+        *(event for view in (case, *told.values()) for event in _step_events(view)),
+    ]
+    events += [event for row in exhibits if row["id"] in told for event in _handover_events(row, told[row["id"]])]
+    open_questions = [*filter(units_owing, questions)]
+    counted = _count_once(seizures)
+    tasks = [
+        *_seizure_tasks(counted, seizures, exhibit_ids),
+        *(task for row in exhibits for task in _exhibit_tasks(row, told.get(row["id"]))),
+        *_message_tasks(open_questions, standing),
+    ]
+    return CaseFile(
+        case=case,
+        records=records,
+        events=sorted(events, key=lambda event: event.at_ms),
+        seized=_add_up(counted),
+        associates=count_associates(standing),
+        exhibits=exhibits,
+        open_questions=open_questions,
+        tasks=tasks,
+        gaps=_describe_gaps(len(ids), records),
+    )
+
+
+def describe_exhibit(row: ExhibitRow) -> str:
+    """Return an exhibit's number and what it is."""
+    return row_text(row) if row.get("masked") else f"{value_text(row['exhibit_no'])}: {value_text(row['object'])}"
+
+
+def describe_keeping(row: ExhibitRow) -> str:
+    """Say who holds an exhibit, and its seal and mass when it was last taken over or else registered."""
+    if row.get("masked"):
+        return ""
+    latest = next((move["take"] for move in reversed(row["moves"]) if move["take"] is not None), row)
+    seal = _("seal {seal}").format(seal=latest.get("seal_no")) if latest.get("seal_no") else ""
+    mass = amount_text(str(latest.get("net_mass_g")), "g") if latest.get("net_mass_g") else ""
+    return " · ".join(filter(None, (seal, mass, _("now at {unit}").format(unit=holder(row)))))
+
+
+def _load_questions(session: Session, node: Node, ids: Sequence[str]) -> list[RfiRow]:
+    request = RfisRequest(only=[*map(bytes.fromhex, ids)], **session.purpose())
+    return [row for row in send(node, request)["rows"] if row["id"] in ids] if ids else []
+
+
+def _step_events(record: ShowAnswer) -> Iterator[RecordEvent]:
+    """Yield the remarks and answers on a record."""
+    for step in record["steps"]:
+        if step["type"] in _STORY_STEPS and step["status"] == "ok" and step["fields"]:
+            text = value_text(step["fields"].get(_STORY_STEPS[step["type"]], ""))
+            about = "" if record["type"] == "case" else row_text(record)
+            details = " · ".join(filter(None, (sender_name(step), step["author"]["name"], about)))
+            row = record.copy()
+            row["sealed"] = bool(record.get("sealed") or step.get("sealed"))
+            yield RecordEvent(row, step["time_ms"], step_label(step["type"]), text, details, is_step=True)
+
+
+def _handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[RecordEvent]:
+    for move in exhibit["moves"]:
+        give, take = move["give"], move["take"]
+        names = {"exhibit": exhibit["exhibit_no"], "giver": sender_name(give), "taker": give.get("to")}
+        if take is None:
+            text, differences = _("{giver} gave {exhibit} to {taker}, who has not taken it yet").format(**names), []
+        else:
+            text = _("{taker} took {exhibit} over from {giver}").format(**names)
+            differences = describe_handover_differences(give, take)
+        last = take or give
+        details = " · ".join(filter(None, (last["author"]["name"], value_text(last.get("remark") or ""))))
+        text = "; ".join([text, *differences])
+        yield RecordEvent(
+            record, last["time_ms"], _("handover"), text, details, is_step=True, is_alarm=bool(differences)
+        )
+
+
+def _count_once(seizures: Sequence[StateRow]) -> list[StateRow]:
+    """Return one report of each seizure: the one that statistics count, if the case has it."""
+    reports = sorted(seizures, key=lambda row: "counted_as" not in row)
+    return [*{row.get("counted_as", row["id"]): row for row in reports}.values()]
+
+
+def _add_up(seizures: Sequence[StateRow]) -> list[str]:
+    """Return the total of each drug. Amounts without a mass, such as tablets, are added up apart."""
+    totals: dict[tuple[str, str], Decimal] = {}
+    for items in (seizure["fields"].get("items") for seizure in seizures):
+        for drug in (drug for drug in items if isinstance(drug, dict)) if isinstance(items, list) else ():
+            grams = decimal(drug.get("mass_g"))
+            key = str(drug.get("substance")), "g" if grams is not None else str(drug.get("unit"))
+            totals[key] = totals.get(key, Decimal()) + (grams or decimal(drug.get("amount")) or 0)
+    lines = []
+    for (substance, unit), total in totals.items():
+        amount, shown_unit = (total / 1000, "kg") if unit == "g" and total >= 1000 else (total, unit)
+        lines.append(describe_item({"substance": substance, "amount": f"{amount.normalize():f}", "unit": shown_unit}))
+    return lines
+
+
+def _seizure_tasks(
+    counted: Sequence[StateRow], reports: Sequence[StateRow], exhibit_ids: Mapping[str, Sequence[str]]
+) -> Iterator[CaseTask]:
+    """Yield a task for each seizure of which no report has an exhibit."""
+    with_exhibit = {row.get("counted_as", row["id"]) for row in reports if exhibit_ids[row["id"]]}
+    for seizure in counted:
+        if seizure.get("counted_as", seizure["id"]) not in with_exhibit:
+            text = _("The seizure of {day} has no exhibit").format(day=describe_event(seizure).day)
+            yield CaseTask(text, seizure["id"])
+
+
+def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[CaseTask]:
+    """Yield the pending handovers, and the differences that neither the taker nor a later remark has explained."""
+    steps = record["steps"] if record else []
+    last_comment = max((index for index, step in enumerate(steps) if step["type"] == "comment"), default=0)
+    commented_ids = {step["id"] for step in steps[:last_comment]}
+    for move in exhibit["moves"]:
+        give, take = move["give"], move["take"]
+        if take is None:
+            text = _("{exhibit} waits for {taker}").format(exhibit=exhibit["exhibit_no"], taker=give.get("to"))
+            yield CaseTask(text, exhibit["id"])
+            continue
+        is_explained = take.get("remark") or take["id"] in commented_ids
+        if not is_explained and (differences := describe_handover_differences(give, take)):
+            text = _("Nobody has explained {exhibit}: {differences}")
+            yield CaseTask(
+                text.format(exhibit=exhibit["exhibit_no"], differences="; ".join(differences)), exhibit["id"]
+            )
+
+
+def _message_tasks(questions: Sequence[RfiRow], records: Sequence[StateRow]) -> Iterator[CaseTask]:
+    for row in questions:
+        yield CaseTask(_("no answer yet from {units}").format(units=", ".join(units_owing(row))), row["id"])
+    for record in records:
+        if record["type"] == "alert" and record["state"] == "stands" and record["fields"].get("kind") != "cancel":
+            yield CaseTask(_("An alert of {unit} is still in force").format(unit=sender_name(record)), record["id"])
+
+
+def _describe_gaps(member_count: int, records: Sequence[StateRow]) -> list[str]:
+    gaps = []
+    if missing := min(member_count, MEMBERS_MAX) - len(records):
+        gaps.append(
+            _("Records of this case that are erased, sealed for others or not here: {count}").format(count=missing)
+        )
+    if member_count > MEMBERS_MAX:
+        gaps.append(_("shown: {count} of {all}").format(count=MEMBERS_MAX, all=member_count))
+    return gaps

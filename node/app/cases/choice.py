@@ -1,0 +1,47 @@
+"""Lets the officer choose a case for some records, or a record for a case."""
+
+import re
+from typing import Final
+
+from keys.errors import UsageError
+from node.api.calls.search import FindRequest
+from node.api.request import send
+from node.app.cases.listing import case_status, list_cases
+from node.app.core.interaction import Unranked, choose
+from node.app.core.session import Session
+from node.app.reading.reader import open_reading
+from node.app.subjects.events import describe_event
+from node.text.formatting import fit
+from node.text.i18n import _
+from node.text.summaries import row_text
+
+_OPTIONS_MAX: Final = 12
+_CASES_SEARCHED_MAX: Final = 200  # the latest
+_OPTION_CHARS_MAX: Final = 90
+
+
+def choose_case(session: Session, question: str) -> str:
+    """Ask for one of the latest open cases, the own agency's first, and return its id. Raises UsageError if none is."""
+    with open_reading(session) as node:
+        cases = list_cases(session, node, limit=_CASES_SEARCHED_MAX).cases
+    agency = session.key[1].agency
+    open_cases = [case for case in cases if case_status(case["fields"]) == "open"]
+    options = sorted(open_cases, key=lambda case: case["author"]["agency"] != agency)[:_OPTIONS_MAX]
+    if not options:
+        raise UsageError("there is no open case; open one first, under Cases")
+    labels = Unranked(fit(f"{case['short']} {row_text(case)}", _OPTION_CHARS_MAX) for case in options)
+    return options[choose(question, labels)]["id"]
+
+
+def choose_record(session: Session, words: str) -> str:
+    """Return the id that was typed, or ask for one of the records that match the words. Raises UsageError."""
+    if re.fullmatch("(?=.*[a-f])[0-9a-f]{7,64}|[0-9]{7}", words):
+        return words
+    with open_reading(session) as node:
+        matches = send(node, FindRequest(words=words, limit=_OPTIONS_MAX, **session.purpose()))["hits"]
+    events = [describe_event(match) for match in matches if match["type"] != "case" and not match.get("retracted")]
+    if not events:
+        raise UsageError("{what}: not known here", what=words)
+    texts = (f"{event.row['short']} {event.day} {event.title}: {event.text}" for event in events)
+    labels = Unranked(fit(text, _OPTION_CHARS_MAX) for text in texts)
+    return events[choose(_("{what}: which record?").format(what=words), labels)].row["id"]

@@ -1,0 +1,55 @@
+"""The case file as a document to print, with the id and signer of each record."""
+
+from ledger.records.handling import strictest
+from node.api.calls.rows import RecordRow
+from node.app.cases.case_file import CaseFile
+from node.app.cases.listing import case_status
+from node.app.cases.sections import CaseSection, list_sections
+from node.app.records.show import displayed_fields
+from node.reports.html import escaped, marked_words, section, table, whole_page
+from node.text.formatting import when, who_of
+from node.text.i18n import _, language
+from node.text.labels import code_label, label, page_lines, type_label, value_text
+from node.text.record_state import state_sentences
+
+
+def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, caveats: list[str], now_ms: int) -> str:
+    """Return a complete HTML page. Every sheet bears the strictest mark of its content.
+
+    `caveats` are sentences on what the node could not know or show.
+    """
+    case = case_file.case
+    rows: dict[str, RecordRow] = {row["id"]: row for row in (case, *case_file.records, *case_file.exhibits)}
+    shown = [row for row in (*rows.values(), *(event.row for event in case_file.events)) if not row.get("masked")]
+    is_sealed = any(row.get("sealed") for row in shown)
+    mark = marked_words(strictest(*(row["marked"] for row in shown)), sealed=is_sealed, translate=_)
+    fields = displayed_fields(case) | {"status": code_label("status", case_status(case["fields"]))}
+    title = value_text(fields.pop("title", case["short"]))
+    signatures = [
+        (f"<code>{row['id'][:20]}</code>", *map(escaped, (type_label(row["type"]), who_of(row), when(row["time_ms"]))))
+        for row in rows.values()
+    ]
+    printed = _("Printed on {time} by {name}").format(time=when(now_ms), name=printed_by)
+    parts = [
+        f'<h1>{escaped(title)}</h1>\n<p class="made">{escaped(printed)}</p>',
+        *(f'<p class="warning">{escaped(sentence)}</p>' for sentence in state_sentences(case, now_ms)),
+        *(f"<p><b>{escaped(label(name))}:</b> {escaped(page_lines(name, text))}</p>" for name, text in fields.items()),
+        *map(_render_section, list_sections(case_file, now_ms)),
+        section(
+            _("Who signed what"), table(("id", _("type"), _("signed by"), _("time")), signatures, ("s", "", "", "s"))
+        ),
+        *(f'<p class="note">{escaped(caveat)}</p>' for caveat in caveats),
+    ]
+    return whole_page(
+        type_label("case"), language(), parts, mark, network, ".lines td:last-child { text-align: right; }"
+    )
+
+
+def _render_section(part: CaseSection) -> str:
+    rows = [
+        (f'<td class="s">{escaped(line.start)}</td>' if line.start else "")
+        + f'<td>{escaped(line.text)}<div class="note">{escaped(line.details)}</div></td>'
+        + f'<td class="s"><code>{line.short}</code></td>'
+        for line in part.lines
+    ]
+    return section(part.title, '<table class="lines">' + "".join(f"<tr>{row}</tr>" for row in rows) + "</table>")

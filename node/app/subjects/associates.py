@@ -1,0 +1,53 @@
+"""Counts the people, vehicles and phones that a set of records names."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from node.api.calls.rows import EntryView
+from node.app.subjects.identity import Mention, Subject, mentions_in
+from node.text.i18n import _
+from node.text.labels import code_label, label
+from node.text.record_state import event_and_writing_days
+
+
+@dataclass(frozen=True, slots=True)
+class Associate:
+    """A subject, and how it occurs in some records."""
+
+    subject: Subject
+    count: int  # of the records
+    last_day: str
+    role: str  # such as "suspect" or "white Chevrolet Cobalt"; "" if no record says
+
+    @property
+    def is_name_only(self) -> bool:
+        """Whether it is a person without a year of birth, whose records may be about namesakes."""
+        return self.subject.kind == "Person" and not self.subject.year
+
+
+def count_associates(records: Iterable[EntryView]) -> list[Associate]:
+    """Return the subjects in these records' fields, the most frequent first, and the latest among equals."""
+    days: dict[Subject, list[str]] = {}
+    roles: dict[Subject, str] = {}
+    for record in records:
+        mentions = {mention.subject: mention for mention in mentions_in(record["fields"])}
+        for subject, mention in mentions.items():
+            days.setdefault(subject, []).append(event_and_writing_days(record)[0])
+            roles[subject] = describe_subject(record, mention) or roles.get(subject) or _describe_tie(mention)
+    associates = [Associate(subject, len(seen), max(seen), roles[subject]) for subject, seen in days.items()]
+    return sorted(associates, key=lambda associate: (associate.count, associate.last_day), reverse=True)
+
+
+def describe_subject(record: EntryView, mention: Mention) -> str:
+    """Return what a subject's own record says of it in a few words; "" for any other record."""
+    describing_fields = {"plate": ("colour", "make", "model"), "msisdn": ("operator",), "names": ("role",)}
+    fields = record["fields"]
+    return " ".join(
+        code_label(name, fields[name]) for name in describing_fields.get(mention.field, ()) if name in fields
+    )
+
+
+def _describe_tie(mention: Mention) -> str:
+    if mention.field == "suspects":
+        return _("suspect")
+    return label(mention.field) if mention.field in ("owner", "holder") else ""

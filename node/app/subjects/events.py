@@ -1,0 +1,70 @@
+"""Describes a record, or a step on it, as one event in a timeline."""
+
+from dataclasses import dataclass
+
+from ledger.records.field_values import time_ms
+from node.api.calls.rows import EntryView, Fields
+from node.text.entities import entities_in
+from node.text.i18n import _
+from node.text.labels import code_label, describe_item, label, time_text, type_label, value_text
+from node.text.record_state import sender_name
+from node.text.summaries import people_text, row_text
+from protocol.schema import happened
+from protocol.zone import written
+
+
+@dataclass(frozen=True, slots=True)
+class RecordEvent:
+    """What happened, in words. Users' texts are only quoted."""
+
+    row: EntryView  # the record, which says whether it is sealed, marked or retracted
+    at_ms: int  # when it happened, or else when it was written
+    title: str  # such as "seizure" or "answer"
+    text: str
+    details: str  # who wrote it, and whom it names
+    is_step: bool = False
+    is_alarm: bool = False
+
+    @property
+    def day(self) -> str:
+        return written(self.at_ms)[:10]
+
+
+def describe_event(record: EntryView) -> RecordEvent:
+    """Return the event of a record. A masked one has only its type, author and time of writing."""
+    fields = record["fields"]
+    at_ms = time_ms(happened(fields))
+    text = _describe_content(record["type"], fields) or row_text(record)
+    named = [name for _field, kind, _tie, name in entities_in(fields) if kind != "Location"]
+    details = [sender_name(record), record["author"]["name"], *_list_details(fields), people_text(named, text)]
+    return RecordEvent(
+        record,
+        record["time_ms"] if at_ms is None else at_ms,
+        type_label(record["type"]),
+        text,
+        " · ".join(filter(None, details)),
+    )
+
+
+def _describe_content(type_name: str, fields: Fields) -> str:
+    """Return the text of the types whose summary says too little in a timeline; "" for the others."""
+    match type_name, fields:
+        case "seizure", {"items": list() as items}:
+            place = value_text(fields.get("place") or code_label("region", fields.get("region", "")))
+            return ", ".join(filter(None, (*map(describe_item, items), place)))
+        case "intel", {"narrative": str() as narrative}:
+            return narrative
+        case "operation", {"kind": kind, "window": {"from": begin, "to": end}}:
+            return f"{code_label('kind', kind)}, {time_text(begin)} – {time_text(end)}"
+        case "vehicle", {"plate": plate}:
+            return " ".join(value_text(part) for part in (plate, *map(fields.get, ("colour", "make", "model"))) if part)
+        case _:
+            return ""
+
+
+def _list_details(fields: Fields) -> list[str]:
+    names = [name for name in ("to", "report_no", "concealment", "date_of_birth", "targets") if fields.get(name)]
+    details = [f"{label(name)}: {value_text(fields[name])}" for name in names]
+    if "source_grade" in fields and "info_grade" in fields:
+        details.append(_("grade {grade}").format(grade=f"{fields['source_grade']}{fields['info_grade']}"))
+    return details

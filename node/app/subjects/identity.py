@@ -1,0 +1,124 @@
+"""Says which plate, phone or person a text or a record names, and whether two of them are the same.
+
+Plates and phones are the same if their numbers are. People are the same if name and year of birth agree. If one of the
+two has no year, they may be namesakes, and whoever shows the match must say so.
+"""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from enum import IntEnum
+from typing import Final, NamedTuple
+
+from ledger.records.field_values import names
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.person_names import name_keys, read_person
+from ledger.search.language.selectors import phone_written, phones, plate_key, plates
+from node.api.calls.rows import Fields
+from node.text.entities import entities_in
+
+_NUMBER_FILTER: Final = re.compile(r"(?:(plate|phone):)?([^:]*)", re.IGNORECASE)
+_PHONE_LETTERS: Final = re.compile(r"[\d\s()+.-]+")
+_OWN_NAME_FIELDS: Final = ("names", "aliases")
+
+
+class Likeness(IntEnum):
+    """How surely a record is about a subject, from least to most."""
+
+    OTHER = 0  # it names somebody or something else
+    SIMILAR = 1  # a similar spelling or number
+    IN_TEXT = 2  # only a text mentions it
+    NAME_ONLY = 3  # the name agrees, and a year of birth is missing
+    SAME = 4
+
+
+@dataclass(frozen=True, slots=True)
+class Subject:
+    """A plate, phone or person. Two are equal if they differ only in script, spaces or the order of words."""
+
+    kind: str  # "Vehicle", "Phone" or "Person"
+    key: str
+    year: str = ""  # of birth
+    name: str = field(default="", compare=False)  # as it is shown, without the year
+
+    @property
+    def text(self) -> str:
+        """The words that name this subject, in a search or in a form."""
+        return f"{self.name} {self.year}".strip()
+
+    @property
+    def query(self) -> str:
+        """The query that finds its records. A year of birth would hide those that state none."""
+        return {"Vehicle": f"plate:{self.key}", "Phone": f"phone:{self.key}"}.get(self.kind, self.name)
+
+    @property
+    def words(self) -> str:
+        """What `read_subject` reads as this subject, even if a plate has an unusual shape."""
+        return self.query if self.kind == "Vehicle" and not plates(self.key) else self.text
+
+    def occurs_in(self, text: str) -> bool:
+        """Return whether a text mentions it. One word, such as a patronymic, may stand among those of a name."""
+        if self.kind != "Person":
+            return self.key in (*plates(text), *phones(text), *text.upper().split())
+        parts, words = self.key.split(), words_of(fold(text))
+        windows = (words[start : start + len(parts) + 1] for start in range(len(words)))
+        # Uzbek and Russian add endings to a name.
+        return any(all(any(word.startswith(part) for word in window) for part in parts) for window in windows)
+
+    def compare(self, other: "Subject") -> Likeness:
+        if self.kind != other.kind or (self.year and other.year and self.year != other.year):
+            return Likeness.OTHER
+        if self.key == other.key:
+            return Likeness.SAME if self.kind != "Person" or (self.year and other.year) else Likeness.NAME_ONLY
+        sounds_alike = self.kind == "Person" and not name_keys(self.name).isdisjoint(name_keys(other.name))
+        return Likeness.SIMILAR if sounds_alike else Likeness.OTHER
+
+
+class Mention(NamedTuple):
+    """A subject in a field of a record."""
+
+    subject: Subject
+    field: str
+    text: str  # as it is written there
+
+
+def read_subject(words: str) -> Subject | None:
+    """Return the subject that a search is for, or None if its words are not exactly one plate, phone or name.
+
+    Any two words may be a name. Only the records can tell whether they are.
+    """
+    if (match := _NUMBER_FILTER.fullmatch(words.strip())) is None:
+        return None
+    kind, text = (match[1] or "").lower(), match[2]
+    plate = plate_key(text)
+    if plate and kind != "phone" and (plates(text) == [plate] or (kind == "plate" and not _is_fragment(plate))):
+        return Subject("Vehicle", plate, name=plate)
+    if kind != "plate" and _PHONE_LETTERS.fullmatch(text) and (phone := phone_written(text)):
+        return Subject("Phone", phone, name=phone)
+    return _read_name(text) if not kind and '"' not in text and "@" not in text and read_person(text).pairs else None
+
+
+def mentions_in(fields: Fields) -> Iterator[Mention]:
+    """Yield the subjects in a record's fields. The names of a person's own record get its date of birth."""
+    born = str(fields.get("date_of_birth") or "")[:4]
+    for name, kind, _tie, text in entities_in(fields):
+        if kind == "Person":
+            yield Mention(_read_name(text, born if name in _OWN_NAME_FIELDS and born.isdigit() else ""), name, text)
+        elif kind != "Location":
+            key = (plate_key(text) if kind == "Vehicle" else phone_written(text)) or text
+            yield Mention(Subject(kind, key, name=key), name, text)
+    for text in names(fields.get("targets")):
+        if (subject := read_subject(text)) is not None:
+            yield Mention(subject, "targets", text)
+
+
+def _read_name(text: str, year: str = "") -> Subject:
+    """Return the person in a text. One whose text has no surname and given name, such as a nickname, is that text."""
+    person = read_person(text)
+    name = " ".join(word.typed for word in person.pairs[0]) if person.pairs else text
+    return Subject("Person", " ".join(sorted(words_of(fold(name)))), year or person.year, name)
+
+
+def _is_fragment(plate: str) -> bool:
+    """Return whether a plate is so short that whoever types it is looking for plates that contain it."""
+    return len(plate) < 7

@@ -1,0 +1,49 @@
+"""What waits for an officer's decision: proposals and conflicts in their agency's records, and new procedures."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from keys.keyfile import KeyOwner
+from node.api.arguments import LIMIT_MAX
+from node.api.calls.states import StatesRequest
+from node.api.calls.teamwork import ProcedureRow, ProceduresRequest
+from node.api.calls.upkeep import ConflictRow, ConflictsRequest
+from node.api.request import send
+from node.client import Node
+from node.text.changes import change_lines
+from node.text.i18n import _
+from node.text.labels import is_bookkeeping
+
+
+@dataclass(frozen=True, slots=True)
+class PendingDecisions:
+    unsettled: Sequence[ConflictRow]  # records with a proposal or a conflict; of a masked one it is not said which
+    procedures: Sequence[ProcedureRow]  # that this officer has not acknowledged
+
+    def short_ids(self) -> list[str]:
+        return [*(row["short"] for row in self.unsettled), *(row["short"] for row in self.procedures)]
+
+
+def load_decisions(node: Node, officer: KeyOwner) -> PendingDecisions:
+    """Return what this officer can settle. A procedure does not wait for the officer who published it."""
+    key = officer.public.hex()
+    unsettled = [row for row in send(node, ConflictsRequest()) if row["agency"] == officer.agency]
+    procedures = [
+        row
+        for row in send(node, ProceduresRequest())["rows"]
+        if row["author"]["key"] != key and any(person["key"] == key for person in row["missing"])
+    ]
+    return PendingDecisions(unsettled, procedures)
+
+
+def describe_proposals(node: Node, rows: Sequence[ConflictRow]) -> dict[str, list[str]]:
+    """Return, by the id of each proposal on these records, how it differs from what the record says now."""
+    ids = [bytes.fromhex(row["id"]) for row in rows if row["proposals"]][:LIMIT_MAX]
+    fields = {row["id"]: row["fields"] for row in send(node, StatesRequest(records=ids))["rows"]} if ids else {}
+    lines = {}
+    for row in rows:
+        for proposal in row["proposals"]:
+            new_values = {name: value for name, value in proposal["set"].items() if not is_bookkeeping(name)}
+            changes = [*change_lines(fields.get(row["id"], {}), new_values)]
+            lines[proposal["op"]] = changes if proposal["set"] else [_("this proposes to take the record back")]
+    return lines

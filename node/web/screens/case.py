@@ -1,0 +1,82 @@
+"""What the screen of a case has beyond that of any record, and the actions on a case."""
+
+from typing import Final
+
+from starlette.responses import HTMLResponse, Response
+
+from keys.errors import UsageError
+from node.api.calls.records import ShowAnswer
+from node.app.cases.case_file import load_case_file
+from node.app.cases.choice import choose_case, choose_record
+from node.app.cases.closing import close_case
+from node.app.cases.listing import case_status
+from node.app.cases.membership import add_to_case
+from node.app.cases.paper import render_case_file
+from node.app.core.results import WriteResult
+from node.app.reading.gaps import unheard_notices
+from node.app.records.show import load_entry
+from node.system.clock import wall_ms
+from node.text.i18n import _
+from node.web.core.gate import framed
+from node.web.core.request import PageCall, Responder
+
+
+def case_values(call: PageCall, case: ShowAnswer) -> dict[str, object]:
+    """Return what the template of a case needs besides the values of a record."""
+    with call.reading() as node:
+        case_file = load_case_file(call.session, node, case)
+    return {"case_file": case_file, "status": case_status(case["fields"]), "is_newest_first": bool(call.part("newest"))}
+
+
+def paper(call: PageCall) -> Response:
+    """Return the case file to print. It has its own styles and no script."""
+    with call.reading() as node:
+        case = load_entry(call.session, node, call.part("id"), asks_purpose=False).entry
+        if case is None or case["type"] != "case" or case.get("masked") or "summary" not in case:
+            return call.not_found()
+        case_file = load_case_file(call.session, node, case)
+    caveats = [notice.text for notice in unheard_notices(call.status.get("not_heard") or ())]
+    caveats += [] if call.session.why else [_("No purpose was given, so marked records are left out.")]
+    network, name = call.status["network"], call.shift.owner.name
+    page = render_case_file(case_file, printed_by=name, network=network, caveats=caveats, now_ms=wall_ms())
+    return HTMLResponse(page, headers=framed("default-src 'none'; style-src 'unsafe-inline'"))
+
+
+def add_record(call: PageCall) -> Response:
+    """Add the record that the typed words name to this case."""
+
+    def sign() -> WriteResult:
+        record_id = choose_record(call.session, _require(call, "words", _("Plate, phone, name or id")))
+        return add_to_case(call.session, record_id, call.part("id"))
+
+    return call.run(sign, lambda: f"/r/{call.part('id')}")
+
+
+def put_into_case(call: PageCall) -> Response:
+    """Add this record to the case that the officer chooses, or take it out of the one that the form names."""
+
+    def sign() -> WriteResult:
+        case_id = call.field("leave") or choose_case(call.session, _("Add it to which case?"))
+        return add_to_case(call.session, call.part("id"), case_id, remove=bool(call.field("leave")))
+
+    return call.run(sign, lambda: call.back(f"/r/{call.part('id')}"))
+
+
+def close(call: PageCall) -> Response:
+    """Close the case with the typed outcome."""
+    id_ = call.part("id")
+    return call.run(lambda: close_case(call.session, id_, _require(call, "outcome", _("Outcome"))), lambda: f"/r/{id_}")
+
+
+def _require(call: PageCall, name: str, title: str) -> str:
+    if not call.field(name):
+        raise UsageError("{field}: this is needed", field=title)
+    return call.field(name)
+
+
+ADDRESSES: Final[dict[str, Responder]] = {
+    "GET /r/{id}/paper": paper,
+    "POST /r/{id}/add": add_record,
+    "POST /r/{id}/case": put_into_case,
+    "POST /r/{id}/close": close,
+}

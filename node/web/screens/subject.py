@@ -1,0 +1,122 @@
+"""The screen of one plate, phone or person. A search for exactly one of them leads here."""
+
+from typing import Final
+
+from starlette.responses import Response
+
+from node.api.calls.records import ShowAnswer, ShowRequest
+from node.api.calls.teamwork import ProgressRequest
+from node.api.request import send
+from node.app.cases.choice import choose_case
+from node.app.cases.listing import case_status
+from node.app.cases.membership import add_to_case, load_cases_of
+from node.app.core.results import WriteResult
+from node.app.reading.freshness import check_freshness
+from node.app.reading.gaps import cut_sentence, unheard_notices, unread_notices
+from node.app.subjects.dossier import Dossier, load_dossier
+from node.app.subjects.identity import read_subject
+from node.app.submission.next_steps import start_from_dossier
+from node.app.teamwork.steps import available_steps
+from node.text.i18n import _
+from node.web.core.request import PageCall, Responder
+from node.web.screens.asking import hit_line
+from node.web.screens.files import listed_files
+from node.web.screens.form import open_form
+
+_EVENTS_SHOWN_MAX: Final = 25  # until the officer asks for all
+_ASSOCIATES_SHOWN_MAX: Final = 8
+_PHOTO_RECORDS_MAX: Final = 3  # the latest records of the subject itself whose photos are shown
+_GROUPS: Final = ("seizure", "intel")  # the types by which the events can be filtered; the rest are "other"
+
+
+def subject_screen(call: PageCall, words: str) -> Response | None:
+    """Show what is known about the subject of a search, or return None if its words name no single subject."""
+    with call.reading() as node:
+        dossier = load_dossier(call.session, node, words)
+        if dossier is None:
+            return None
+        cases = load_cases_of(call.session, node, dossier.named_in)
+        link_warning = check_freshness(call.session, node).warning
+    found, shows_all = dossier.search, bool(call.part("all"))
+    groups = {
+        name: [row for row in dossier.events if _group_of(row.event.row["type"]) == name] for name in (*_GROUPS, "")
+    }
+    group = call.part("only") if call.part("only") in (*_GROUPS, "other") else ""
+    events = groups[_group_of(group)] if group else dossier.events
+    shown = events[: None if shows_all else _EVENTS_SHOWN_MAX]
+    unknown = [*unheard_notices(found.answer["not_heard"]), *unread_notices(found.answer), *found.skipped_notices]
+    return call.screen(
+        "subject",
+        words=words,
+        token=call.part("token"),
+        dossier=dossier,
+        cases=cases,
+        events=shown,
+        group=group,
+        group_sizes={name or "other": len(rows) for name, rows in groups.items() if rows},
+        cut=cut_sentence(len(shown), len(events), counted=True),
+        search_cut=cut_sentence(len(found.matches), found.answer.get("total")),
+        associates=dossier.associates[: None if shows_all else _ASSOCIATES_SHOWN_MAX],
+        alerts=_load_alert_states(call, dossier),
+        photos=_list_photos(call, dossier),
+        unknown=[notice.text for notice in (*found.alert_notices, *unknown)],
+        link_warning=link_warning,
+        line=hit_line(call, words.partition(":")[2] or words),
+        read_subject=read_subject,
+        case_status=case_status,
+    )
+
+
+def new_about_subject(call: PageCall) -> Response:
+    """Lead to the form of a new record that already names the subject."""
+    dossier = _load(call)
+    if dossier is None:
+        return call.go("/")
+    return open_form(call, call.part("type"), start_from_dossier(dossier, call.part("type")))
+
+
+def add_subject_to_case(call: PageCall) -> Response:
+    """Add the records that name the subject in a field to the case that the officer chooses."""
+    dossier, case_id = _load(call), ""
+    records = [row for row in dossier.named_in if row["type"] != "case"] if dossier else []
+
+    def sign() -> WriteResult:
+        nonlocal case_id
+        question = _("Add the records that name it ({count}) to which case?").format(count=len(records))
+        case_id = choose_case(call.session, question)
+        return WriteResult(tuple(id_ for row in records for id_ in add_to_case(call.session, row["id"], case_id).ids))
+
+    return call.run(sign, lambda: f"/r/{case_id[:20]}") if records else call.go("/")
+
+
+def _load(call: PageCall) -> Dossier | None:
+    with call.reading() as node:
+        return load_dossier(call.session, node, call.shift.searches.get(call.part("token")) or "")
+
+
+def _group_of(type_name: str) -> str:
+    return type_name if type_name in _GROUPS else ""
+
+
+def _load_alert_states(call: PageCall, dossier: Dossier) -> dict[str, tuple[int, int, ShowAnswer | None]]:
+    """Return for each alert in force: how many units have acknowledged it, of how many, and itself if ours must."""
+    ids = [bytes.fromhex(alert.event.row["id"]) for alert in dossier.alerts]
+    owner, states = call.shift.owner, {}
+    for row in send(call, ProgressRequest(records=ids))["rows"] if ids else ():
+        waiting = [unit["unit"] for unit in row["units"] if unit["acknowledged_ms"] is None]
+        view = send(call, ShowRequest(prefix=row["id"])) if owner.unit in waiting else None
+        must_acknowledge = view and "ack" in available_steps(view, unit=owner.unit, agency=owner.agency)
+        states[row["id"]] = len(row["units"]) - len(waiting), len(row["units"]), view if must_acknowledge else None
+    return states
+
+
+def _list_photos(call: PageCall, dossier: Dossier) -> list[dict[str, object]]:
+    ids = [row["id"] for row in dossier.own_records if not row["marked"]][:_PHOTO_RECORDS_MAX]
+    views = filter(None, (send(call, ShowRequest(prefix=id_)) for id_ in ids))
+    return [file for view in views for file in listed_files(call, view, f"/r/{view['id'][:20]}") if file["preview"]]
+
+
+ADDRESSES: Final[dict[str, Responder]] = {
+    "GET /found/{token}/new/{type}": new_about_subject,
+    "POST /found/{token}/case": add_subject_to_case,
+}
