@@ -34,7 +34,9 @@ def with_records(table: Table) -> Iterator[ImportedRow]:
     for row in table:
         head = dict(zip(names, map(cleaned, row.cells), strict=False))
         record_id = head["id"] if head.get("type") == table.type else ""
-        yield replace(row, problem=_refusal_reason(head, row.fields, row.problem), record=record_id)
+        problem = _refusal_reason(head, row.fields, row.problem)
+        objection = _state_objection(head, is_same_type=bool(record_id))
+        yield replace(row, problem=problem, record=record_id, unless_known=objection)
 
 
 def exported_rows(sheet: Sheet) -> Iterator[ImportedRow]:
@@ -79,11 +81,24 @@ def _refusal_reason(head: Mapping[str, Any], fields: Mapping[str, Value], proble
     """Return why an exported record must not be imported, or "" if it may be. `problem` is any fault in its row."""
     if fields.get("exercise") or head.get("exercise"):
         return _("it is from an exercise")
+    return problem or ("" if fields else _("its content was left out when it was exported, since it is marked"))
+
+
+def _state_objection(head: Mapping[str, Any], *, is_same_type: bool = True) -> str:
+    """Return why the state of an exported record forbids signing it anew, or "". If it is here already, all is well.
+
+    A new record would have neither the steps, the links nor the encryption of the exported one. `is_same_type` is False
+    if only something that the record names is imported, such as a seizure's suspect.
+    """
     if _is_set(head.get("retracted")):
         return _("it was retracted")
     if _is_set(head.get("sealed")):
         return _("it is sealed, and would be signed unencrypted")
-    return problem or ("" if fields else _("its content was left out when it was exported, since it is marked"))
+    if is_same_type and head.get("state_cause") in ("cancelled", "replaced"):
+        return _("a later alert has ended it")
+    if is_same_type and (counted_id := head.get("counted_as")):
+        return _("it is a second report of the seizure {id}").format(id=str(counted_id)[:7])
+    return ""
 
 
 def _is_set(cell: object) -> bool:
@@ -98,5 +113,11 @@ def _exported_row(
     problem = _refusal_reason(head, fields, problem)
     own_fields = {name: value for name, value in fields.items() if name not in _IMPORT_FIELDS}
     return ImportedRow(
-        line, cells, own_fields, problem, record=str(head.get("id") or ""), type=str(head.get("type") or "")
+        line,
+        cells,
+        own_fields,
+        problem,
+        record=str(head.get("id") or ""),
+        type=str(head.get("type") or ""),
+        unless_known=_state_objection(head),
     )

@@ -285,7 +285,7 @@ def test_own_export_that_is_read_with_a_map_says_so_too(tmp_path: Path) -> None:
     map_ = '[fields]\nplate = "plate"\n'
     first, second, third = with_records(table(tmp_path, head + "".join(rows), map_, "vehicle"))
     assert (first.record, first.problem, first.fields) == ("a" * 64, "", {"plate": "01A777BC"})
-    assert "retracted" in second.problem
+    assert "retracted" in second.unless_known
     assert "exercise" in third.problem
     (person,) = with_records(table(tmp_path, head + rows[0], '[fields]\nnarrative = "make"\n', "person"))
     assert (person.record, person.fields) == ("", {"narrative": "MAN"})

@@ -38,6 +38,12 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
     made.cluster.stop()
 
 
+@pytest.fixture(scope="module")
+def stranger(tmp_path_factory: pytest.TempPathFactory) -> Office:
+    """A stopped node that has none of the records."""
+    return Office(tmp_path_factory.mktemp("stranger"), 1)
+
+
 def add_seizure(office: Office, place: str, items: str, *more: str, by: int = MIA) -> str:
     fields = ("seized_at=2026-05-14 23:40", "region=Buxoro", f"place={place}", f"items={items}")
     return office.write(0, "add", "seizure", *fields, *more, by=by)
@@ -103,6 +109,18 @@ def test_every_format_lets_its_reader_count_as_stats_does(
         for options in ((), ("--released",)):
             rows = export(office, path, format_, "Olotpost", "geroin", *options)
             assert rows[0].keys().isdisjoint(STATE_COLUMNS) == bool(options)
+
+
+@pytest.mark.parametrize("format_", ["csv", "jsonl", "geojson", "xlsx", "excel"])
+def test_an_export_comes_back_as_known_and_elsewhere_as_the_rows_that_count(
+    office: Office, stranger: Office, reports: object, format_: str, tmp_path: Path
+) -> None:
+    path = tmp_path / f"table.{'csv' if format_ == 'excel' else format_}"
+    export(office, path, format_, "Olotpost")
+    at_home = json.loads(office.run(0, "import", path, "--yes", "--json", by=MIA)[1])
+    assert (at_home["written"], at_home["refused"]) == (0, 0)
+    elsewhere = json.loads(stranger.run(0, "import", path, "--yes", "--json", by=MIA)[1])
+    assert (elsewhere["refused"], total_grams(stranger, "Olotpost")) == (2, 50_000)
 
 
 def test_a_map_says_how_many_records_have_no_position(office: Office, reports: object, tmp_path: Path) -> None:
