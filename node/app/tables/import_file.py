@@ -211,9 +211,8 @@ def _origin_sheet(file_name: str, sheet: str) -> str | None:
 
 
 def _rows_of(table: Table) -> RowSource:
-    is_followed = not table.map.option("key") and FROM not in table.names  # a key says which record a row is
-    sheet = _origin_sheet(table.sheet.name, table.sheet.sheet) if is_followed else None
-    return RowSource(with_records(table), table.rows, table.sheet.name, sheet)
+    sheet = None if FROM in table.names else _origin_sheet(table.sheet.name, table.sheet.sheet)
+    return RowSource(with_records(table), table.rows, table.sheet.name, sheet, bool(table.map.option("key")))
 
 
 # -- the dialogue about a table -----------------------------------------------------------------------

@@ -5,7 +5,7 @@ more, with a secret that only the officer's key gives.
 """
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from hashlib import blake2b
 from typing import Final, NamedTuple
 
@@ -13,7 +13,7 @@ from keys.errors import UsageError
 from keys.signing import SigningKey
 from keys.translatable import translatable
 from ledger.records.imported import DIGEST_BYTES
-from node.api.calls.imports import ImportNotesRequest, NoteImportsRequest, OriginRow, RowNoteRow
+from node.api.calls.imports import ImportNotesRequest, NoteImportsRequest, RowNoteRow
 from node.api.request import RequestTarget, send
 from node.app.core.session import Session
 from node.app.tables.importing.options import ImportOptions
@@ -41,7 +41,9 @@ class NodeNotes:
     def __init__(self, session: Session, options: ImportOptions, origin: Sequence[str]) -> None:
         self._session = session
         key_path, owner = session.key
-        self._origin = _hash([owner.agency, options.type or "", *origin]) if origin else None
+        self._scope = (owner.agency, options.type or "")
+        self.has_origin = bool(origin)
+        self._origin = _hash([*self._scope, *origin]) if origin else None
         self._source = self._origin if options.source else None
         self._secret = b""
         try:
@@ -76,15 +78,18 @@ class NodeNotes:
                     alike.setdefault(plain_digests[group["digest"]], []).extend(group["records"])
         return notes, alike
 
-    def origin_rows(self, node: RequestTarget) -> Iterator[OriginRow]:
-        """Yield the rows that the origin had when it was last imported."""
+    def handles_in(self, node: RequestTarget, origin: Sequence[str]) -> dict[bytes, list[int]]:
+        """Return, by record, the handles of the notes on the rows that an origin had when it was last imported."""
+        handles: dict[bytes, list[int]] = {}
         after = 0
-        while self._origin and not self.is_empty:
-            page = send(node, ImportNotesRequest(origin=self._origin, after=after))["origin"]
+        while origin and not self.is_empty:
+            page = send(node, ImportNotesRequest(origin=_hash([*self._scope, *origin]), after=after))["origin"]
             if not page:
-                return
-            yield from page
+                break
+            for row in page:
+                handles.setdefault(row["record"], []).append(row["handle"])
             after = page[-1]["handle"]
+        return handles
 
     def write(self, node: RequestTarget, notes: Sequence[NewNote]) -> None:
         """Write notes. They are durable when this returns."""

@@ -22,7 +22,7 @@ from node.app.tables.importing.checked_rows import CheckedRow, RowChecker, resto
 from node.app.tables.importing.earlier_rows import BLOCKING, STANDING, EarlierRecord, RowFindings, find_earlier
 from node.app.tables.importing.node_notes import NewNote, NodeNotes
 from node.app.tables.importing.options import ImportOptions, RowCounts, RowReason, RowWithRecord
-from node.app.tables.importing.record_facts import RecordReader
+from node.app.tables.importing.record_facts import RecordFacts, RecordReader
 from node.app.tables.importing.refused_rows import RefusedRow
 from node.app.tables.importing.spool import Spool
 from node.app.tables.table_rows import ImportedRow
@@ -43,6 +43,7 @@ class RowSource(NamedTuple):
     row_count: int
     file_name: str
     sheet: str | None = None
+    has_key: bool = False
 
 
 class NewRow(NamedTuple):
@@ -78,8 +79,9 @@ class ImportPlan:
         observe: Callable[[CheckedRow], None] | None = None,
     ) -> None:
         self._session, self.options, self.file_name = session, options, source.file_name
-        origin = ["file", source.file_name, source.sheet] if source.sheet is not None else []
-        self.notes = NodeNotes(session, options, ["source", options.source] if options.source else origin)
+        sheet = ["file", source.file_name, source.sheet] if source.sheet is not None else []
+        origin = ["source", options.source] if options.source else [] if source.has_key else sheet
+        self.notes = NodeNotes(session, options, origin)
         self.reader = RecordReader(session, includes_sealed=bool(options.readers))
         self._checker = RowChecker(session, source.file_name, options)
         self._new = Spool(lambda plain: NewRow(restore_row(plain[0]), plain[1]))
@@ -91,8 +93,6 @@ class ImportPlan:
         self.problems: list[tuple[int, Notice]] = []
         self.set_aside: list[RowWithRecord] = []
         self.gone: list[bytes] = []  # standing records whose rows the origin no longer has
-        self.handles: dict[bytes, list[int]] = {}  # of the notes on all rows that it no longer has, by record
-        self.origin_size = 0  # how many rows it had
         self.repeated = 0  # new rows that say the same as a record from another file
         self.has_unidentified_rows = False  # so it is not known which rows are gone
         self._rows = self._known = self._changed = self._withheld = self._hidden = self._refused = 0
@@ -101,11 +101,12 @@ class ImportPlan:
         with session.node() as node:
             if not options.dry_run:  # rows that were signed before a crash count as imported
                 resubmit(node, session.key[1].public, session.key[0], "record")
-            for noted in self.notes.origin_rows(node):
-                self.handles.setdefault(noted["record"], []).append(noted["handle"])
+            # The notes on the rows that the origin had. Those that it still has are removed as they are met.
+            self.handles = self.notes.handles_in(node, origin)
+            self._handles_before_key = self.notes.handles_in(node, sheet if source.has_key else [])
         self.origin_size = len(self.handles)
         self._read(source, observe)
-        if self.handles:
+        if self.handles or self._handles_before_key:
             with session.node() as node:
                 self._look_for_vanished_rows(node)
         self.repeated = sum(1 for new in self.new_rows() if self._alike.get(new.row.digest)) if self._alike else 0
@@ -137,7 +138,9 @@ class ImportPlan:
 
     def rows_set_aside(self) -> tuple[RowWithRecord, ...]:
         """Return the first withheld and changed rows."""
-        lookalikes = [RowWithRecord(one.row.line, "", one.record, "changed", one.fields) for one in self.lookalikes]
+        lookalikes = [
+            RowWithRecord(one.row.line, one.row.key, one.record, "changed", one.fields) for one in self.lookalikes
+        ]
         return (*self.set_aside, *lookalikes[:LISTED_MAX])
 
     def decide_lookalikes(self, *, are_corrections: bool) -> None:
@@ -147,7 +150,6 @@ class ImportPlan:
                 self.corrections.append(correction)
             else:
                 self._not_new.remove(correction.row.line)
-                self.gone.append(correction.record)
         self.lookalikes = []
 
     # -- each row ---------------------------------------------------------------------------------
@@ -179,8 +181,7 @@ class ImportPlan:
         ]
         all_findings = find_earlier(self._session, node, self.notes, self.reader, identities)
         for (row, checked), findings in zip(batch, all_findings, strict=True):
-            for earlier in findings.own if self.handles else ():
-                self.handles.pop(earlier.record, None)
+            met = [self.handles.pop(earlier.record) for earlier in findings.own if earlier.record in self.handles]
             if checked is None:
                 self._hidden += 1
             elif isinstance(checked, Notice):
@@ -191,7 +192,7 @@ class ImportPlan:
                 self._refuse(row, checked)
             elif not (findings.own or findings.alike or row.unless_known):
                 self._new.append(NewRow(checked, findings.is_second_id_free))
-            elif not self._place_by_record(node, row, checked, findings):
+            elif not self._place_by_record(node, row, checked, findings, is_back=self.notes.has_origin and not met):
                 self._place_as_new(row, checked, findings)
 
     def _refuse(self, row: ImportedRow, reason: Notice) -> None:
@@ -206,16 +207,17 @@ class ImportPlan:
     def _place_as_new(self, row: ImportedRow, checked: CheckedRow, findings: RowFindings) -> None:
         """Decide on a row that has no standing record of its own."""
         # Under another key, equal content is another row. But what was erased must not come back under any key.
-        blocking = BLOCKING[:2] if checked.key else BLOCKING
         blockers = [one for one in findings.own if one.status in BLOCKING]
-        blockers += [one for one in findings.alike if one.status in blocking]
+        for one in findings.alike:
+            is_same_row = not checked.key or one.record in self._handles_before_key
+            blockers += [one] if one.status in (BLOCKING if is_same_row else ("erased", "closed")) else []
         if blockers:
             self._withhold(checked, blockers[0])
         elif row.unless_known:
             self._refuse(row, Notice(row.unless_known))
         else:
             self._new.append(NewRow(checked, findings.is_second_id_free))
-            if not checked.key and (standing := [one.record for one in findings.alike if one.status in STANDING]):
+            if standing := [one.record for one in findings.alike if one.status in STANDING]:
                 self._alike.setdefault(checked.digest, standing)
 
     def _withhold(self, row: CheckedRow, earlier: EarlierRecord) -> None:
@@ -227,15 +229,17 @@ class ImportPlan:
                 row, earlier.record, is_sealed=bool(self.options.readers) or earlier.record in self.reader.sealed
             )
 
-    def _place_by_record(self, node: Node, imported: ImportedRow, row: CheckedRow, findings: RowFindings) -> bool:
-        """Decide on a row by its standing record. Return False if it has none."""
+    def _place_by_record(
+        self, node: Node, imported: ImportedRow, row: CheckedRow, findings: RowFindings, *, is_back: bool
+    ) -> bool:
+        """Decide on a row by its standing record; return False if it has none. `is_back`: its origin had lost it."""
         earlier = next((one for one in findings.own if one.status in STANDING), None)
         if earlier is None:
             return False
         second_id = findings.is_second_id_free
         # Without a key, a row is identified by its cells, so it is unchanged unless its record was corrected since.
         if earlier.is_same or (not row.key and (earlier.is_same is False or not earlier.is_noted)):
-            self._add_known(row, earlier.record, is_noted=earlier.is_noted, second_id=second_id)
+            self._add_known(row, earlier.record, is_noted=earlier.is_noted and not is_back, second_id=second_id)
             return True
         facts = self.reader.facts(node, earlier.record)
         if facts is None:
@@ -245,7 +249,8 @@ class ImportPlan:
             self._new.append(NewRow(row))
             return True
         names = changed_names(row, facts)
-        if not names or (not self.options.source and all(row.fields.get(n) == facts.values.get(n) for n in names)):
+        is_known = self._agrees(row, facts) if not self.options.source else not names and "import_key" in facts.values
+        if is_known or (not names and self.options.readers and not facts.is_sealed):
             self._add_known(row, earlier.record, is_noted=False, second_id=second_id)
         elif self.options.readers and not facts.is_sealed:
             self._refuse(
@@ -278,13 +283,25 @@ class ImportPlan:
 
     def _look_for_vanished_rows(self, node: Node) -> None:
         """Find the records whose rows are gone. A row without a key may only have been renumbered or changed."""
-        statuses = self.reader.statuses(node, self.handles)
-        vanished = dict.fromkeys(record for record, status in statuses.items() if status in STANDING)
-        if vanished and len(self._new) and not self.options.source:
-            self._match_new_rows(node, vanished)
+        statuses = self.reader.statuses(node, [*self.handles, *self._handles_before_key])
+        vanished, before_key = (
+            dict.fromkeys(record for record in handles if statuses.get(record) in STANDING)
+            for handles in (self.handles, self._handles_before_key)
+        )
+        if before_key and len(self._new):  # the table has a key now, and had none when these were imported
+            records = set(before_key)
+            self._match_new_rows(node, before_key, len(self._handles_before_key))
+            self.handles |= {record: self._handles_before_key[record] for record in records - before_key.keys()}
+        elif vanished and len(self._new) and not self.options.source:
+            self._match_new_rows(node, vanished, self.origin_size)
         self.gone = list(vanished)
 
-    def _match_new_rows(self, node: Node, vanished: dict[bytes, None]) -> None:
+    @staticmethod
+    def _agrees(row: CheckedRow, facts: RecordFacts) -> bool:
+        """Return whether a row is unchanged, or an officer has made the same change to its record."""
+        return all(row.fields.get(name) == facts.values.get(name) for name in changed_names(row, facts))
+
+    def _match_new_rows(self, node: Node, vanished: dict[bytes, None], earlier_count: int) -> None:
         """Remove from `vanished` the records that new rows stand for, unless the file was replaced by another table."""
         moved: list[tuple[CheckedRow, bytes]] = []
         candidates = {digest: [one for one in records if one in vanished] for digest, records in self._alike.items()}
@@ -294,19 +311,23 @@ class ImportPlan:
         changed = []
         if 0 < len(rest) <= _LOOKALIKES_MAX and len(moved) < len(self._new):
             lookalikes = Lookalikes(filter(None, (self.reader.facts(node, one) for one in vanished if one in rest)))
-            rows = (new.row for new in self._new if new.row.line not in moved_lines and not new.row.key)
+            rows = (new.row for new in self._new if new.row.line not in moved_lines)
             changed = [(row, facts) for row in rows if (facts := lookalikes.take(row))]
-        if 2 * (len(rest) - len(changed)) > self.origin_size:  # in another table, a likeness is chance
+        if 2 * (len(rest) - len(changed)) > earlier_count:  # in another table, a likeness is chance
             changed = []
         for row, facts in changed:
-            if all(row.fields.get(name) == facts.values.get(name) for name in changed_names(row, facts)):
-                moved.append((row, facts.record))  # an officer has corrected the record already
+            if self._agrees(row, facts):
+                moved.append((row, facts.record))
             elif facts.is_sealed or not self.options.readers:
                 self.lookalikes.append(correction_for(row, facts))
                 self._not_new.add(row.line)
                 del vanished[facts.record]
         for row, record in moved:
-            self._add_known(row, record, is_noted=False)
+            keyless = self.reader.facts(node, record) if self.options.source else None
+            if keyless is not None and (keyless.is_sealed or not self.options.readers):
+                self.corrections.append(correction_for(row, keyless))  # it gets its key
+            else:
+                self._add_known(row, record, is_noted=False)
             self._not_new.add(row.line)
             del vanished[record]
 

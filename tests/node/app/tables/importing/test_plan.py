@@ -162,6 +162,22 @@ def test_changed_row_without_a_key_is_not_doubled(feed: Feed) -> None:
     assert feed.take(f"{SEIZURES}1;{first.format(70)}3;{second}", status=1)["changed_count"] == 1
 
 
+def test_table_that_gets_a_key_and_a_source_later_is_not_doubled(feed: Feed) -> None:
+    def table(*owners: str) -> str:
+        rows = (f"K{feed.number}-{at},{feed.plate(at)},MAN,red,{owner}\n" for at, owner in enumerate(owners))
+        return "no,plate,make,colour,owner\n" + "".join(rows)
+
+    feed.take(table("Olimov", "Aliyev", "Toshev"))
+    feed.town.ok(f"retract {feed.record(feed.plate(2))['id']} innocent", "Karimov")
+    options = f"--map key.toml {feed.source} --whole"
+    answer = feed.take(table("Olimov", "Aliyeva", "Toshev"), options, status=1)
+    assert (answer["written"], answer["corrected"], answer["changed_count"]) == (0, 1, 1)
+    assert (answer["withdrawn"], withheld(answer)) == (0, [(4, "retracted")])
+    assert feed.record(f"K{feed.number}-0")["fields"]["plate"] == feed.plate(0)
+    assert feed.take(table("Olimov", "Aliyev"), options)["corrected"] == 1, "it gets its key"
+    assert feed.take(table("Olimova"), options)["withdrawn"] == 1
+
+
 def test_another_table_under_the_same_name_is_new_and_a_copy_is_remarked_on(feed: Feed) -> None:
     feed.take(SEIZURES + "".join(f"{at};0{at}.12.2025;Бухара;опий;{at};Эргашев\n" for at in (1, 2, 3)))
     table = SEIZURES + "1;01.12.2025;Бухара;опий;50;Эргашев\n2;09.12.2025;Навои;героин;8;Назаров\n"
