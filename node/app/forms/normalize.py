@@ -428,7 +428,8 @@ class _FitContext:
         if "enum" in schema:
             allowed: list[str] = schema["enum"]
             return next((word for word in allowed if word.casefold() == text.casefold()), text)
-        return _strip_separators(schema.get("pattern"), text)
+        is_number = reference in ("amount", "decimal")  # "-5" is not 5, and "5-10" is not 510
+        return text if is_number else _strip_separators(schema.get("pattern"), text)
 
 
 @cache

@@ -97,6 +97,12 @@ def test_amounts_are_converted_and_rounded(amount: str, unit: str, right: tuple[
     assert (drug["amount"], drug["unit"], drug["mass_g"]) == right
 
 
+@pytest.mark.parametrize("amount", ["-5", "5-10", "5 10"])
+def test_sign_or_range_is_not_dropped_from_an_amount(amount: str) -> None:
+    with pytest.raises(AssertionError, match="amount"):
+        seizure(amount=amount)
+
+
 def test_tonnes_are_kept_as_written_and_not_confused_with_tablets() -> None:
     assert seizure(amount="1,5", unit="т")["items_as_written"] == [{"unit": "т", "amount": "1,5"}]
     assert item_of("гашиш 1,5 тонны смола", nobody)["amount"] == "1500"
