@@ -37,7 +37,7 @@ def imported_records(sources: Sources, request: ImportedRecordsRequest) -> list[
     """Return the status of these records, and of those that have these import ids."""
     rows_by_id = {
         import_id: [row for row in rows if not request.agency or agency_of(sources, row.record) == request.agency]
-        for import_id, rows in sources.index.imported_as(request.ids).items()
+        for import_id, rows in sources.index.imported_as(request.ids, with_retracted=True).items()
     }
     found = {
         import_id: [row for row in rows if request.why or not row.marked] for import_id, rows in rows_by_id.items()

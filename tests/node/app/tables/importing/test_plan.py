@@ -125,8 +125,9 @@ def test_rows_that_were_imported_before_there_were_notes_are_withheld_too(feed: 
     feed.vehicles("", rows)
     Path("mia-hq/imports.db").unlink()
     feed.erase(feed.record(feed.plate(1))["id"])
+    feed.town.ok(f"retract {feed.record(feed.plate(2))['id']} innocent", "Karimov")
     answer = feed.vehicles("", rows)
-    assert (withheld(answer), answer["known"]) == ([(2, "erased")], 2)
+    assert (withheld(answer), answer["known"]) == ([(2, "erased"), (3, "retracted")], 1)
 
 
 def test_whole_source_retracts_what_is_gone_and_that_withholds_nothing(feed: Feed) -> None:
