@@ -4,7 +4,7 @@ import copy
 import json
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import nullcontext
 from functools import lru_cache
 from pathlib import Path
@@ -24,16 +24,19 @@ _NAME_PART: Final = re.compile(r"([^.\[\]]+)|\[(\d{0,9})\]")
 _ITEMS_MAX: Final = 1000  # in one array given on the command line
 
 
-def read_json(source: str, stream: BinaryIO | None = None) -> Iterator[dict[str, Value]]:
+def read_json(
+    source: str, stream: BinaryIO | None = None, *, fraction: Callable[[str], str] = str
+) -> Iterator[dict[str, Value]]:
     """Yield the objects in the file `source`, which holds one JSON object, one on each line, or a list of them.
 
-    If `stream` is given, it is read instead, and `source` only names it in messages.
+    If `stream` is given, it is read instead, and `source` only names it in messages. See `parse_json` for
+    `fraction`.
     """
     text = _read_text(source, stream)
     if not text.strip():
         return
     try:
-        documents = [parse_json(text)]
+        documents = [parse_json(text, fraction)]
     except FormatError as error:
         raise FormatError("{where}: {error}", where=source, error=error) from None
     except json.JSONDecodeError as error:
@@ -42,7 +45,7 @@ def read_json(source: str, stream: BinaryIO | None = None) -> Iterator[dict[str,
             raise FormatError(
                 "{source}, line {lineno}: not JSON: {msg}", source=source, lineno=error.lineno, msg=error.msg
             ) from None
-        documents = [_parse_line(line, f"{source}, line {number}") for number, line in lines]
+        documents = [_parse_line(line, f"{source}, line {number}", fraction) for number, line in lines]
     for value in documents[0] if len(documents) == 1 and isinstance(documents[0], list) else documents:
         if not isinstance(value, dict):
             raise FormatError("{source}: each entry is a JSON object of fields", source=source)
@@ -99,24 +102,24 @@ def _too_large(source: str) -> FormatError:
     )
 
 
-def _parse_line(line: str, where: str) -> Value:
+def _parse_line(line: str, where: str, fraction: Callable[[str], str]) -> Value:
     try:
-        return parse_json(line)
+        return parse_json(line, fraction)
     except json.JSONDecodeError as error:
         raise FormatError("{where}: not JSON: {msg}", where=where, msg=error.msg) from None
     except FormatError as error:
         raise FormatError("{where}: {error}", where=where, error=error) from None
 
 
-def parse_json(text: str) -> Value:
-    """Parse JSON, keeping a number with a fraction as the text that was written.
+def parse_json(text: str, fraction: Callable[[str], str] = str) -> Value:
+    """Parse JSON, keeping a number with a fraction as the text that was written, passed through `fraction`.
 
     Raises FormatError or JSONDecodeError.
     """
     try:
         value: Value = json.loads(
             text,
-            parse_float=str,
+            parse_float=fraction,
             parse_int=_parse_integer,
             parse_constant=_refuse_constant,
             object_pairs_hook=_build_object,

@@ -1,8 +1,9 @@
 """Detects a column's format: the one style of numbers, or order of dates, that fits all its values.
 
 The whole column is examined before any of its values is read. `1,200` beside `24,350.5` is 1200, and `03/04/2026`
-beside `13/04/2026` is the third of April. If two formats fit and give different values, the person is asked once for
-the column. If nobody can be asked, the value stays as it is, and is later refused with both readings.
+beside `13/04/2026` is the third of April. But `0,5` alone does not make thousands of `2.345`, since people mix the two
+separators. If two formats fit and give different values, the person is asked once for the column. If nobody can be
+asked, the value stays as it is, and is later refused with both readings.
 A workbook's number cells have no format: they neither follow that of the text cells, nor help to detect it.
 """
 
@@ -18,6 +19,7 @@ from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.tables.cells import unguard_cell
 from node.app.tables.read_workbook import NumberCell
 from node.text.i18n import _
+from node.text.labels import amount_text
 
 ORDERS: Final = ("dmy", "mdy")
 _EMPTY: Final = frozenset((
@@ -30,6 +32,7 @@ _EMPTY_CHARS_MAX: Final = max(map(len, _EMPTY))
 _SPACES: Final = re.compile(r"[ '’\u00a0\u202f\u2009]")
 _PLAIN: Final = re.compile(r"-?\d+(\.\d+)?")
 _ONE_READING: Final = re.compile(r"\d+([.,])\d{1,2}")  # as most amounts are written; a shortcut
+_ONE_POINT: Final = re.compile(r"[1-9]\d{0,2}\.\d{3}")
 _PLAIN_DATE: Final = re.compile(
     r"\d\d\.\d\d\.\d{4}(?: \d\d:\d\d)?|\d{4}-\d\d-\d\d(?: \d\d:\d\d(?::\d\d)?)?"
 )  # likewise
@@ -80,6 +83,7 @@ class Column:
     ways: set[str] = field(default_factory=set)  # the separators or orders that fit all values so far
     plain: bool = True  # all numbers so far are written as a program writes them
     spans: bool | None = None  # "10:00-12:00" means from ten to twelve, not a time zone; None: not known yet
+    groups_by_points: bool = False  # a value such as "1.250,5" has shown that a point separates thousands
 
     def __post_init__(self) -> None:
         """Start with every format, unless the map gives one."""
@@ -95,6 +99,7 @@ class Column:
                 fitting_formats = {simple[1]}
             else:
                 fitting_formats = {mark for mark in _NUMBER_BY_SEPARATOR if number_in(text, mark) is not None}
+                self.groups_by_points |= fitting_formats == {","} and "." in text
             self.plain = self.plain and _PLAIN.fullmatch(text) is not None
         else:
             if _PLAIN_DATE.fullmatch(text):
@@ -136,10 +141,21 @@ class Column:
             )
         if self.kind == "date":
             return self._start_of_span(self._choose_reading(text, self._date_readings(text)))
+        if self.ways == {","} and not (self.said or self.groups_by_points) and _ONE_POINT.fullmatch(text):
+            return self._ask_about_point(text)
         readings = {
             separator: number for separator in sorted(self.ways) if (number := number_in(text, separator)) is not None
         }
         return readings["."] if self.plain and "." in readings else self._choose_reading(text, readings)
+
+    def _ask_about_point(self, text: str) -> str:
+        """Ask whether the point in 2.345 separates thousands. Raises UsageError if nobody can be asked."""
+        readings = (text, text.replace(".", ""))
+        question = _("{text}: which is it?").format(text=f"{self.name}: {text}")
+        options = Unranked(map(amount_text, readings))
+        self.groups_by_points = choose(f"{question} {_('The answer applies to the whole column.')}", options) == 1
+        self.ways = {","} if self.groups_by_points else {"."}
+        return readings[self.groups_by_points]
 
     def _choose_reading(self, text: str, readings: Mapping[str, str]) -> str:
         """Return the only reading, or the one that the person chooses for the whole column; otherwise the text itself.

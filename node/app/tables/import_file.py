@@ -5,7 +5,7 @@ and confirm or change the map, which is remembered for the next table with the s
 """
 
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
@@ -24,7 +24,7 @@ from node.app.tables.import_rows import check_rows, has_rows_of_0_1, import_sour
 from node.app.tables.importing.change_map import ask_for_change
 from node.app.tables.importing.complete_map import ask_about_places, complete_map, decide_unread_numbers
 from node.app.tables.importing.header_rows import find_header, with_one_header
-from node.app.tables.importing.json_rows import as_csv_file, is_exported_json, is_json, object_rows
+from node.app.tables.importing.json_rows import as_sheet, is_exported_json, is_json, object_rows
 from node.app.tables.importing.map_choice import (
     MapChoice,
     ask_about_guesses,
@@ -139,8 +139,7 @@ def _opened(
         type_schema(options.type)
     users_map = _users_map(options)
     _check_options(options, users_map)
-    with ExitStack() as stack:
-        stack.callback(forget_workbook)
+    try:
         if is_json(path):
             objects = list(read_json(str(path)))
             if is_exported_json(objects, file_name):
@@ -152,14 +151,18 @@ def _opened(
                     raise unknown_type_error()
                 yield RowSource(object_rows(objects, file_name), len(objects), file_name, _origin_sheet(file_name, ""))
                 return
-            path = stack.enter_context(as_csv_file(objects, file_name))
-        sheet = _open_sheet(path, file_name, users_map, options, may_ask=may_ask)
+            del objects
+            sheet = as_sheet(path, file_name)
+        else:
+            sheet = _open_sheet(path, file_name, users_map, options, may_ask=may_ask)
         header = find_header(sheet, options.type or "")
         if is_export(header.cells) and not (users_map and (users_map.sources or users_map.option("key"))):
             yield RowSource(_exported_rows(sheet, users_map), sum(1 for _row in sheet.rows()) - 1, file_name)
             return
         choice = choose_map(session, sheet, header, users_map, options.type, may_ask=may_ask)
         yield _OpenTable(Table(sheet, choice.map, choice.type, by_0_1=has_rows_of_0_1(session)), header, choice)
+    finally:
+        forget_workbook()
 
 
 def _users_map(options: ImportOptions) -> Map | None:

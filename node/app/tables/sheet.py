@@ -48,10 +48,12 @@ class Sheet:
     separator: str = ""
     sheet: str = ""  # of a workbook
     two_headers: tuple[Row, ...] = ()  # (the upper row, the lower row, the row that replaces both)
+    loaded: tuple[tuple[int, list[str]], ...] = ()  # the lines and cells of a JSON file, which is read only once
 
     def rows(self) -> Iterator[Row]:
         """Return all non-empty rows; each call reads from the start. Raises UsageError or LocalError."""
-        all_rows = starmap(Row, rows_of(self.path, self.sheet)) if self.sheet else _csv_rows(self)
+        stored = rows_of(self.path, self.sheet) if self.sheet else self.loaded
+        all_rows = starmap(Row, stored) if stored else _csv_rows(self)
         rows = (row for row in all_rows if row.problem or any(map(str.strip, row.cells)))
         if not self.two_headers:
             return rows

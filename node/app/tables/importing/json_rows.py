@@ -1,19 +1,17 @@
 """Reads the objects of a JSON file as rows to import."""
 
-import csv
 import json
-import tempfile
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
 from hashlib import sha256
 from pathlib import Path
 
-from keys.errors import LocalError, UsageError
-from node.app.forms.fields import without_nothing
+from keys.errors import UsageError
+from node.app.forms.fields import read_json, without_nothing
 from node.app.tables.limits import CELLS_PER_VALUE_MAX, COLUMNS_MAX, SPARE_CELLS_MAX
 from node.app.tables.own_exports import is_export
-from node.app.tables.sheet import is_workbook
+from node.app.tables.read_workbook import NumberCell
+from node.app.tables.sheet import Sheet, is_workbook
 from node.app.tables.table_rows import ImportedRow
 from node.system.encodings import encoding_of
 from protocol.codec import Value
@@ -53,9 +51,9 @@ def object_rows(objects: Sequence[dict[str, Value]], file_name: str) -> Iterator
         yield ImportedRow(line, [], without_nothing(fields), known_as=row_id)
 
 
-@contextmanager
-def as_csv_file(objects: Sequence[dict[str, Value]], file_name: str) -> Iterator[Path]:
-    """Yield a temporary CSV file with objects whose keys are column names, as other programs export them."""
+def as_sheet(path: Path, file_name: str) -> Sheet:
+    """Return objects whose keys are column names, as other programs export them, as a table. Numbers stay numbers."""
+    objects = list(read_json(str(path), fraction=_number_cell))
     columns = list(dict.fromkeys(column for row in objects for column in row))
     cells_max = SPARE_CELLS_MAX + CELLS_PER_VALUE_MAX * sum(map(len, objects))
     if len(columns) > COLUMNS_MAX or len(columns) * len(objects) > cells_max:
@@ -64,13 +62,14 @@ def as_csv_file(objects: Sequence[dict[str, Value]], file_name: str) -> Iterator
             file=file_name,
             count=len(columns),
         )
-    with tempfile.NamedTemporaryFile("w", encoding="utf-8", errors="replace", newline="", prefix="hamkor-") as file:
-        try:
-            writer = csv.writer(file)
-            writer.writerow(columns)
-            for row in objects:
-                writer.writerow(["" if row.get(column) is None else str(row[column]) for column in columns])
-            file.flush()
-        except OSError as error:
-            raise LocalError("a temporary file cannot be written: {why}", why=error) from None
-        yield Path(file.name)
+    rows = [columns, *([_cell(row.get(column)) for column in columns] for row in objects)]
+    return Sheet(path, file_name, "utf-8", loaded=tuple(enumerate(rows, 1)))
+
+
+def _number_cell(text: str) -> str:
+    """Return a JSON number as a cell. One with an exponent is read like the same text in a CSV file."""
+    return text if "e" in text.lower() else NumberCell(text)
+
+
+def _cell(value: Value) -> str:
+    return value if isinstance(value, str) else "" if value is None else str(value)

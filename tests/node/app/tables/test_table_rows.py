@@ -127,6 +127,15 @@ def test_column_shows_how_it_writes_numbers(tmp_path, amounts, right):
     assert [one["items"][0]["amount"] for one in read(table(tmp_path, HEAD + rows))] == right
 
 
+def test_one_decimal_comma_does_not_make_thousands_of_the_other_values(tmp_path):
+    rows = HEAD + "".join(f"14.03.2026 10:00;Бухара;опий;{amount}\n" for amount in ("2.345", "0,5"))
+    doubtful, half = read(table(tmp_path, rows))
+    assert ("Вес: 2.345: which is it?" in doubtful, half["items"][0]["amount"]) == (True, "0.5")
+    for mark, right in ((".", "2.345"), (",", "2345")):
+        said = MAP + f'[options]\ndecimal = "{mark}"\n'
+        assert [one["items"][0]["amount"] for one in read(table(tmp_path, rows, said))] == [right, "0.5"]
+
+
 def test_number_or_day_with_two_readings_is_refused_until_the_map_says_which(tmp_path):
     rows = HEAD + "03/04/2026 10:00;Бухара;опий;1,500\n"
     assert "which is it?" in read(table(tmp_path, rows))[0]

@@ -118,3 +118,9 @@ def test_hidden_rows_are_left_out_until_somebody_wants_them(town: Town) -> None:
     assert (answer["written"], answer["hidden"]) == (1, 1)
     with saying("no", "none: read the hidden", "yes"):
         assert "1 written, 1 were here already" in town.ok("import h.xlsx", "Karimov")
+
+
+def test_numbers_in_json_keep_their_value_beside_texts(town: Town) -> None:
+    rows = ", ".join(f'{{"Дата": "02.02.2022", "Вид": "опий", "Вес, кг": {amount}}}' for amount in ("2.345", '"0,5"'))
+    Path("n.json").write_text(f"[{rows}]", "utf-8")
+    assert "opium 2 kg 845 g (2)" in town.ok("import n.json --dry-run", "Karimov")
