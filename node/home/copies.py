@@ -14,10 +14,11 @@ from pathlib import Path
 from shutil import copyfile
 from typing import Final
 
-from keys.errors import HamkorError, HomeError
+from keys.errors import HamkorError, HomeError, LocalError
 from keys.files import owned_folder, replace_file
 from keys.keyfile import read_owner
 from keys.signing import PublicKey
+from ledger.search.sqlite.import_notes import NOTES_FILE, snapshot_of_notes
 from node.files.store import SAVED_TOGETHER, FileStore
 from node.home.addresses import EVERY_INTERFACE, address_of, host_and_port, is_own_host
 from node.home.layout import SETTINGS, Home, Settings, read_bounded, write_settings
@@ -25,7 +26,7 @@ from node.system.proxy import parse_proxy
 from protocol.limits import CHUNK_BYTES_MAX
 
 # The files of a home that record people's decisions, and that neither the ledger nor the peers can bring back.
-CARRIED_FILES: Final = ("unlinked.json", "searches.json", "imports.db", "first-address")
+CARRIED_FILES: Final = ("unlinked.json", "searches.json", NOTES_FILE, "first-address")
 _ORIGIN: Final = "copied-from"
 _CHUNKS: Final = "??/[!.]*"  # leaves out unfinished files
 
@@ -107,11 +108,19 @@ def _read_chunks(folder: Path) -> Iterator[tuple[bytes, bytes] | None]:
         yield (digest, content) if digest.hex() == path.parent.name + path.name else None
 
 
+def _read_carried(path: Path) -> bytes:
+    """Return a file's content. The notes on imported rows are a database, which an import may be writing to."""
+    if path.name == NOTES_FILE:
+        with suppress(LocalError):  # they are damaged or read-only, which must not keep the ledger from being copied
+            return snapshot_of_notes(path)
+    return path.read_bytes()
+
+
 def _carry_local_state(source: Home, target: Home) -> None:
     """Copy CARRIED_FILES, and the notes without which a sealed file would not be protected or erased."""
     for name in CARRIED_FILES:
         if (source.path / name).is_file():
-            replace_file(target.path / name, (source.path / name).read_bytes())
+            replace_file(target.path / name, _read_carried(source.path / name))
     source_files, target_files = FileStore(source.files_path), FileStore(target.files_path)
     for list_hash in source_files.pinned():
         target_files.pin(list_hash)

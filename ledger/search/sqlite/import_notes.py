@@ -17,6 +17,7 @@ from typing import Final, NamedTuple
 from keys.errors import LocalError
 from keys.translatable import translatable
 
+NOTES_FILE: Final = "imports.db"  # in the home
 _WAIT_S: Final = 60  # for another process that is writing
 _ALIKE_MAX: Final = 1000  # records with one digest that are returned
 _TABLES: Final = (
@@ -66,11 +67,13 @@ def open_import_notes(path: Path, new_key: bytes) -> Iterator["ImportNotes"]:
         raise _unusable(path, error) from None
 
 
-def copy_import_notes(path: Path, target: Path) -> None:
-    """Copy the file as it is between two transactions. Raises LocalError."""
+def snapshot_of_notes(path: Path) -> bytes:
+    """Return the file's content as it is between two transactions. Raises LocalError."""
     try:
-        with closing(sqlite3.connect(path, timeout=_WAIT_S)) as db, closing(sqlite3.connect(target)) as copy:
-            db.backup(copy)
+        with closing(sqlite3.connect(path, timeout=_WAIT_S, isolation_level=None)) as db:
+            db.execute("BEGIN")
+            has_tables = db.execute("SELECT 1 FROM sqlite_master").fetchone() is not None  # this takes the lock
+            return db.serialize() if has_tables else b""
     except sqlite3.Error as error:
         raise _unusable(path, error) from None
 

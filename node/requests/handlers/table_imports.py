@@ -11,7 +11,7 @@ from keys.errors import FormatError, LocalError
 from keys.files import replace_file
 from ledger.entries.ledger import Ledger
 from ledger.records.imported import DIGEST_BYTES, content_digest, is_retracted_by_import
-from ledger.search.sqlite.import_notes import ImportNotes, RowNote, open_import_notes
+from ledger.search.sqlite.import_notes import NOTES_FILE, ImportNotes, RowNote, open_import_notes
 from node.api.calls.imports import (
     ImportedRecordRow,
     ImportedRecordsRequest,
@@ -26,7 +26,6 @@ from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
 from protocol.body import parse_record
 
-NOTES_FILE: Final = "imports.db"
 _RECORD_END: Final = DIGEST_BYTES + 32  # in a row of `NoteImportsRequest`
 _PAGE_ROWS: Final = 20_000
 _HANDLES: Final = range(1 << 62)

@@ -247,3 +247,11 @@ def test_damaged_notes_stop_the_import_and_are_named(feed: Feed) -> None:
     shutil.copy("good.db", "mia-hq/imports.db")
     assert "imports.db, cannot be used" in message
     assert "take it from a copy" in message
+
+
+def test_copy_carries_the_notes(feed: Feed) -> None:
+    feed.vehicles(feed.source, {1: "Olimov"})
+    feed.erase(feed.record(feed.plate(1))["id"])
+    feed.town.ok("copy backup")
+    shutil.copy("backup/imports.db", "mia-hq/imports.db")
+    assert withheld(feed.vehicles(feed.source, {1: "Olimov"})) == [(2, "erased")]
