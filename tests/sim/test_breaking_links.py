@@ -22,6 +22,20 @@ def test_every_connection_brings_records_and_the_first_one_the_alert(bytes_per_s
         assert link.missing <= max(0, missing - 50)  # a record has about 135 bytes that do not compress
 
 
+@pytest.mark.sim
+def test_connections_make_progress_though_the_heads_of_all_logs_do_not_fit_into_one() -> None:
+    link = BreakingLink(1, bytes_per_s=8000, break_after_bytes=18_000)
+    link.add_officers(400)
+    link.connect()
+    link.wait(lambda: link.missing <= 400)  # the certificates come first
+    link.wait(lambda breaks=link.breaks: link.breaks > breaks)
+    has_alert, breaks = link.write_alert(), link.breaks
+    link.wait(has_alert)
+    assert link.breaks == breaks
+    link.wait(lambda: not link.missing)
+    assert link.breaks < 40
+
+
 @pytest.mark.parametrize("bytes_per_s", [1200, 8000])
 def test_an_alert_overtakes_a_long_sync_behind_a_token_bucket(bytes_per_s: int) -> None:
     link = BreakingLink(3000, bytes_per_s=bytes_per_s, break_after_bytes=0)

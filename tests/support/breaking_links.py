@@ -6,9 +6,10 @@ from random import Random
 
 from keys.signing import SigningKey
 from node.engine.events import Submitted
+from protocol.acts import Certify, encode_act
 from protocol.body import encode_record
 from protocol.entry import Place
-from sim.machines.founding import sign_run
+from sim.machines.founding import key_of, sign_run
 from sim.machines.stage import MINUTE, SECOND, Weather
 from sim.world import World
 
@@ -43,6 +44,15 @@ class BreakingLink:
     def connect(self) -> None:
         self.world.links.heal()
 
+    def add_officers(self, count: int) -> None:
+        """Certify more officers, and let each of them write one record."""
+        root = key_of(self.world.founding.name, "mia")
+        officers = [key_of("more officers", number) for number in range(count)]
+        acts = [Certify(officer.public, "officer", "o", "mia", "", ("officer",)) for officer in officers]
+        self._write(root, [*map(encode_act, acts)], "act")
+        for officer in officers:
+            self._write(officer, [encode_record("case", {"title": "one"})])
+
     def write_alert(self) -> Callable[[], bool]:
         """Write an alert, and return a function that says whether it has arrived."""
         self._write(self.alerter, [encode_record("alert", {"headline": "Stop the truck"})])
@@ -50,17 +60,17 @@ class BreakingLink:
         return lambda: self.there.ledger.heads.get(head.key).size >= head.size
 
     def wait(self, until: Callable[[], bool]) -> float:
-        """Let time pass until something is true, and return the virtual seconds. Raises TimeoutError after an hour."""
+        """Let time pass until something is true, and return the virtual seconds. Raises TimeoutError."""
         began_ns = self.world.now_ns
         while not until():
             self.world.run(self.world.now_ns + SECOND // 10)
-            if self.world.now_ns > began_ns + 60 * MINUTE:
+            if self.world.now_ns > began_ns + 20 * MINUTE:
                 raise TimeoutError(f"{self.missing} entries are missing after {self.breaks} connections")
         return (self.world.now_ns - began_ns) / SECOND
 
-    def _write(self, officer: SigningKey, bodies: list[bytes]) -> None:
+    def _write(self, officer: SigningKey, bodies: list[bytes], kind: str = "record") -> None:
         ledger = self.here.ledger
-        drafts, entries = [("record", body) for body in bodies], ledger.entries + len(bodies)
+        drafts, entries = [(kind, body) for body in bodies], ledger.entries + len(bodies)
         head = ledger.heads.get(officer.public)
         run = sign_run(ledger.charter, officer, Place(head.key, head.size, head.id), drafts, self.world.now().wall_ms)
         self.world.feed(self.here, Submitted(0, (run,)))
