@@ -2,6 +2,7 @@
 
     plan.py      what goes wrong, drawn from the seed; figures; what is left of a killed run. Pure
     net.py       the network: namespaces with delay, jitter and loss, or loopback
+    nat.py       a laptop behind NAT, on a throttled link that keeps breaking; teams.py: two nodes on such laptops
     relay.py     delay and loss for kernels without netem: a process between two ends of a cable
     officers.py  those who write all the time, by their marks
     index.py     what befalls the search index; clocks.py: nodes by a wrong clock, where Debian's faketime is

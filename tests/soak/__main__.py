@@ -13,8 +13,9 @@ from pathlib import Path
 
 from tests.soak import disks
 from tests.soak.clocks import library
+from tests.soak.nat import put_behind_nat
 from tests.soak.net import Loopback, Spaces, remove_stale
-from tests.soak.plan import KINDS, TIGHT, Plan, draw, quantile
+from tests.soak.plan import KINDS, ROUTER, TEAMS, TIGHT, Plan, draw, quantile
 from tests.soak.run import Soak
 from tests.soak.sticks import can_have_stick
 
@@ -44,7 +45,7 @@ def soak(seed: int, seconds: float, nodes: int, *, netem: bool) -> int:
     folder = Path(tempfile.mkdtemp(prefix="hamkor-soak-"))
     with closing(_network(plan, seed, netem=netem)) as net:
         _tell_plan(plan, seed, seconds, nodes, net)
-        run = Soak(folder, seed, seconds, plan, net, _disk(folder))
+        run = Soak(folder, seed, seconds, plan, net, _disk(folder), _laptops(net, nodes))
         try:
             run.play()
         except KeyboardInterrupt:
@@ -71,10 +72,24 @@ def soak(seed: int, seconds: float, nodes: int, *, netem: bool) -> int:
 def _network(plan: Plan, seed: int, *, netem: bool) -> Spaces | Loopback:
     if netem:
         try:
-            return Spaces(plan.shapes, seed)
+            return Spaces([*plan.shapes, *[ROUTER] * len(TEAMS)], seed)
         except OSError as error:
             print(f"no namespaces here: {error}")
     return Loopback()
+
+
+def _laptops(net: Spaces | Loopback, nodes: int) -> list[tuple[str, ...]]:
+    """Put each team's laptop behind its router, and return what the commands there start with."""
+    if isinstance(net, Loopback):
+        return []
+    try:
+        prefixes = [put_behind_nat(net, router, link) for router, link in enumerate(TEAMS, nodes)]
+    except OSError as error:
+        print(f"left out: teams behind NAT ({error})", flush=True)
+        return []
+    for number, link in enumerate(TEAMS, nodes):
+        print(f"node {number} is behind NAT: {link.bit_s // 1000} kbit/s, reset every {link.break_after_bytes} bytes")
+    return prefixes
 
 
 def _disk(folder: Path) -> disks.Disk | None:

@@ -24,7 +24,9 @@ class Loopback:
     """All nodes at 127.0.0.1. A cut node is told to go offline."""
 
     hosts: Sequence[str] | None = None
-    left_out = "namespaces, moves, delay, jitter and loss; a cut is `hamkor offline`, which a node knows of and says"
+    left_out = (
+        "namespaces, NAT, moves, delay, jitter and loss; a cut is `hamkor offline`, which a node knows of and says"
+    )
 
     def prefix(self, number: int) -> tuple[str, ...]:
         """What a node's command starts with."""
@@ -60,6 +62,8 @@ class Spaces:
         self.hub = namespace(pid, start, "hub")
         self.hosts = [f"10.77.0.{number + 1}" for number in range(len(shapes))]
         self._free_hosts = [f"10.77.0.{last}" for last in range(100, 250)]
+        self._added: list[str] = []
+        self._owner = pid, start
         self.left_out = ""
         self._relay: subprocess.Popen[bytes] | None = None
         self._lock = threading.Lock()  # cuts come from the faults and from the crimes
@@ -110,6 +114,13 @@ class Spaces:
         if self._relay.stdout.readline() != b"ready\n":
             raise OSError("neither netem nor TAP devices are to be had")
 
+    def add_namespace(self) -> str:
+        """Make one more namespace, without a cable, and return its name. It is removed with the others."""
+        self._added.append(name := namespace(*self._owner, len(self.names) + len(self._added)))
+        ip("netns", "add", name)
+        ip("-n", name, "link", "set", "lo", "up")
+        return name
+
     def prefix(self, number: int) -> tuple[str, ...]:
         """What a node's command starts with: it becomes the node's process."""
         return ("ip", "netns", "exec", self.names[number])
@@ -144,7 +155,7 @@ class Spaces:
         if self._relay is not None:
             self._relay.kill()
             self._relay.communicate()
-        for name in (*self.names, self.hub):
+        for name in (*self._added, *self.names, self.hub):
             remove(name)
 
 

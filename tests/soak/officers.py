@@ -17,7 +17,7 @@ from keys.errors import AdmissionError, BusyError, HamkorError, HomeError, Local
 from keys.keyfile import KeyOwner, create_key_file
 from keys.mark import Mark, mark_path
 from keys.signing import SigningKey
-from node.client.connection import _Daemon
+from node.client.connection import running_node
 from node.client.writing import resubmit, write
 from node.home import Home
 from protocol.body import encode_step
@@ -98,7 +98,7 @@ class Officer(threading.Thread):
                 drafts = self._drafts()
                 self.written += len(drafts)
                 began = time.perf_counter()
-                ids = write(_Daemon(self._homes[number]), self.key, self.key_path, drafts[0][0], drafts)
+                ids = write(running_node(self._homes[number]), self.key, self.key_path, drafts[0][0], drafts)
                 self.waits_s.append(time.perf_counter() - began)
         except HamkorError as error:
             self._refused(error, number)
@@ -168,7 +168,7 @@ class Officer(threading.Thread):
     def refuses(self, number: int) -> bool:
         """Whether its mark keeps it from signing what the node there would take."""
         try:
-            resubmit(_Daemon(self._homes[number]), self.key.public, self.key_path, "record")
+            resubmit(running_node(self._homes[number]), self.key.public, self.key_path, "record")
         except MarkError:
             return True
         return False
@@ -181,7 +181,7 @@ class Officer(threading.Thread):
         """Hand in what was signed and never answered; "" once nothing is left, else why not."""
         for home in self._homes:
             try:
-                resubmit(_Daemon(home), self.key.public, self.key_path, "record")
+                resubmit(running_node(home), self.key.public, self.key_path, "record")
             except AdmissionError as error:
                 return "" if error.reason in ("revoked", "forked") else str(error)
             except HamkorError as error:

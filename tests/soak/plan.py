@@ -65,6 +65,18 @@ class Shape:
 
 
 @dataclass(frozen=True, slots=True)
+class MobileLink:
+    """The link of a team behind NAT: a token bucket each way, and a reset of every connection after so many bytes."""
+
+    bit_s: int
+    break_after_bytes: int  # of its packets, both ways
+
+
+TEAMS = (MobileLink(256_000, 40_000), MobileLink(160_000, 80_000))  # the officers write about 40 kbit/s
+ROUTER = Shape(40, 10, 0.005)  # from a team's router to the other machines
+
+
+@dataclass(frozen=True, slots=True)
 class Plan:
     """Everything that is drawn before the run starts."""
 

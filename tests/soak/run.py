@@ -7,15 +7,16 @@ import signal
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 from keys.errors import AdmissionError, BusyError, HamkorError
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.client.connection import _Daemon
+from node.client.connection import running_node
 from node.client.writing import write
 from node.engine.settings import EngineSettings
 from node.home import Home
@@ -32,6 +33,7 @@ from tests.soak.net import Loopback, Spaces
 from tests.soak.officers import Officer, copied, make_officer
 from tests.soak.plan import AGENCIES, Acknowledged, Plan, expected
 from tests.soak.sticks import FatStick, can_have_stick
+from tests.soak.teams import Teams
 from tests.soak.uploads import Uploads
 from tests.support.cluster import Cluster, Node, seeded
 
@@ -58,8 +60,11 @@ class Soak:
     """One run. `problems` says what was wrong, one sentence each."""
 
     def __init__(
-        self, folder: Path, seed: int, seconds: float, plan: Plan, net: Spaces | Loopback, disk: Disk | None
+        self, folder: Path, seed: int, seconds: float, plan: Plan, net: Spaces | Loopback, disk: Disk | None,
+        laptops: Sequence[tuple[str, ...]] = (),
     ) -> None:  # fmt: skip
+        """`laptops` has, for each team behind NAT, what a command at its laptop starts with."""
+        self._laptops = laptops
         self.folder, self.seed, self.seconds, self.plan, self.net = folder, seed, seconds, plan, net
         self.disk = disk
         self.problems: list[str] = []
@@ -71,8 +76,8 @@ class Soak:
 
     @property
     def nodes(self) -> list[Node]:
-        """All nodes."""
-        return self.cluster.nodes
+        """The nodes that can be dialled, to which the faults are done. The cluster also has those of the teams."""
+        return self.cluster.nodes[: len(self.plan.shapes)]
 
     def play(self) -> None:
         """Everything, in order."""
@@ -85,10 +90,11 @@ class Soak:
         uploads = Uploads(self.folder, self.seed, self.plan.uploads, self.nodes, self._faults.is_well)
         idle = [usage(node) for node in self.nodes]
         crimes = threading.Thread(target=self._crimes, daemon=True)
-        for thread in (*self.officers, crimes, uploads):
+        for thread in (*self.officers, crimes, uploads, self._teams):
             thread.start()
         self._faults.play(self.seconds, crimes.is_alive)
         stopped = time.monotonic()
+        self._teams.stop()
         for officer in self.officers:
             officer.stop()
         for officer in self.officers:
@@ -106,6 +112,9 @@ class Soak:
         self._ask_nodes(idle)
         uploads.finish(FILES_S)
         self.problems += uploads.problems
+        if self._laptops:
+            self.figures["teams behind NAT"] = self._teams.check(FILES_S)
+        self.problems += self._teams.problems
         self._weigh(uploads)
         self._search()
         self._read_stores(began_ms)
@@ -113,16 +122,18 @@ class Soak:
         self._audit()
 
     def _found(self) -> None:
+        count = len(self.plan.shapes) + len(self._laptops)
         self.cluster = Cluster.found(
             self.folder / "n",
-            len(self.plan.shapes),
-            OFFICERS + 1,  # the last has the stick
+            count,
+            OFFICERS + len(self._laptops) + 1,  # the last has the stick
             agencies=AGENCIES,
-            hosts=self.net.hosts,
+            hosts=self.net.hosts and self.net.hosts[:count],
             sync_interval_s=SYNC_S,
         )
-        for number, node in enumerate(self.nodes):
-            node.prefix = self.net.prefix(number)
+        prefixes = [*map(self.net.prefix, range(len(self.nodes))), *self._laptops]
+        for node, prefix in zip(self.cluster.nodes, prefixes, strict=True):
+            node.prefix = prefix
             node.before = _end_with_the_run
             if isinstance(self.net, Spaces):  # its machine may move
                 write_settings(Home(node.home.path, replace(node.home.settings, listen=("/ip4/0.0.0.0/tcp/4090",))))
@@ -132,7 +143,10 @@ class Soak:
             make_officer(self.folder / "o" / str(number), number, key, homes, self.seed)
             for number, key in enumerate(self.cluster.officers[:OFFICERS])
         ]
-        self.cluster.start()
+        teams = self.cluster.nodes[len(self.nodes) :]
+        self._teams = Teams(self.cluster, teams, self.cluster.officers[OFFICERS:-1], self.nodes[0], self.folder)
+        self.cluster.start(self.nodes)
+        self.cluster.start(teams, linked=False)
         self._calm(CONVERGE_S)
 
     # -- the two crimes ---------------------------------------------------------------------------
@@ -182,7 +196,7 @@ class Soak:
                     size, last = head[0]
                     cutoff = (size - 1, EntryId(last)) if last is not None else (0, None)
                     act = encode_act(Revoke(officer.key.public, *cutoff, "left the service"))
-                    write(_Daemon(node.home), root, path, "act", [("act", act, ())])
+                    write(running_node(node.home), root, path, "act", [("act", act, ())])
                     self.ends[officer.number] = (size, "void")
                     return True
             return False
@@ -253,7 +267,7 @@ class Soak:
         deadline = time.monotonic() + wait_s
         since, last = time.monotonic(), ""
         while True:
-            roots = {str(node.status()["root"]) for node in self.nodes}
+            roots = {str(node.status()["root"]) for node in self.cluster.nodes}
             now = time.monotonic()
             if len(roots) != 1 or last not in roots:
                 since, last = now, min(roots)
@@ -266,7 +280,7 @@ class Soak:
     def _settle(self, since: float) -> bool:
         reached = self._calm(CONVERGE_S)
         if reached is None:
-            told = [(node.name, node.status()) for node in self.nodes]
+            told = [(node.name, node.status()) for node in self.cluster.nodes]
             roots = [f"{name} {str(status['root'])[:12]} of {status['entries']}" for name, status in told]
             self.problems.append(f"the roots differ {CONVERGE_S:.0f} s after the last fault: {', '.join(roots)}")
         else:
@@ -275,8 +289,8 @@ class Soak:
 
     def _check_moves(self) -> None:
         """Every node publishes where it is now, and has a link to every other: equal roots need only a third."""
-        others = len(self.nodes) - 1
-        self._wait(lambda: all(node.status()["peers"] == others for node in self.nodes), "all nodes are linked")
+        names = {node.name for node in self.nodes}
+        self._wait(lambda: all(names <= {node.name, *_linked(node)} for node in self.nodes), "all nodes are linked")
         for node, host in zip(self.nodes, self.net.hosts or (), strict=False):
             if f"/{host}/" not in (published := str(node.status()["addresses"])):
                 self.problems.append(f"{node.name} is at {host}, and publishes {published}")
@@ -370,7 +384,7 @@ class Soak:
     def _read_stores(self, began_ms: int) -> None:
         """Stop the nodes; look for every acknowledged entry on every disk, and for dates of wrong clocks."""
         signers = [node.key.public for node in self.nodes]
-        for node in self.nodes:
+        for node in self.cluster.nodes:
             if (status := node.stop(30.0)) != 0:
                 self.problems.append(f"{node.name} ended with {status} on SIGTERM")
         outside: Counter[str] = Counter()
@@ -398,7 +412,7 @@ class Soak:
     def _read_logs(self) -> None:
         """No traceback; errors are counted by what they say."""
         told: Counter[str] = Counter()
-        for node in self.nodes:
+        for node in self.cluster.nodes:
             for path in (*node.home.path.glob("hamkor.log*"), node.home.path / "output"):
                 text = path.read_text(errors="replace")
                 if "Traceback" in text:
@@ -431,8 +445,7 @@ class Soak:
         """End every node; nothing is left running, stopped ones included."""
         for officer in self.officers:
             officer.stop()
-        for node in self.nodes:
-            node.kill()
+        self.cluster.stop()
         if self.disk is not None:
             self.disk.close()
 
@@ -449,6 +462,12 @@ def refusal(node: Node, officer: Officer) -> str:
     except AdmissionError as error:
         return error.reason
     return ""
+
+
+def _linked(node: Node) -> list[str]:
+    """The names of the nodes with which it has a link."""
+    answer: Any = node.ask("peers")
+    return [row["name"] for row in answer["peers"] if row["up"]]
 
 
 def _not_searched(node: Node) -> int:
