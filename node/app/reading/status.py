@@ -6,6 +6,7 @@ from shlex import join
 from keys.translatable import split_advice
 from node.api.calls.status import StatusAnswer
 from node.home.layout import Home, is_closed, is_copy
+from node.requests.status.checkpoint_lines import held_back_entries
 from node.requests.status.facts import requires_attention, status_notices
 from node.system.systemd import start_command
 from node.text.i18n import _
@@ -37,6 +38,9 @@ def status_notice(answer: StatusAnswer, start: str = "hamkor run") -> Notice:
     linked, others = links(answer)
     if others and not linked:
         return Notice(_("{node} is running, and no other node is linked").format(node=name))
+    if missing := held_back_entries(answer):
+        text = _("{node} is running, but lacks entries that other nodes have: {count}")
+        return Notice(text.format(node=name, count=missing))
     text = _("{node} is well: running, linked to {linked} of {all}").format(node=name, linked=linked, all=others)
     if answer.get("far"):
         text += _(", and reaches {count} more through them").format(count=answer["far"])

@@ -36,7 +36,7 @@ def running_status(driver: Driver, sources: Sources, counts: dict[str, int] | No
         **ledger_status(sources, counts, indexed=not unreadable),
         "running": True,
         "peers": len(driver.engine.peers),
-        "far": len(driver.engine.routes.far()),
+        "far": len(driver.reach.far()),
         "failure": str(driver.engine.failure or driver.ledger.damage) or None,
         "failed_services": [cast("SentenceParts", serialize_message(reason)) for reason in service_failures],
         "crowded": sorted(quota.full) if quota is not None else [],

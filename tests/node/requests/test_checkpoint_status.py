@@ -12,6 +12,7 @@ from keys.signing import PublicKey
 from ledger.entries.checkpoint_store import latest, survey
 from ledger.entries.count_mismatch import counted_otherwise
 from ledger.storage.layout import decode_log
+from node.app.reading.status import sentence
 from node.requests.status.checkpoint_lines import BEHIND_MS, HELD_BACK_MS, status_rows
 from node.requests.status.facts import lines
 from node.requests.views.checkpoint_writer import draft_alarms, draft_checkpoint, is_due, last_ms
@@ -160,6 +161,9 @@ def test_held_back_is_named_when_it_has_lasted_a_minute(three: list[Witness]) ->
     with one.projection.connection() as db:
         db.execute("UPDATE checkpoints SET seen_ms = ?", (wall_ms() - 2 * HELD_BACK_MS,))
     assert "HELD BACK" in labels(one)
+    checkpoints = CheckpointRequests(one.ledger, one.projection, one.key.public).status()
+    answer: Any = {"node": {"name": "hq", "agency": "mia"}, "running": True, "peers": 2, "checkpoints": checkpoints}
+    assert sentence(answer) == "hq (mia) is running, but lacks entries that other nodes have: 3"
     one.admit(part(unseen, 2, 5))
     assert seen(one)["node-1"]["held_back"] == {"entries": 0, "since_ms": None, "logs": []}
 
