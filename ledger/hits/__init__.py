@@ -9,5 +9,6 @@ Everything here is a pure function of the stored entries, whatever their order o
     standings(clerk.papers)                                    # `standing.py`: what people are shown
 
 Start with `clerk.py`. It uses `matching.py` to recognise targets in questions. `forms.py` normalises what an officer
-types, `turns.py` coordinates the nodes of one desk, and `companions.py` finds what must be erased together.
+types, and `record_targets.py` what a record names. `keeping.py` says which targets to write and drop after a change,
+`turns.py` coordinates the nodes of one desk, and `companions.py` finds what must be erased together.
 """

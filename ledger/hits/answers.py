@@ -2,8 +2,12 @@
 
 Whether and when a reply is written, and its size, never depend on a hit. A hit that is found after the reply waits for
 the next round, which is written in any case.
+
+A question beyond its agency's daily quota is told to wait. It is then set aside, and is neither compared nor looked at
+again until there is new room or somebody agrees to it.
 """
 
+from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final
 
@@ -11,7 +15,7 @@ from ledger.hits.letters import ROWS_AT_ONCE, OutgoingHitMessage, day_of, round_
 from ledger.hits.matching import LINGER_MS, Matcher
 from ledger.hits.papers import Circles, DeskQuestion, OwnTarget, Replies
 from protocol.entry import EntryId
-from protocol.hit import PROOF_BYTES, AnswerBody, DeskReply, Evaluation, Progress, QuestionBody, pad_round
+from protocol.hit import PROOF_BYTES, AnswerBody, DeskReply, Evaluation, OrderBody, Progress, QuestionBody, pad_round
 from protocol.question import DeskKey
 
 ASKED_QUOTA: Final = 2000  # daily quota of items that one agency may ask about once
@@ -27,19 +31,29 @@ class Answerer:
         self._matcher, self._papers = matcher, matcher.papers
         self._cursor = 0
         self._open_questions: dict[EntryId, DeskQuestion] = {}  # others' questions whose last reply may be missing
-        self._blinded: list[DeskQuestion] = []  # others' questions that have blinds
+        self._set_aside: dict[str, dict[EntryId, DeskQuestion]] = defaultdict(dict)  # those that wait, by agency
+        self._set_aside_under: dict[str, tuple[int, dict[bool, int]]] = {}  # the day, and the quota that was left
+        self._blinded: dict[EntryId, DeskQuestion] = {}  # others' questions that have blinds and have passed
         self._unserved: dict[bytes, dict[EntryId, DeskQuestion]] = {}  # those that may lack points, by this desk's key
         # for each key of this desk, the time span in which its questions stand
         self._spans: dict[bytes, tuple[int, int]] = {}
 
-    def due(self, key: DeskKey, now_ms: int) -> Iterator[OutgoingHitMessage]:
+    def admit(self, now_ms: int) -> None:
+        """Give the matcher the questions that pass now, so that they are compared before `due` replies to them."""
+        self._catch_up()
+        for agency in self._papers.desks.keys() - {self._papers.agency}:
+            for question, passes in self._list_open_questions(agency, now_ms):
+                if passes:
+                    self._matcher.admit(question)
+
+    def due(self, key: DeskKey, now_ms: int, *, is_complete: bool) -> Iterator[OutgoingHitMessage]:
         """Yield at most one entry for each other desk: the replies and points that are due, or else its round.
 
-        `key` is this desk's present key.
+        `key` is this desk's present key. Unless `is_complete`, the desk may keep more than it can compare.
         """
         self._catch_up()
         for agency in sorted(self._papers.desks.keys() - {self._papers.agency}):
-            replies = self._draft_replies(agency, now_ms)
+            replies = self._draft_replies(agency, now_ms, is_complete=is_complete)
             admitted_ids = (row.question for row in replies if row.progress >= Progress.PARTLY)
             newly_admitted = {
                 question_id
@@ -55,28 +69,42 @@ class Answerer:
     def waiting(self) -> list[DeskQuestion]:
         """Return the other desks' questions that were told to wait, because they exceed a quota."""
         self._catch_up()
-        return [
-            question
-            for question in self._open_questions.values()
-            if self._get_own_replies(question.id).progress == Progress.WAITS
-        ]
+        groups = (self._open_questions, *self._set_aside.values())
+        questions = (question for group in groups for question in group.values())
+        return [question for question in questions if self._get_own_replies(question.id).progress == Progress.WAITS]
 
     def _catch_up(self) -> None:
-        """Index the questions and keys that arrived since the last call."""
+        """Index the questions, keys, approvals and own replies that arrived since the last call."""
         papers = self._papers
         log, self._cursor = papers.log[self._cursor :], len(papers.log)
         for key_name in papers.keys.keys() - self._unserved.keys():
-            self._unserved[key_name] = {blinded.id: blinded for blinded in self._blinded}
+            self._unserved[key_name] = dict(self._blinded)
         for paper, author_agency, body in log:
             if isinstance(body, QuestionBody) and author_agency == papers.agency:
                 from_ms, until_ms = self._spans.get(body.key, (body.from_ms, body.until_ms))
                 self._spans[body.key] = min(from_ms, body.from_ms), max(until_ms, body.until_ms)
             elif isinstance(body, QuestionBody):
-                question = self._open_questions[paper.id] = papers.questions[paper.id]
-                if body.blinds:
-                    self._blinded.append(question)
-                for unserved in self._unserved.values() if body.blinds else ():
-                    unserved[paper.id] = question
+                self._reopen(paper.id)
+            elif isinstance(body, OrderBody):
+                for question_id in body.agree:
+                    self._reopen(question_id)
+            elif isinstance(body, AnswerBody) and author_agency == papers.agency:
+                for reply in body.replies:
+                    if reply.progress >= Progress.PARTLY:
+                        self._reopen(reply.question)
+
+    def _reopen(self, question_id: EntryId) -> None:
+        """Look at another desk's question in the next turn, if it is here. Once it has passed, it may get points."""
+        question = self._papers.questions.get(question_id)
+        if question is None or question.agency == self._papers.agency:
+            return
+        self._set_aside[question.agency].pop(question_id, None)
+        self._open_questions[question_id] = question
+        has_passed = self._get_own_replies(question_id).progress >= Progress.PARTLY
+        if has_passed and question.body.blinds and question_id not in self._blinded:
+            self._blinded[question_id] = question
+            for unserved in self._unserved.values():
+                unserved[question_id] = question
 
     def _get_own_replies(self, question_id: EntryId) -> Replies:
         """Return all that this desk has answered to a question so far."""
@@ -88,31 +116,45 @@ class Answerer:
 
     # -- replies --------------------------------------------------------------------------------------
 
-    def _draft_replies(self, agency: str, now_ms: int) -> list[DeskReply]:
-        """Return a reply for each question of `agency` whose progress has risen, earliest first, up to a batch."""
+    def _list_open_questions(self, agency: str, now_ms: int) -> Iterator[tuple[DeskQuestion, bool]]:
+        """Yield the questions of `agency` that may need a reply, earliest first, each with whether it passes now."""
+        set_aside, day = self._set_aside[agency], day_of(now_ms)
         self._open_questions = {
             question_id: candidate
             for question_id, candidate in self._open_questions.items()
             if self._get_own_replies(question_id).progress < Progress.DONE
         }
-        agency_questions = sorted(
-            (candidate.body.from_ms, candidate.id)
-            for candidate in self._open_questions.values()
-            if candidate.agency == agency
-        )
-        remaining_quota = self._compute_remaining_quota(agency, day_of(now_ms)) if agency_questions else {}
+        if not set_aside and not self._open_questions:
+            return
+        quota = self._compute_remaining_quota(agency, day)
+        last_day, last_quota = self._set_aside_under.get(agency, (day, quota))
+        if day != last_day or any(quota[kind] > last_quota[kind] for kind in quota):
+            self._open_questions |= set_aside
+            set_aside.clear()
+        self._set_aside_under[agency], remaining_quota = (day, quota), dict(quota)
+        questions = (question for question in self._open_questions.values() if question.agency == agency)
+        for question in sorted(questions, key=lambda candidate: (candidate.body.from_ms, candidate.id)):
+            progress, body = self._get_own_replies(question.id).progress, question.body
+            passes = progress >= Progress.PARTLY or self._try_admit(question, remaining_quota, now_ms)
+            if not passes and progress == Progress.WAITS and len(body.items) > quota[bool(body.blinds)]:
+                set_aside[question.id] = self._open_questions.pop(question.id)
+            else:
+                yield question, passes
+
+    def _draft_replies(self, agency: str, now_ms: int, *, is_complete: bool) -> list[DeskReply]:
+        """Return a reply for each question of `agency` whose progress has risen, earliest first, up to a batch."""
         awaiting_by_key: dict[bytes, list[OwnTarget]] = {}
         rows, item_count = list[DeskReply](), 0
-        for question in (self._open_questions[question_id] for _, question_id in agency_questions):
+        for question, passes in self._list_open_questions(agency, now_ms):
             body, old_progress = question.body, self._get_own_replies(question.id).progress
-            if old_progress < Progress.PARTLY and not self._try_admit(question, remaining_quota, now_ms):
+            if not passes:
                 if old_progress < Progress.WAITS:
                     rows.append(DeskReply(question.id, Progress.WAITS, b""))
             else:
                 if body.key not in awaiting_by_key:
                     awaiting_by_key[body.key] = self._find_targets_awaiting_names(agency, body.key, now_ms)
                 is_partly = any(self._papers.overlaps_in_time(target, body) for target in awaiting_by_key[body.key])
-                progress = Progress.PARTLY if is_partly else Progress.DONE
+                progress = Progress.PARTLY if is_partly or not is_complete else Progress.DONE
                 if progress > old_progress:
                     proofs = b"".join(self._collect_proofs(question, now_ms)[: len(body.items)])
                     rows.append(DeskReply(question.id, progress, proofs.ljust(PROOF_BYTES * len(body.items), b"\x00")))

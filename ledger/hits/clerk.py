@@ -46,12 +46,20 @@ class DeskWorker:
         self._officer_quota = officer_quota
         self._settled: set[EntryId] = set()  # targets that every desk was asked about
 
-    def due(self, now_ms: int, entropy: Entropy) -> list[OutgoingHitMessage]:
+    def compare(self, now_ms: int) -> bool:
+        """Do a bounded part of the comparing that must precede `due`. Return True if more is left."""
+        if self.matcher.step(now_ms):
+            return True
+        self.answerer.admit(now_ms)
+        return self.matcher.step(now_ms)
+
+    def due(self, now_ms: int, entropy: Entropy, *, lacks_entries: bool = False) -> list[OutgoingHitMessage]:
         """Return the entries that the desk must write now, or the first batch of them.
 
-        `entropy` is used only if the desk needs a new secret.
+        `entropy` is used only if the desk needs a new secret. `lacks_entries` means that this node knows of entries
+        that may be its agency's targets, but has not received them or cannot open them. No answer is final then.
         """
-        while self.matcher.step(now_ms):
+        while self.compare(now_ms):
             continue
         key = self.key(now_ms)
         if key is None:
@@ -60,7 +68,12 @@ class DeskWorker:
         ready, waiting = self.partition_targets(now_ms)
         if ready:
             return list(self._draft_questions(key, ready, now_ms))
-        return [*self.answerer.due(key, now_ms), *self.reporter.due(waiting, now_ms)]
+        # A target that was asked about under a secret that is lost waits to be asked again.
+        is_complete = not lacks_entries and not any(one.is_kept and self.papers.told(one).questions for one in waiting)
+        return [
+            *self.answerer.due(key, now_ms, is_complete=is_complete),
+            *self.reporter.due(waiting, now_ms, is_complete=is_complete),
+        ]
 
     def next_ms(self, now_ms: int) -> int:
         """Return the next time at which something may become due even if no entry arrives."""

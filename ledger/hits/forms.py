@@ -143,8 +143,10 @@ def read_target(typed: str) -> TargetReading:
     text = " ".join(plain_gaps(normalize("NFC", typed)).split())
     if text.isprintable() and len(text.encode()) <= NAME_BYTES_MAX:
         plain = ascii_digits(normalize("NFKC", text.replace("№", " ").replace("´", "'"))).strip()
+        if reading := _read_plate(text, plain):
+            return reading
         person = read_person(plain)
-        if reading := _read_plate(text, plain) or _read_name(text, person) or _read_phone_or_number(text, plain):
+        if reading := _read_name(text, person) or _read_phone_or_number(text, plain):
             return reading
         if person.year and person.has_initials:
             raise UsageError(

@@ -3,6 +3,8 @@
 Another desk's code names come from its answers to this desk's blinds. Each is hashed once for each salt of that desk,
 and once more whenever that salt has new questions: 10,000 kept forms cost a question 10,000 hashes. The agency's own
 targets are compared unencrypted. The work is done in steps, so that a node with a long history stays responsive.
+
+Another desk's question costs nothing until it has passed that desk's daily quota: see `Matcher.admit`.
 """
 
 from collections import defaultdict, deque
@@ -31,6 +33,8 @@ LINGER_MS: Final = 30 * 86_400_000  # for this long after a question ends, round
 _NOTICE_MS: Final = 2 * 86_400_000  # askers stop being told this much earlier, so that the holder's round can follow
 _STEP_HASHES: Final = 100_000  # hashes in one step: 0.1 s
 _UNBLIND_HASHES: Final = 200  # one unblinding costs as much as this many hashes
+_EAGER_KEYS_MAX: Final = 4  # keys of one desk whose points are unblinded before any question under them has passed
+_POINT_ROWS_MAX: Final = 2  # different rows that are tried for one question and key; an honest desk has one
 
 
 class Match(NamedTuple):
@@ -62,6 +66,8 @@ class _PeerKeyIndex:
     names: list[tuple[bytes, OwnTarget, int]] = field(default_factory=list)
     complete: set[EntryId] = field(default_factory=set)  # targets all of whose code names are here
     salts: dict[bytes, _SaltQuestions] = field(default_factory=dict)
+    is_needed: bool = False
+    unneeded_points: list[tuple[EntryId, str, bytes, bytes]] = field(default_factory=list)  # until then
 
 
 class Matcher:
@@ -80,7 +86,9 @@ class Matcher:
         self._by_form: dict[str, list[OwnTarget]] = defaultdict(list)
         self._named: dict[tuple[str, bytes], _PeerKeyIndex] = defaultdict(_PeerKeyIndex)
         self._pending_points: deque[tuple[EntryId, str, bytes, bytes]] = deque()  # question, agency, key, points
-        self._queued: set[tuple[EntryId, str, bytes, bytes]] = set()
+        self._queued: dict[tuple[EntryId, str, bytes], set[bytes]] = defaultdict(set)
+        self._eager_keys: dict[str, set[bytes]] = defaultdict(set)
+        self._admitted: set[EntryId] = set()
         self._pending_salts: dict[tuple[str, bytes, bytes], None] = {}  # agency, key and salt with something to compare
 
     def step(self, now_ms: int) -> bool:
@@ -99,6 +107,22 @@ class Matcher:
             (agency, key, salt), _ = self._pending_salts.popitem()
             budget -= self._compare(self._named[agency, key], salt, now_ms)
         return bool(self._pending_points or self._pending_salts)
+
+    def admit(self, question: DeskQuestion) -> None:
+        """Compare another desk's question from the next step on, because it is within the quota or was agreed to."""
+        if question.id in self._admitted:
+            return
+        self._admitted.add(question.id)
+        body, key_index = question.body, self._named[question.agency, question.body.key]
+        key_index.is_needed = True
+        self._pending_points += key_index.unneeded_points
+        key_index.unneeded_points.clear()
+        salted = key_index.salts.setdefault(body.salt, _SaltQuestions())
+        salted.questions.append(question)
+        salted.compared = 0
+        for index, item in enumerate(body.items):
+            salted.items.setdefault(item[:TAG_BYTES], []).append((question, index))
+        self._pending_salts[question.agency, body.key, body.salt] = None
 
     def matches(self, question: DeskQuestion) -> Iterator[Match]:
         """Yield the matches of a question with kept targets that were active at the same time."""
@@ -159,15 +183,20 @@ class Matcher:
         elif isinstance(body, QuestionBody) and author_agency == papers.agency:
             self._unlinked.append(papers.questions[entry_id])
         elif isinstance(body, QuestionBody):
-            salted = self._named[author_agency, body.key].salts.setdefault(body.salt, _SaltQuestions())
-            salted.questions.append(papers.questions[entry_id])
-            salted.compared = 0
-            for index, item in enumerate(body.items):
-                salted.items.setdefault(item[:TAG_BYTES], []).append((papers.questions[entry_id], index))
-            self._pending_salts[author_agency, body.key, body.salt] = None
-        elif isinstance(body, AnswerBody) and author_agency != papers.agency:
+            self._admit_if_answered(entry_id)
+        elif isinstance(body, AnswerBody) and author_agency == papers.agency:
+            for reply in body.replies:
+                self._admit_if_answered(reply.question)
+        elif isinstance(body, AnswerBody):
             for row in body.points:
                 self._queue_points(row.question, author_agency)
+
+    def _admit_if_answered(self, question_id: EntryId) -> None:
+        """Admit another desk's question if it is here, and this desk has let it pass."""
+        papers = self.papers
+        question, replies = papers.questions.get(question_id), papers.replies.get((question_id, papers.agency))
+        if question and question.agency != papers.agency and replies and replies.progress >= Progress.PARTLY:
+            self.admit(question)
 
     def _link(self, question: DeskQuestion) -> None:
         """Tie this desk's question to its target, if that is here, and compare it with the agency's other targets."""
@@ -205,14 +234,17 @@ class Matcher:
     def _queue_points(self, question_id: EntryId, agency: str) -> None:
         """Queue for unblinding the new points that `agency` returned for a question about a kept target."""
         replies = self.papers.replies.get((question_id, agency))
-        if replies is not None and question_id in self.target_of and self.target_of[question_id].is_kept:
-            rows = {
-                (question_id, agency, key, points)
-                for key, point_sets in replies.points.items()
-                for points in point_sets
-            }
-            self._pending_points += rows - self._queued
-            self._queued |= rows
+        if replies is None or question_id not in self.target_of or not self.target_of[question_id].is_kept:
+            return
+        for key, point_sets in sorted(replies.points.items()):
+            queued, key_index = self._queued[question_id, agency, key], self._named[agency, key]
+            if len(self._eager_keys[agency]) < _EAGER_KEYS_MAX:
+                self._eager_keys[agency].add(key)
+            is_needed = key_index.is_needed or key in self._eager_keys[agency]
+            for points in sorted(point_sets - queued)[: _POINT_ROWS_MAX - len(queued)]:
+                queued.add(points)
+                row = question_id, agency, key, points
+                (self._pending_points if is_needed else key_index.unneeded_points).append(row)
 
     # -- unblinding and comparing ---------------------------------------------------------------------
 

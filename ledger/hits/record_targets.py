@@ -1,15 +1,17 @@
 """Finds the plates, phones, numbers and persons in a record that its desk should keep (SPEC.md 20.3)."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
 from ledger.hits.forms import find_numbers, read_selectors, unique_selectors
+from ledger.hits.keeping import NamedSelectors
 from protocol.codec import Value
 from protocol.hit import Selector
 
 _NUMBER_FIELDS: Final = ("plate", "vehicles", "vin", "msisdn", "phones", "imei", "imsi")
 _PHRASE_FIELDS: Final = ("persons", "suspects", "targets")  # typed freely: "white Nexia 01A777BC"
+_MARKED: Final = "marked "
 
 
 class RecordSelectors(NamedTuple):
@@ -17,6 +19,14 @@ class RecordSelectors(NamedTuple):
 
     selectors: list[Selector]
     unread: list[str]
+
+
+class RecordVersion(NamedTuple):
+    """A record from one time on."""
+
+    time_ms: int
+    fields: Mapping[str, Value]
+    is_retracted: bool = False
 
 
 def read_record(type_name: str, fields: Mapping[str, Value]) -> RecordSelectors:
@@ -34,6 +44,26 @@ def read_record(type_name: str, fields: Mapping[str, Value]) -> RecordSelectors:
             selectors += found
             unread += [] if found else [text]
     return RecordSelectors(unique_selectors(selectors), unread)
+
+
+def read_history(type_name: str, versions: Sequence[RecordVersion]) -> NamedSelectors:
+    """Return what the last of a record's versions names, and since when each selector has been named."""
+    selectors, entered_ms = list[Selector](), dict[str, int]()
+    for version in versions:
+        before = {selector.forms[0] for selector in selectors}
+        selectors = [] if version.is_retracted else read_record(type_name, version.fields).selectors
+        entered_ms |= {one.forms[0]: version.time_ms for one in selectors if one.forms[0] not in before}
+    return NamedSelectors(selectors, entered_ms, len(versions) > 1)
+
+
+def reason_for_mark(mark: str) -> str:
+    """Return the `why` of a record's targets. It tells those who cannot read the record that it is marked."""
+    return _MARKED + mark if mark else ""
+
+
+def mark_of_reason(why: str) -> str:
+    """Return the mark that `reason_for_mark` has put into a target, or ""."""
+    return why.removeprefix(_MARKED) if why.startswith(_MARKED) else ""
 
 
 def _list_values(type_name: str, fields: Mapping[str, Value]) -> Iterator[str]:

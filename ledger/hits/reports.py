@@ -42,10 +42,11 @@ class Reporter:
         self.gather_ms = GATHER_MS
         self.gathered_ms = 0
 
-    def due(self, waiting: Iterable[OwnTarget], now_ms: int) -> Iterator[OutgoingHitMessage]:
+    def due(self, waiting: Iterable[OwnTarget], now_ms: int, *, is_complete: bool) -> Iterator[OutgoingHitMessage]:
         """Yield an entry for each unit that has news. If no unit has any, yield the rounds that are due.
 
-        `waiting` has the targets that may not be asked about yet.
+        `waiting` has the targets that may not be asked about yet. Unless `is_complete`, the desk may keep more than it
+        can compare.
         """
         papers, agency = self._papers, self._papers.agency
         asked_rows: dict[Circles, list[TargetQuestion]] = defaultdict(list)
@@ -53,7 +54,7 @@ class Reporter:
         for target in waiting:
             if agency not in papers.told(target).progress and len(responses[target.readers]) < ROWS_AT_ONCE:
                 responses[target.readers].append(_build_response(target, agency, Progress.WAITS))
-        for target, new_progress in self._find_new_progress(now_ms):
+        for target, new_progress in self._find_new_progress(Progress.DONE if is_complete else Progress.PARTLY, now_ms):
             if len(responses[target.readers]) + len(asked_rows[target.readers]) < ROWS_AT_ONCE:
                 unreported_ids = {question.id for question in self._matcher.asked[target.id]} - papers.told(
                     target
@@ -72,7 +73,7 @@ class Reporter:
         if not units_with_news:
             yield from self._draft_rounds(now_ms)
 
-    def progress(self, target: OwnTarget) -> dict[str, Progress]:
+    def _get_progress(self, target: OwnTarget, own_progress: Progress) -> dict[str, Progress]:
         """Return, by agency, the progress of each desk that has replied about a target that was asked about."""
         papers, questions = self._papers, self._matcher.asked[target.id]
         by_agency = {
@@ -80,7 +81,7 @@ class Reporter:
             for agency in papers.desks
         }
         return {
-            agency: progress for agency, progress in (by_agency | {papers.agency: Progress.DONE}).items() if progress
+            agency: progress for agency, progress in (by_agency | {papers.agency: own_progress}).items() if progress
         }
 
     def hits(self, target: OwnTarget, now_ms: int) -> dict[tuple[str, bytes], int]:
@@ -115,7 +116,9 @@ class Reporter:
             for (time_ms, target_id, agency, is_kept, caller), mask in sorted(masks.items())
         ]
 
-    def _find_new_progress(self, now_ms: int) -> Iterator[tuple[OwnTarget, dict[str, Progress]]]:
+    def _find_new_progress(
+        self, own_progress: Progress, now_ms: int
+    ) -> Iterator[tuple[OwnTarget, dict[str, Progress]]]:
         """Yield each target with the progress, by agency, that its unit has not been told yet.
 
         A target whose answers are still being collected is held back, and `gathered_ms` is set.
@@ -123,7 +126,8 @@ class Reporter:
         self._catch_up()
         papers, self.gathered_ms = self._papers, 0
         for target in map(papers.targets.__getitem__, sorted(self._changed_targets)):
-            progress, results, questions = self.progress(target), papers.told(target), self._matcher.asked[target.id]
+            progress = self._get_progress(target, own_progress)
+            results, questions = papers.told(target), self._matcher.asked[target.id]
             new_progress = {
                 agency: agency_progress
                 for agency, agency_progress in progress.items()
@@ -131,7 +135,8 @@ class Reporter:
             }
             end_ms = min(question.time_ms for question in questions) + self.gather_ms
             if not new_progress and all(question.id in results.questions for question in questions):
-                self._changed_targets.remove(target.id)
+                if results.progress.get(papers.agency) == Progress.DONE:  # otherwise it is reported again later
+                    self._changed_targets.remove(target.id)
             elif len(progress) < len(papers.desks) and end_ms - self.gather_ms <= now_ms < end_ms:
                 self.gathered_ms = min(self.gathered_ms or end_ms, end_ms)
             else:

@@ -216,7 +216,7 @@ def _services(driver: Driver, transport: Transport) -> dict[str, Callable[[], Aw
         "earlier sealed files": partial(driver.sealed_copies.note_opened, driver.indexing),
         "copies of sealed files": driver.sealed_copies.copies.ask,
         "keys for newcomers": partial(share_missing_keys, driver.indexing, driver.projection, driver.own),
-        "desk": DeskService(driver.ledger, driver.indexing, driver.own, driver.arrived).run,
+        "desk": DeskService(driver.ledger, driver.indexing, driver.own, driver.arrived, driver.coming).run,
     }
 
 

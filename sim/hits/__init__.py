@@ -3,5 +3,6 @@
     python -m sim.hits --seeds 1000             desks and opened entries, over days and years (`desk_world.py`)
     python -m sim.hits --seeds 20 --engine      sealed entries over the engines of `sim/world.py` (`engine_world.py`)
 
-Begin with `story.py`: what officers do in either world. `judge.py` is the model, and `cast.py` has the people.
+Begin with `story.py`: what officers do in either world, and `records.py` for their records. `judge.py` is the model,
+and `cast.py` has the people.
 """

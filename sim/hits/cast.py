@@ -60,6 +60,9 @@ class HitWorld(Protocol):
     def write(self, author: Actor, body: HitBody) -> None:
         """Have an officer seal a hit entry for their desk and their unit."""
 
+    def time_ms(self, author: Actor) -> int:
+        """Return the time with which an officer would sign now."""
+
     def erase(self, agency: str, ids: Collection[EntryId]) -> None:
         """Have two keys of an agency erase these texts."""
 

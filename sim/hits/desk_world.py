@@ -2,7 +2,8 @@
 
 An entry leaves its writer's machine when that is linked, and reaches each reader's after a delay of its own, so in any
 order. Machines are cut off, crash between two entries, start with their entries shuffled, have clocks that are wrong by
-days, and are lost forever. One desk may be set up late. A season is a phase of faults, a quiet phase and the verdict.
+days, and are lost forever. The node that replaces a lost one opens its own agency's entries only when their keys come.
+One desk may be set up late. A season is a phase of faults, a quiet phase and the verdict.
 """
 
 from collections.abc import Collection, Mapping
@@ -55,6 +56,7 @@ class _Host:
     outbox: list[HitMessage | _Notice] = field(default_factory=list)
     inbox: list[HitMessage | _Notice] = field(default_factory=list)  # what waits for it to be on and linked
     held: dict[EntryId, HitMessage] = field(default_factory=dict)
+    unopened: set[EntryId] = field(default_factory=set)  # it knows of these entries, but has yet to read them
     notices: set[_Notice] = field(default_factory=set)
     clerk: DeskWorker | None = None
     turn: DeskTurn | None = None
@@ -66,7 +68,7 @@ def _make_people(lost: frozenset[Actor]) -> People:
     """Return the people of all agencies, with the nodes in `lost` revoked. All that those have sent still counts."""
     acts: list[ActEntry] = []
     for code in CODES:
-        agency_acts: list[Act] = [actor.certificate for actor in (*NODES[code], *OFFICERS[code], DUTY[code])]
+        agency_acts: list[Act] = [actor.certificate for actor in _list_actors(code)]
         agency_acts += [
             Revoke(actor.key.public, 10**6, EntryId(bytes(32)), "lost") for actor in lost if actor.agency == code
         ]
@@ -122,6 +124,10 @@ class DeskWorld:
         """Have an officer seal a hit entry for their desk and their unit."""
         self._sign(self._posts[author.agency], author, author.readers(_ROOTS[author.agency]), body)
 
+    def time_ms(self, author: Actor) -> int:
+        """Return the time with which an officer would sign now."""
+        return self._get_signing_time_ms(self._posts[author.agency], author)
+
     def erase(self, agency: str, ids: Collection[EntryId]) -> None:
         """Have two keys of an agency erase these texts."""
         self._announce(agency, _Notice(erased=frozenset(ids)))
@@ -138,12 +144,14 @@ class DeskWorld:
     def known_at_desk(self, agency: str) -> frozenset[EntryId | str]:
         """Return the entries, and the codes of the desks, that every node of that agency's desk knows."""
         hosts = [host for host in self._nodes if host.actor.agency == agency]
-        if len(hosts) < len(NODES[agency]) and agency in self._losing:
-            return frozenset()  # a node that knows nothing may take a lost one's place
         known_by_host = [
-            frozenset[EntryId | str]((*host.held, *(notice.desk for notice in host.notices))) for host in hosts
+            frozenset[EntryId | str]((*host.held, *host.unopened)) | {notice.desk for notice in host.notices}
+            for host in hosts
         ]
-        return known_by_host[0].intersection(*known_by_host)
+        known = known_by_host[0].intersection(*known_by_host)
+        if agency in self._losing:  # a new node may take a lost one's place, and knows only of what was sent
+            return known & {entry.id for entry in self._sent if isinstance(entry, HitMessage)}
+        return known
 
     # -- the weather ----------------------------------------------------------------------------------
 
@@ -160,9 +168,12 @@ class DeskWorld:
         for fault in rng.choices((self._cut, self._cut, self._crash), k=rng.choice((0, 4, 10))):
             stage.at(rng.randrange(length_ns), partial(fault, rng.choice((MINUTE, 3 * _HOUR, 2 * _DAY))))
         spare = {code for code in CODES if all(node_host.actor != NODES[code][-1] for node_host in self._nodes)}
-        self._losing = {code for code in sorted(spare) if rng.randrange(5) == 0}
+        self._losing = {code for code in sorted(spare) if rng.randrange(3) == 0}
         for code in sorted(self._losing):
-            stage.at(rng.randrange(length_ns), partial(self._lose, code))
+            lost_ns = rng.randrange(length_ns // 2, length_ns)
+            stage.at(lost_ns, partial(self._lose, code))
+            for _ in range(4):  # while the new node may still lack its keys
+                stage.at(min(lost_ns + 20 * MINUTE, length_ns), story.act)
         self._run(length_ns + 2 * MINUTE)
 
     def _settle_and_judge(self, story: HitStory) -> list[str]:
@@ -172,7 +183,7 @@ class DeskWorld:
         for host in (*self._nodes, *self._posts.values()):
             host.skew_ms = 0
             self._recover(host)
-        self._run(self._delay_ns + _HOUR)
+        self._run(self._delay_ns + _HOUR + (2 * _DAY if any(host.unopened for host in self._nodes) else 0))
         self._approve_waiting(story)
         ahead_ms = max(self._last_ms.values()) - self._wall_ms()
         self._run(max(0, ahead_ms) * MS + 3 * _DAY)
@@ -220,14 +231,24 @@ class DeskWorld:
         self.stage.at(length_ns, partial(self._recover, host))
 
     def _lose(self, agency: str) -> None:
-        """Lose a desk's node with what it has not sent. The desk's spare node starts, and is sent everything."""
+        """Lose a desk's node with what it has not sent.
+
+        The desk's spare node starts and is sent everything. The keys of its own agency's entries may take two days.
+        """
         host, spare = (
             self._rng.choice([candidate for candidate in self._nodes if candidate.actor.agency == agency]),
             NODES[agency][-1],
         )
         self.stage.count("lost node", f"{host.actor.name} is lost")
         host.is_lost, host.is_on = True, False
-        self._nodes[self._nodes.index(host)] = fresh = _Host(spare, inbox=[*self._sent])
+        circle, own_keys = Grantee(_ROOTS[agency], spare.unit), {one.key.public for one in _list_actors(agency)}
+        messages = (entry for entry in self._sent if isinstance(entry, HitMessage))
+        sealed = {entry.id: entry for entry in messages if entry.author in own_keys and circle in entry.readers}
+        inbox = [entry for entry in self._sent if isinstance(entry, _Notice) or entry.id not in sealed]
+        self._nodes[self._nodes.index(host)] = fresh = _Host(spare, inbox=inbox, unopened={*sealed})
+        wait_ns = self._rng.choice((SECOND, _HOUR, 2 * _DAY))
+        for entry in sealed.values():
+            self.stage.at(wait_ns, partial(self._carry, fresh, entry))
         self._announce(agency, _Notice(lost=host.actor))
         self._recover(fresh)
 
@@ -290,6 +311,7 @@ class DeskWorld:
 
     def _take(self, host: _Host, entry: HitMessage | _Notice) -> None:
         """Store an entry at a host. A notice may erase entries, and makes the host rebuild its clerk."""
+        host.unopened -= entry.erased if isinstance(entry, _Notice) else {entry.id}
         if isinstance(entry, _Notice):
             host.notices.add(entry)
             host.held, host.clerk = (
@@ -325,7 +347,7 @@ class DeskWorld:
         if clerk is None:
             return
         now_ms = self._get_signing_time_ms(host, host.actor)
-        letters = clerk.due(now_ms, self._rng.randbytes)
+        letters = clerk.due(now_ms, self._rng.randbytes, lacks_entries=bool(host.unopened))
         host.turn = host.turn or DeskTurn(host.actor.key.public)
         wait_ms = host.turn.wait_ms(clerk.papers, at_ns // MS, is_due=bool(letters))
         if wait_ms or not letters:
@@ -345,6 +367,10 @@ class DeskWorld:
             host.clerk = DeskWorker(HitMessages(host.actor.agency, desks, who), self._measures.officer)
             host.clerk.papers.take(self._rng.sample([*host.held.values()], len(host.held)))
         return host.clerk
+
+
+def _list_actors(agency: str) -> tuple[Actor, ...]:
+    return (*NODES[agency], *OFFICERS[agency], DUTY[agency])
 
 
 def _collect_erased(notices: Collection[_Notice]) -> frozenset[EntryId]:

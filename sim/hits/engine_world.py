@@ -156,6 +156,12 @@ class EngineWorld:
         reader, root = self._readers[author], key_of(self._world.founding.name, author.agency).public
         self._queue_write(reader, lambda: self._seal_letters(reader, [OutgoingHitMessage(author.readers(root), body)]))
 
+    def time_ms(self, author: Actor) -> int:
+        """Return the time with which an officer would sign now."""
+        machine = self._readers[author].machine
+        log = machine.ledger.log(author.key.public)
+        return max(self._world.now(machine).wall_ms, 0 if log is None else log.time_ms)
+
     def erase(self, agency: str, ids: Collection[EntryId]) -> None:
         """Have two keys of an agency erase these texts."""
         body = encode_erasure(Erasure(tuple(sorted(ids)), "expired", "its time is over"))

@@ -52,6 +52,7 @@ ABOUT = (
     "the `countries` in which a national number is valid, the `plate` that is meant, and the `sounds` of both names. "
     "In a scene, `desks` and `people` hold from their step on. An entry is `given` or `erased`. At a `turn` "
     "that agency's desk holds all entries so far, and `writes` these, in any order and with their rows in any order; "
+    "with `lacks_entries` it knows of more (rule 3); "
     "ids and a naming's secret are drawn. A `node` looks when its clock shows `clock_ms`; if something `is_due`, it "
     "`waits_ms` more before it writes. Entries are opened: `readers` are units, and `body` is joined from hexadecimal "
     "texts and numbers, each for so many zeros. A `round` for a unit that has so many `kept` targets has `bytes`."
@@ -64,7 +65,8 @@ TYPED = {
               "00 992 93 123 4567", "8 10 996 555 123456", "+93 (0) 70 123 4567", "8 701 234 56 78",
               "tel: 0555 123 456", "тел. 8 65 123456", "+۹۳۷۰۱۲۳۴۵۶۷"),
     "number": ("01 a 777 bc", "01 а 777 вс", "АВЕ 1 КМН", "орс 1 тух", "№ AB-123/4567", "ＡＢ１２", "A12", "ABCD",
-               "A1" * 12, "A1" * 12 + "B", "01 Ж 777", "IMEI 35-209900-176148-1", "O1A777BC", "01 KG 123 ABC",
+               "A1" * 12, "A1" * 12 + "B", "01 Ж 777", "AB № 1234567", "IMEI 35-209900-176148-1", "O1A777BC",
+               "01 KG 123 ABC",
                "01 123 ABC", "10 123 ABC"),
     "person": ("Karimov Olim", "Олим Каримов", "Каримов Алим Рустамович", "Xo‘jayev Jo‘ra", "Ходжаев Джура",
                "Khodzhaev Dzhura", "Qodirov G‘ulom", "Кадыров Гулям", "Семёнов Пётр", "Mahmoud Ahmed",
@@ -133,7 +135,8 @@ class Scene(Desks):
         self.clerks[code], before = self.clerk(code, self.order.sample(self.papers, len(self.papers))), len(self.steps)
         count = super().turn(code)
         writes = [step["given"] for step in self.steps[before:]]
-        self.steps[before:] = [{"turn": code, "now_ms": self.now_ms, "writes": writes}]
+        lacks: Case = {"lacks_entries": True} if code in self.lacking_entries else {}
+        self.steps[before:] = [{"turn": code, "now_ms": self.now_ms, "writes": writes, **lacks}]
         return count
 
     def run(self, now_ms: int = 0, only: str = "") -> None:
@@ -468,6 +471,47 @@ def two_keys(scene: Scene) -> None:
     assert (len(words), [row.words for row in last_heard(scene, "mia-a").responses]) == (2, [min(words)])
 
 
+def own_progress(scene: Scene, officer: str, target: EntryId) -> list[int]:
+    return [*scene.standing(officer, target).progress.values()]
+
+
+def lacking_entries(scene: Scene) -> None:
+    """rules 3 and 6: a node that cannot open all its agency's entries is done with nothing"""
+    scene.lacking_entries.add("scc")
+    targets = {officer: scene.ask(officer, A) for officer in ("mia-a", "scc-a")}
+    for progress in (Progress.PARTLY, Progress.DONE):
+        scene.run()
+        assert [own_progress(scene, *pair) for pair in targets.items()] == [[Progress.DONE, progress]] * 2
+        scene.lacking_entries.clear()
+
+
+def lost_secret(scene: Scene) -> None:
+    """rule 3: a desk is not done while a kept target waits to be asked about again"""
+    for _ in range(2):
+        scene.ask("scc-a", *[B] * 101, mode=KEEP)
+        scene.run()
+        scene.now_ms += DAY_MS
+    scene.erase(next(one.id for one in scene.papers if one.kind == "naming" and one.author == key("scc-1")))
+    target = scene.ask("mia-a", A)
+    scene.run()
+    assert own_progress(scene, "mia-a", target) == [Progress.DONE, Progress.PARTLY]
+
+
+def waiting_question(scene: Scene) -> None:
+    """rule 2: a question that waits is not compared, so the holder hears nothing of it until it passes"""
+    kept = scene.ask("scc-a", A, mode=KEEP)
+    scene.run()
+    full = tuple(DeskReply(EntryId(bytes([n]) * 32), Progress.DONE, bytes(2000)) for n in range(4))
+    scene.write("scc-1", scene.circles("mia", "scc"), AnswerBody(full))
+    scene.ask("mia-a", A)
+    scene.run()
+    scene.run(scene.next(ROUND_MS))
+    assert not scene.standing("scc-a", kept).askers
+    scene.agree("scc-duty", scene.last("question"))
+    scene.run(scene.next(ROUND_MS))
+    assert scene.standing("scc-a", kept).askers
+
+
 def rounds() -> Iterator[Case]:
     for kept, size in ((0, 2048), (447, 16_352), (448, 16_384), (449, 16_384)):
         assert round_bytes(kept) == size
@@ -477,6 +521,7 @@ def rounds() -> Iterator[Case]:
 SCENES: tuple[Callable[[Scene], None], ...] = (
     keys, salts, late_hit, wrong_proof, own_agency, officers_measure, desks_measure, ends, full_round, new_key,
     new_desk, nodes, waiting_anew, many_late_proofs, impostors, order_in_a_round, two_keys,
+    lacking_entries, lost_secret, waiting_question,
 )  # fmt: skip
 
 

@@ -111,8 +111,9 @@ export class Desk {
 
   // -- a turn ---------------------------------------------------------------------------------------
 
-  /** The entries that are due, as {kind, readers, body}. drawn: the secret for a naming, should it need one. */
-  writes(now, drawn) {
+  /** The entries that are due, as {kind, readers, body}. drawn: the secret for a naming, should it need one.
+   * lacksEntries: the node knows of entries of its agency that it has not received or cannot open. */
+  writes(now, drawn, lacksEntries) {
     this.now = now;
     const without = sha256(...this.people.filter((one) => !one.member).map((one) => one.key).sort(compare));
     this.secret = this.namings // 1
@@ -121,6 +122,8 @@ export class Desk {
     if (!this.secret) return [{ kind: "naming", readers: [this.unit], body: { secret: drawn, without } }];
     const { passing, waiting } = this.measured();
     if (passing.length) return this.ask(passing);
+    this.isComplete = !lacksEntries && !waiting.some((one) => one.kept && one.told.questions.length);
+    this.passed = new Set(); // the other desks' questions that are within the measure, or were agreed to
     const reports = this.reports(waiting);
     return [...this.others.flatMap((agency) => this.answer(agency)), ...(reports.length ? reports : this.unitRounds())];
   }
@@ -246,7 +249,8 @@ export class Desk {
   replies(questions, left) {
     return questions.flatMap((question) => {
       const before = this.progress(this.agency, question);
-      const progress = !this.passes(question, before, left) ? WAITS : this.lacksNames(question) ? PARTLY : DONE;
+      if (this.passes(question, before, left)) this.passed.add(question);
+      const progress = !this.passed.has(question) ? WAITS : !this.isComplete || this.lacksNames(question) ? PARTLY : DONE;
       if (progress <= before) return [];
       const proofs = Buffer.alloc(progress === WAITS ? 0 : 4 * itemsOf(question));
       joined(...this.proofs(question)).copy(proofs);
@@ -289,8 +293,9 @@ export class Desk {
   }
 
   report(target) {
+    const own = this.isComplete ? DONE : PARTLY;
     const progresses = Object.keys(this.desks).map((agency) =>
-      [agency, agency === this.agency ? DONE : furthest(target.questions.map((one) => this.progress(agency, one)))]);
+      [agency, agency === this.agency ? own : furthest(target.questions.map((one) => this.progress(agency, one)))]);
     const age = this.now - Math.min(...target.questions.map(({ time }) => time));
     if (age >= 0 && age < 1500 && progresses.some(([, progress]) => !progress)) return { questions: [], responses: [] };
     return {
@@ -350,7 +355,8 @@ export class Desk {
 
   /** The inquiries that these readers have not heard, the earliest first. */
   inquiries(readers) {
-    const rows = this.questions.filter((one) => this.now < one.end + 30 * DAY).flatMap((question) => {
+    const compared = this.questions.filter((one) => one.by === this.agency || this.passed.has(one));
+    const rows = compared.filter((one) => this.now < one.end + 30 * DAY).flatMap((question) => {
       const matches = this.matches(question).filter(({ holder }) => sameReaders(holder, { readers }));
       return [...new Set(matches.map(({ holder }) => holder))].flatMap((holder) => {
         const found = matches.filter((one) => one.holder === holder);

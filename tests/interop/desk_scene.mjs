@@ -34,7 +34,7 @@ function play(steps) {
     } else {
       const written = step.writes.map(entryOf);
       const right = written.map((one) => ({ ...one, body: readHit(one.kind, one.body) }));
-      const found = deskOf(step.turn).writes(step.now_ms, right[0]?.body.secret ?? Buffer.alloc(32));
+      const found = deskOf(step.turn).writes(step.now_ms, right[0]?.body.secret ?? Buffer.alloc(32), step.lacks_entries);
       check(unordered(found) === unordered(right), `step ${at}: other entries: ${found.map(({ kind }) => kind)}`);
       held.push(...written);
     }

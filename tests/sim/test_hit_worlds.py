@@ -6,9 +6,12 @@ from typing import Any
 import pytest
 
 from ledger.hits.answers import Answerer
+from ledger.hits.clerk import DeskWorker
+from ledger.hits.keeping import TargetChanges
 from ledger.hits.matching import Matcher
 from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.reports import Reporter
+from sim.hits.records import StoryRecord
 from sim.hits.seeds import play_hits
 
 pytestmark = pytest.mark.sim
@@ -17,7 +20,8 @@ pytestmark = pytest.mark.sim
 def test_no_hit_is_missed_and_none_invented() -> None:
     runs = [play_hits(seed) for seed in range(1, 7)]
     assert [run.violations for run in runs] == [[]] * 6
-    assert {"hits", "cut", "crash", "skew", "lost node", "agree", "drop"} <= {x for run in runs for x in run.counts}
+    wanted = {"hits", "cut", "crash", "skew", "lost node", "agree", "drop", "correct", "retract"}
+    assert wanted <= {x for run in runs for x in run.counts}
 
 
 def test_a_seed_gives_the_same_world_again() -> None:
@@ -35,7 +39,10 @@ def nothing(*_: object) -> Iterator[Any]:
     return iter(())
 
 
+DUE = DeskWorker.due
 FAULTS: dict[str, tuple[type, str, object, str]] = {
+    "a new node says done before it has its keys": (DeskWorker, "due", lambda *given, **_: DUE(*given), "missed"),
+    "targets do not follow their record": (StoryRecord, "plan", lambda *_: TargetChanges(), "missed"),
     "a desk says done without its code names": (Answerer, "_find_targets_awaiting_names", lambda *_: [], "missed"),
     "rounds between desks are left out": (Answerer, "_draft_round", nothing, "missed"),
     "holders are told nothing": (Reporter, "inquiries", lambda *_: [], "missed"),

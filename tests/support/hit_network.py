@@ -38,23 +38,33 @@ class HitNetwork:
             rank, roles = ("node", ()) if name in NODES else ("officer", ("coordinator", "officer"))
             acts[code].append(("act", encode_act(Certify(seeded(name).public, rank, name, code, unit, roles))))
             if name in OFFICERS:
-                self._make_key(self.key(name), name, rank)
-        (port,) = free_ports(1)
-        relay = f"/ip4/127.0.0.1/tcp/{port}"
-        for name in NODES:
-            peers = (f"{relay}/p2p/{peer_id(seeded('relay').public)}",)
-            settings = Settings(listen=(relay,)) if name == "relay" else Settings(listen=(), peers=peers)
-            home = create_home(folder / name, self.cluster.charter, settings)
-            self._make_key(home.key_path, name, "node")
-            with closing(open_lmdb(home.store_path)) as storage:
-                create(storage, self.cluster.charter)
-            self.cluster.nodes.append(Node(name, home, seeded(name), port))
-        self.nodes = {node.name: node for node in self.cluster.nodes}
+                self._make_key(self.key(name), name, rank, code, unit)
+        (self._port,) = free_ports(1)
+        self.nodes: dict[str, Node] = {}
+        for name, (code, unit) in NODES.items():
+            self._make_home(name, code, unit)
         for code, drafts in acts.items():
             self.sign("relay", code, drafts)
         assert main(["--home", str(folder / "relay"), "export", str(folder / "acts.bundle")]) == 0
         for name in NODES:
             assert main(["--home", str(folder / name), "import", str(folder / "acts.bundle")]) == 0
+
+    def add_node(self, name: str, code: str, unit: str) -> Node:
+        """A further node that knows the first certificates. It is neither certified nor started."""
+        self._make_home(name, code, unit)
+        assert main(["--home", str(self.folder / name), "import", str(self.folder / "acts.bundle")]) == 0
+        return self.nodes[name]
+
+    def _make_home(self, name: str, code: str, unit: str) -> None:
+        relay = f"/ip4/127.0.0.1/tcp/{self._port}"
+        peers = (f"{relay}/p2p/{peer_id(seeded('relay').public)}",)
+        settings = Settings(listen=(relay,)) if name == "relay" else Settings(listen=(), peers=peers)
+        home = create_home(self.folder / name, self.cluster.charter, settings)
+        self._make_key(home.key_path, name, "node", code, unit)
+        with closing(open_lmdb(home.store_path)) as storage:
+            create(storage, self.cluster.charter)
+        self.nodes[name] = Node(name, home, seeded(name), self._port)
+        self.cluster.nodes.append(self.nodes[name])
 
     def sign(self, at: str, code: str, drafts: list[tuple[str, bytes]]) -> None:
         """An agency's root key writes at a node."""
@@ -62,8 +72,8 @@ class HitNetwork:
         with session.node() as node:
             session.sign(node, seeded("test", code), self.key(code), drafts[0][0], whole)
 
-    def _make_key(self, path: Path, name: str, rank: str) -> None:
-        owner = KeyOwner(seeded(name).public, rank, name, *(NODES | OFFICERS)[name])
+    def _make_key(self, path: Path, name: str, rank: str, code: str, unit: str) -> None:
+        owner = KeyOwner(seeded(name).public, rank, name, code, unit)
         create_key_file(path, seeded(name), b"", owner, cost=COSTS["none"])
 
     def key(self, name: str) -> Path:

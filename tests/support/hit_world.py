@@ -29,6 +29,7 @@ class Desks:
         self.now_ms = 20_000 * DAY_MS + 1000
         self.papers: list[HitMessage] = []
         self.measure = dict.fromkeys(AGENCIES, OFFICER_QUOTA)
+        self.lacking_entries: set[str] = set()  # the desks whose node cannot open all that its agency wrote
         self.world = World(seed, [])
         for code in AGENCIES:
             for name, unit in (("1", "desk"), ("2", "desk"), ("duty", "desk"), ("a", "a"), ("b", "b")):
@@ -70,7 +71,7 @@ class Desks:
         """One desk hears all, and writes what is due; returns how many entries."""
         clerk = self.clerks[code]
         clerk.papers.take(self.papers)
-        letters = clerk.due(self.now_ms, self.random.randbytes)
+        letters = clerk.due(self.now_ms, self.random.randbytes, lacks_entries=code in self.lacking_entries)
         node = f"{code}-1" if key(f"{code}-1") in self.desks[code].members else f"{code}-2"
         for readers, body in letters:
             self.write(node, readers, body)

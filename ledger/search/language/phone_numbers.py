@@ -25,6 +25,7 @@ _LENGTHS: Final = {  # of a country's numbers, with its code
 }
 _CODE: Final = re.compile("|".join(_LENGTHS))
 _NINE_DIGIT_CODES: Final = ("998", "992", "996", "93")
+_DECIMAL: Final = re.compile(r"\d+[.,]0+")  # as a spreadsheet writes a number
 _PHONE_ALONE: Final = re.compile(r"[\W\d_]+")
 
 
@@ -86,7 +87,7 @@ def dialled_digits(text: str) -> str:
         if kind not in ("phone", "") or not _PHONE_ALONE.fullmatch(text):
             return ""
     digits = ascii_digits(re.sub(r"\D", "", text))
-    if not _DIGITS_MIN <= len(digits) <= _DIGITS_MAX:
+    if not _DIGITS_MIN <= len(digits) <= _DIGITS_MAX or _DECIMAL.fullmatch(text):
         return ""
     return "+" + digits if re.match(r"\D*\+", text) else digits
 

@@ -21,11 +21,9 @@ def read_plate(text: str) -> str | None:
     '01A777BC'
     """
     key = compact_number(split_label(text).value)
-    if not _LENGTH_MIN <= len(key) <= _LENGTH_MAX or not key.isascii() or key.isdigit():
-        return None
-    candidates = [key, *(match[1] for pattern in _WITH_COUNTRY if (match := pattern.fullmatch(key)))]
-    exact = next(filter(_is_plate, candidates), None)
-    return exact or next(filter(None, map(_replace_letter_o, candidates)), None)
+    plate = _guess_plate(key)
+    # With a letter in front, an O may be meant: BO123AB is Italian, and B0123AB Kyrgyz.
+    return plate if plate is not None and (plate in key or plate[:2].isdigit()) else None
 
 
 def plate_readings(text: str) -> list[str]:
@@ -34,7 +32,8 @@ def plate_readings(text: str) -> list[str]:
     These are good for searching and comparing, but only `read_plate` is certain enough to be signed. A Kyrgyz plate
     without its letters KG looks like that of an Uzbek company, and a zero may have been typed for the letter O.
     """
-    plate, key = read_plate(text), compact_number(split_label(text).value)
+    key = compact_number(split_label(text).value)
+    plate = _guess_plate(key)
     if kyrgyz := _KYRGYZ.fullmatch(plate or key):
         with_letters, without = f"{kyrgyz[1]}KG{kyrgyz[3]}", kyrgyz[1] + kyrgyz[3]
         return [without, with_letters] if plate == without else [with_letters, without]
@@ -42,6 +41,15 @@ def plate_readings(text: str) -> list[str]:
         return [plate]
     zeros = [index for index, sign in enumerate(key) if sign == "0"] if len(key) <= _LENGTH_MAX else []
     return [] if key.isdigit() else list(filter(_is_plate, (f"{key[:at]}O{key[at + 1 :]}" for at in zeros)))
+
+
+def _guess_plate(key: str) -> str | None:
+    """Return the plate that these letters and digits are, if need be without a country's letters or with 0 for O."""
+    if not _LENGTH_MIN <= len(key) <= _LENGTH_MAX or not key.isascii() or key.isdigit():
+        return None
+    candidates = [key, *(match[1] for pattern in _WITH_COUNTRY if (match := pattern.fullmatch(key)))]
+    exact = next(filter(_is_plate, candidates), None)
+    return exact or next(filter(None, map(_replace_letter_o, candidates)), None)
 
 
 def _is_plate(key: str) -> bool:

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import NotRequired, TypedDict
 
 from node.api.arguments import Truthy
-from node.api.calls.rows import Author, SignedRow
+from node.api.calls.rows import Author, Maskable, SignedRow
 from node.api.request import NodeRequest
 
 
@@ -46,7 +46,19 @@ class HitAskerRow(TypedDict):
     keeps: bool  # they go on asking
 
 
-class HitTargetRow(TypedDict):
+class HitKeeperRow(TypedDict):
+    """Another target with the same readers that keeps some of a target's selectors. No desk reports these."""
+
+    id: str
+    author: Author
+    until_ms: int
+    why: str
+    selectors: list[str]  # of the target that it shares them with
+
+
+class HitTargetRow(Maskable):
+    """A target. If its record is marked and no purpose was logged, its words are replaced by dots."""
+
     id: str
     author: Author
     time_ms: int
@@ -58,6 +70,14 @@ class HitTargetRow(TypedDict):
     readers: list[list[bytes | str]]  # [the agency's root key, unit, name]
     answers: list[HitAgencyRow]
     askers: list[HitAskerRow]
+    kept_here: NotRequired[list[HitKeeperRow]]  # older nodes leave out this and "marked"
+
+
+class MisreadRow(TypedDict):
+    """The selectors of a kept target whose forms are not those of their text, so that it misses what was meant."""
+
+    id: str
+    selectors: list[str]
 
 
 class HitApprovalRow(TypedDict):
@@ -71,6 +91,7 @@ class HitApprovalRow(TypedDict):
     silent: NotRequired[bool]
     selectors: NotRequired[list[str]]
     why: NotRequired[str]
+    marked_records: NotRequired[list[str]]  # those from which the listed selectors come
 
 
 class HitsAnswer(TypedDict, total=False):
@@ -85,6 +106,9 @@ class HitsAnswer(TypedDict, total=False):
     more: int  # inquiries that were too many to report one by one
     waiting: list[HitApprovalRow]
     no_desk: list[str]  # the agencies that have no desk
+    marked_left_out: int  # targets of marked records that were not compared with the words
+    misread: list[MisreadRow]
+    outdated: list[str]  # the records whose targets do not keep what they name now
 
 
 class HitsRequest(NodeRequest[HitsAnswer]):
@@ -97,3 +121,5 @@ class HitsRequest(NodeRequest[HitsAnswer]):
     words: str | None = None  # only targets with this id, selector or telephone words
     limit: int | None = None
     settle: Truthy = False  # wait longer for the search index
+    review: Truthy = False  # also fill in "misread" and "outdated"
+    entries: str | None = None  # answer with the "arrivals" of "all" the key's entries, or of those about its "targets"

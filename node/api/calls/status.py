@@ -61,6 +61,13 @@ class ReaderLackingKeys(Author):
     people: NotRequired[list[str]]
 
 
+class UnopenedAtDesk(TypedDict):
+    """Entries that may be kept targets, and that this node of the desk cannot open. Its answers are not final."""
+
+    count: int
+    people: list[str]  # the officers whose keys can open some of them
+
+
 class SoleReader(Author):
     """The only person who can still open some sealed entries."""
 
@@ -108,6 +115,7 @@ class StatusAnswer(LedgerStatus):
     # Only if it also runs:
     sealed_unread: NotRequired[int | None]  # None: the indexer did not answer in time
     lacking_keys: NotRequired[list[ReaderLackingKeys]]
+    desk_unopened: NotRequired[UnopenedAtDesk | None]
     swapped: NotRequired[bool]  # decrypted texts may be written to unencrypted swap space
     # Only from a running node:
     failure: NotRequired[str | None]  # why it stores nothing

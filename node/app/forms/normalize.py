@@ -18,7 +18,6 @@ from ledger.records.field_values import decimal
 from ledger.search.language.folding import Remembered, fold
 from ledger.search.language.gazetteer import region_of, substance_codes
 from ledger.search.language.moments import Tense
-from ledger.search.language.selectors import phone_written
 from node.app.core.interaction import Choose, choose
 from node.app.forms.amounts import GRAMS, in_kilograms, kilograms_in, parse_amount, rounded
 from node.app.forms.countries import country_written
@@ -33,6 +32,7 @@ from node.app.forms.parse_values import (
     unit_written,
 )
 from node.app.forms.past_dates import possible_date
+from node.app.forms.phones import parse_phone
 from node.app.forms.regions import parse_region
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, step_schemas, type_schema
@@ -54,11 +54,10 @@ _TEXT_SEPARATORS: Final = re.compile(r"[,;\n]")
 _BY_NAME: Final[Mapping[str, Callable[[str], str | None]]] = {
     "region": lambda name: region_of(name) or name.upper(),
     "country": lambda name: country_written(name) or name.upper(),
-    "phone": phone_written,
     "unit": str.casefold,
     "agency": str.casefold,
 }
-_NORMALIZED_KINDS: Final = frozenset({*_BY_NAME, "plate", "date"})  # kinds of text that are brought to one form
+_NORMALIZED_KINDS: Final = frozenset({*_BY_NAME, "phone", "plate", "date"})  # kinds of text that get one form
 # a text of another kind is fitted only under these
 _CONSTRAINT_KEYS: Final = frozenset({"format", "words", "enum", "pattern"})
 _LINE_SEPARATORS: Final = re.compile(r"[;\n]")
@@ -409,6 +408,8 @@ class _FitContext:
         if schema.get("format") == "date-time":
             time = local_time(text, self.now_ms, self.about(path), _TENSES.get(path, "past"), typed=self.typed)
             return possible_date(path, time, text, self.now_ms)
+        if reference == "phone":
+            return parse_phone(text, self.about(path)) or text
         if reference == "plate" and text:
             return plate_written(text) or text
         if reference == "date" and text:

@@ -20,6 +20,7 @@ from ledger.search.language.gazetteer import (
     unit_of,
 )
 from ledger.search.language.moments import Tense, moments, typed_moments
+from ledger.search.language.plate_numbers import read_plate
 from ledger.search.language.selectors import plain_gaps, plate_key, plates
 from node.app.core.interaction import Choose, Likeliest, Unranked, choose
 from node.app.forms.amounts import COUNTED, NUMBER, in_kilograms, kilograms_in, merge_two_units, number_written, rounded
@@ -86,7 +87,6 @@ _PARTIAL_DATE: Final = re.compile(
 _NUMBERS_MAX: Final = 8  # in the line of one drug
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
 _USUAL_PLATE: Final = re.compile(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
-_PLATE_WITH_O: Final = re.compile(r"([\dO]{2})([A-Z])([\dO]{3})([A-Z]{2})")
 
 
 # -- what was seized ----------------------------------------------------------------------------------
@@ -323,8 +323,8 @@ def plate_written(text: str) -> str | None:
     if _USUAL_PLATE.fullmatch(text):  # this shortcut is ten times as fast
         return text.replace(" ", "")
     text = " ".join(plain_gaps(text).split())
-    if (key := plate_key(text)) and "O" in key and not plates(key) and (match := _PLATE_WITH_O.fullmatch(key)):
-        return match[1].replace("O", "0") + match[2] + match[3].replace("O", "0") + match[4]
+    if (plate := read_plate(text)) is not None:
+        return plate
     plate_keys = plates(text)
     if len(plate_keys) == 1 and len(re.sub(r"[\W_]", "", text)) == len(plate_keys[0]):
         return plate_keys[0]

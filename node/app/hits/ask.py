@@ -1,21 +1,22 @@
 """Asks the other agencies' desks whether they are watching a plate, phone or person."""
 
 from collections.abc import Sequence
-from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from typing import Final
 
 from keys.errors import BusyError, UsageError
 from keys.translatable import translatable
-from ledger.hits.forms import read_selector
+from ledger.hits.forms import forms_of, list_compared, read_selectors
 from node.api.calls.hits import DesksRequest, HitAgencyRow, HitsAnswer, HitTargetRow
 from node.api.calls.operating import PeersRequest
 from node.api.request import send
-from node.app.core.interaction import can_ask
+from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.session import Session
 from node.app.core.typed_text import text_of
 from node.app.hits.news import callback_phone, mark_seen
+from node.app.hits.on_record import OnRecord, find_on_record
 from node.app.hits.queries import await_answers, pack_targets, read_hits, write_targets
-from node.app.hits.summaries import AgencyAnswer, agency_answers, has_call, is_answered
+from node.app.hits.summaries import AgencyAnswer, agency_answers, has_call, is_answered, is_kept_by_colleague
 from node.client import Node
 from node.text.formatting import when
 from node.text.i18n import _
@@ -23,6 +24,8 @@ from node.text.notices import Notice
 from protocol.entry import EntryId
 from protocol.hit import ONCE, Selector
 from protocol.limits import PHONE_BYTES_MAX
+
+_COMPARED_SHOWN_MAX: Final = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,14 +38,57 @@ class HitReport:
     no_desk: Sequence[str] = ()  # the agencies that were not asked
     advice: Sequence[Notice] = ()  # what the answers mean, and what to do next
     warnings: Sequence[Notice] = ()  # why no answer can come
+    on_record: OnRecord = field(default_factory=OnRecord)  # what the ledger says, if it was searched
+
+    @property
+    def is_hit(self) -> bool:
+        """Whether somebody else is after a target: another desk, a colleague, or the sender of an alert."""
+        return self.on_record.has_alert or any(has_call(row) or is_kept_by_colleague(row) for row in self.rows)
+
+
+def read_typed_target(text: str) -> list[Selector]:
+    """Return the selectors of a typed text, asking which words are the name if that is unclear. Raises UsageError."""
+
+    def choose_reading(typed: str, readings: Sequence[str]) -> Sequence[str]:
+        question = _("{text}: which words are the surname and the given name?").format(text=typed)
+        index = choose(question, Unranked([*readings, _("ask about all of these")]))
+        return readings[index : index + 1] or readings
+
+    return read_selectors(text, choose_reading)
+
+
+def describe_compared(selectors: Sequence[Selector]) -> list[str]:
+    """Return a line for each selector that says what it is compared as. Of a long list, names come first."""
+    templates = {
+        "person": _("person: {value}, born {year}"),
+        "phone": _("phone: {value}"),
+        "plate": _("plate: {value}"),
+        "number": _("number: {value}"),
+    }
+    meanings = [list_compared(selector) or () for selector in selectors]
+    if len(meanings) > _COMPARED_SHOWN_MAX:
+        meanings.sort(key=lambda group: not any(meaning.kind == "person" for meaning in group))
+    lines = [
+        f" {_('or')} ".join(templates[kind].format(value=value, year=year) for kind, value, year in group)
+        for group in meanings[:_COMPARED_SHOWN_MAX]
+    ]
+    omitted_count = len(meanings) - len(lines)
+    return [*lines, _("and {count} more").format(count=omitted_count)] if omitted_count else lines
 
 
 def ask_agencies(
-    session: Session, selectors: Sequence[Selector], *, mode: str = ONCE, phone: str | None = None, wait_s: float = 0
+    session: Session,
+    selectors: Sequence[Selector],
+    *,
+    mode: str = ONCE,
+    phone: str | None = None,
+    wait_s: float = 0,
+    searches: bool = False,
 ) -> HitReport:
     """Ask about these selectors for the session's purpose, and wait up to `wait_s` for the answers.
 
-    `phone` is where the officer can be called back. By default it is the number that they gave last.
+    `phone` is where the officer can be called back. By default it is the number that they gave last. With
+    `searches`, the report also has the records that name the selectors.
     """
     if phone and (len(phone) > PHONE_BYTES_MAX or phone.strip("0123456789+-() ")):
         hint = translatable("--phone takes a telephone number, such as '+998 90 123 45 67'")
@@ -57,8 +103,9 @@ def ask_agencies(
     targets = pack_targets(selectors, mode, why, callback_phone(session, phone))
     with session.node() as node:
         ids = write_targets(session, node, targets)
+        on_record = find_on_record(node, selectors) if searches else OnRecord()
         answer = await_answers(session, node, ids, wait_s)
-        report = _make_report(node, answer, answer.get("rows", []), ids)
+        report = _make_report(node, answer, answer.get("rows", []), ids, on_record)
     mark_seen(session, report.rows, await_rest=True)
     return report
 
@@ -68,8 +115,9 @@ def find_latest_report(session: Session, words: str) -> HitReport | None:
 
     Return None if nobody can be asked: the words are not one plate, phone, number or person, or no agency has a desk.
     """
+    if not (forms := forms_of(words)):
+        return None
     try:
-        forms = set(read_selector(words).forms)
         with session.node() as node:
             if not send(node, DesksRequest()):
                 return None
@@ -79,15 +127,16 @@ def find_latest_report(session: Session, words: str) -> HitReport | None:
                 return HitReport()
             latest = max(rows, key=lambda row: row["time_ms"]).copy()
             latest["answers"] = [_without_other_calls(agency, forms) for agency in latest["answers"]]
-            return _make_report(node, answer, [latest])
-    except UsageError:  # also raised by a node that still runs an older program
+            latest["kept_here"] = [one for one in latest.get("kept_here", ()) if _share_a_form(one["selectors"], forms)]
+            return _make_report(node, answer, [latest], (), OnRecord())
+    except UsageError:  # the node still runs an older program
         return None
     except BusyError:  # The search is shown all the same, and refreshes itself.
         return HitReport()
 
 
 def _make_report(
-    node: Node, answer: HitsAnswer, rows: Sequence[HitTargetRow], ids: Sequence[EntryId] = ()
+    node: Node, answer: HitsAnswer, rows: Sequence[HitTargetRow], ids: Sequence[EntryId], on_record: OnRecord
 ) -> HitReport:
     """Summarize `rows`, which are the targets of one question in `answer`."""
     no_desk, advice = answer.get("no_desk", []), []
@@ -101,13 +150,15 @@ def _make_report(
     if not is_complete:
         advice.append(Notice(_("Not all have answered. What comes later is news.")))
     elif not any(map(has_call, rows)) and rows[0]["mode"] != "silent":
-        advice.append(Notice(_("Nobody says: call us. An agency may have reasons not to.")))
+        is_known_here = on_record.has_alert or any(row.get("kept_here") for row in rows)
+        all_clear = _("Nobody says: call us. An agency may have reasons not to.")
+        advice.append(Notice(_("No desk says: call us. But see above.") if is_known_here else all_clear))
     if any(map(has_call, rows)):
         advice.append(Notice(_("You say the words; let them say what you asked about.")))
     last_heard = _find_unlinked_desks(node, rows[0]) if node.running and rows and not is_complete else {}
     answers = agency_answers(rows, answer["now_ms"], last_heard) if rows else []
     warnings = [] if node.running else [Notice(_("the node is stopped"), _("start it with: hamkor run"))]
-    return HitReport(ids, rows, answers, no_desk, advice, warnings)
+    return HitReport(ids, rows, answers, no_desk, advice, warnings, on_record)
 
 
 def _find_unlinked_desks(node: Node, row: HitTargetRow) -> dict[str, int]:
@@ -121,15 +172,11 @@ def _find_unlinked_desks(node: Node, row: HitTargetRow) -> dict[str, int]:
     return last_heard_ms
 
 
-def _without_other_calls(answer: HitAgencyRow, forms: set[str]) -> HitAgencyRow:
+def _without_other_calls(answer: HitAgencyRow, forms: frozenset[str]) -> HitAgencyRow:
     """Return an agency's answer without its calls about the target's other selectors."""
     return {**answer, "calls": [call for call in answer["calls"] if _share_a_form(call["selectors"], forms)]}
 
 
-def _share_a_form(selector_texts: Sequence[str], forms: set[str]) -> bool:
+def _share_a_form(selector_texts: Sequence[str], forms: frozenset[str]) -> bool:
     """Return whether any of these selectors has one of the normalized `forms`."""
-    for text in selector_texts:
-        with suppress(UsageError):
-            if not forms.isdisjoint(read_selector(text).forms):
-                return True
-    return False
+    return any(forms & forms_of(text.partition(" [")[0]) for text in selector_texts)  # misread ones list their forms

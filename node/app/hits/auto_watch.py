@@ -5,7 +5,8 @@ from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 from keys.errors import HamkorError, UsageError
-from ledger.hits.record_targets import read_record
+from ledger.hits.record_targets import read_record, reason_for_mark
+from ledger.records.handling import handling_level
 from node.api.calls.hits import DesksRequest
 from node.api.request import send
 from node.app.core.interaction import can_ask
@@ -45,12 +46,15 @@ def keep_record_targets(session: Session, node: Node, type_name: str, records: S
         return []
     is_explicit, mode = setting != _AUTOMATIC, SILENT if setting == SILENT else KEEP
     targets_by_readers: dict[Definition, list[TargetBody]] = defaultdict(list)
-    selector_texts: list[str] = []
+    selector_texts, unread = list[str](), list[str]()
     for record in records:
-        is_wanted = is_explicit or (can_ask() and never_plain(record.fields) != "RED")
-        if is_wanted and (selectors := read_record(type_name, record.fields).selectors):
-            targets_by_readers[record.readers] += pack_targets(selectors, mode, "", callback_phone(session), record.id)
-            selector_texts += [selector.text for selector in selectors]
+        if is_explicit or (can_ask() and never_plain(record.fields) != "RED"):
+            named = read_record(type_name, record.fields)
+            why, phone = reason_for_mark(handling_level(record.fields.get("handling"))), callback_phone(session)
+            if named.selectors:
+                targets_by_readers[record.readers] += pack_targets(named.selectors, mode, why, phone, record.id)
+            selector_texts += [selector.text for selector in named.selectors]
+            unread += named.unread
     if not selector_texts:
         return [Notice(_("It names no plate, phone, paper, or person with a year of birth."))] if is_explicit else []
     try:
@@ -63,11 +67,13 @@ def keep_record_targets(session: Session, node: Node, type_name: str, records: S
         text = _("The record is written, but nobody was asked about it: {why}").format(why=cause.text)
         return [Notice(text, cause.advice)]
     what = abbreviate_list(selector_texts)
+    text = _("Not kept, as it is no plate, phone, paper, or full name with a year of birth: {what}")
+    skipped = [Notice(text.format(what=abbreviate_list(unread)))] if unread else []
     if mode == SILENT:
         text = _("Once a second person at your desk agrees, you are told of who asks for {what}, and they are not.")
-        return [Notice(text.format(what=what))]
+        return [Notice(text.format(what=what)), *skipped]
     text = _("Who asks for {what} is told to call your desk, and you are told of them")
-    return [Notice(text.format(what=what), command="hamkor hits")]
+    return [Notice(text.format(what=what), command="hamkor hits"), *skipped]
 
 
 def _has_desk(session: Session, node: Node) -> bool:

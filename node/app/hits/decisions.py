@@ -4,20 +4,35 @@ Each takes two calls, so that the person sees what is affected before confirming
 """
 
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from keys.errors import LocalError, UsageError
 from keys.translatable import translatable
+from ledger.hits.forms import forms_of
+from ledger.hits.keeping import TargetChanges, count_room, list_standing, withdraw
+from ledger.hits.papers import OwnTarget
 from node.api.calls.hits import HitApprovalRow, HitTargetRow
 from node.app.core.interaction import can_ask, confirmed, notify
 from node.app.core.results import DECLINED, WriteResult
 from node.app.core.session import Session
-from node.app.hits.queries import read_hits, write_approvals, write_drops
+from node.app.hits.keeping import describe_changes
+from node.app.hits.queries import open_targets, read_hits, write_approvals, write_changes_of_targets
+from node.app.hits.summaries import abbreviate_list
+from node.app.reading.gaps import left_out_notices
 from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
+from protocol.hit import Selector
 
 _ID_DIGITS_MIN: Final = 6
+
+
+class KeptTargets(NamedTuple):
+    """The kept targets that some words name, at one time."""
+
+    words: str
+    rows: list[HitTargetRow]
+    now_ms: int
 
 
 def find_approvable(session: Session, node: Node, words: Sequence[str]) -> list[HitApprovalRow]:
@@ -25,7 +40,7 @@ def find_approvable(session: Session, node: Node, words: Sequence[str]) -> list[
 
     The officer's own targets are left out, because they need a second person.
     """
-    owner, answer = session.key[1], read_hits(session, node, limit=0)
+    owner, answer = session.key[1], read_hits(session, node, limit=0, with_marked=True)
     if not answer.get("at_desk"):
         raise LocalError(
             "{name} does not serve at the desk", name=owner.name, hint=translatable("who does: hamkor desk")
@@ -45,25 +60,60 @@ def find_approvable(session: Session, node: Node, words: Sequence[str]) -> list[
 
 def approve(session: Session, node: Node, groups: Sequence[HitApprovalRow]) -> WriteResult:
     """Let these targets and questions pass the desk, if the person confirms it."""
+    if agencies := ", ".join(group["agency"] for group in groups if not group["name"]):
+        text = _(
+            "Each target that {agencies} keeps is also a guess: with it, that desk can tell whether your agency has "
+            "asked about it since your desk's key was made, and you are not told. Agree only to what you expect."
+        )
+        notify(Notice(text.format(agencies=agencies)))
     if not confirmed(yes=session.yes):
         return DECLINED.with_notices(Notice(_("nothing was signed")))
     return WriteResult(tuple(write_approvals(session, node, [entry for group in groups for entry in group["ids"]])))
 
 
-def find_kept_targets(session: Session, node: Node, words: Sequence[str]) -> tuple[list[HitTargetRow], int]:
-    """Return the targets that match `words` and are still kept, and the time at which that was so."""
+def find_kept_targets(session: Session, node: Node, words: Sequence[str]) -> KeptTargets:
+    """Return the targets that match `words` and are still kept."""
     if not words:
         raise UsageError("say which target: its id, its record's id, or its plate or the like")
-    answer = read_hits(session, node, words=" ".join(words))
+    text = " ".join(" ".join(words).split())
+    answer = read_hits(session, node, words=text, with_marked=True)
+    for notice in left_out_notices(answer.get("marked_left_out", 0)):
+        notify(notice)
     now_ms = answer.get("now_ms", 0)
-    return [row for row in answer.get("rows", ()) if row["mode"] != "once" and row["until_ms"] > now_ms], now_ms
+    return KeptTargets(text, [row for row in answer.get("rows", ()) if _is_kept(row, now_ms)], now_ms)
 
 
-def drop_targets(session: Session, node: Node, rows: Sequence[HitTargetRow]) -> WriteResult:
-    """Stop keeping these targets, if the person confirms it."""
-    if not confirmed(yes=session.yes):
+def drop_targets(session: Session, node: Node, kept: KeptTargets) -> WriteResult:
+    """Stop keeping what the words name, if the person confirms it: a whole target by its id, or else one selector."""
+    changes = _plan_drop(session, node, kept)
+    is_masked = any(row.get("masked") for row in kept.rows)
+    if rest := [selector.text for new in changes.write for selector in new.body.selectors]:
+        notify(Notice(_("The rest is kept anew, for 180 days: {what}").format(what=abbreviate_list(rest))))
+    if (changes.write or changes.drop) and not confirmed(yes=session.yes):
         return DECLINED.with_notices(Notice(_("nothing was signed")))
-    return WriteResult(tuple(write_drops(session, node, rows)))
+    ids = write_changes_of_targets(session, node, changes)
+    result = DECLINED if changes.deferred or not ids else WriteResult(tuple(ids))
+    return result.with_notices(*describe_changes(changes, is_marked=is_masked))
+
+
+def _plan_drop(session: Session, node: Node, kept: KeptTargets) -> TargetChanges:
+    opened = open_targets(session, node)
+    if opened is None:
+        return TargetChanges()
+    papers, forms, ids = opened.clerk.papers, forms_of(kept.words), {bytes.fromhex(row["id"]) for row in kept.rows}
+
+    def is_named(selector: Selector) -> bool:
+        return selector.text == kept.words or not forms.isdisjoint(selector.forms)
+
+    def is_wanted(target: OwnTarget, selector: Selector) -> bool:
+        return target.id not in ids or (any(map(is_named, target.body.selectors)) and not is_named(selector))
+
+    room = count_room(papers, session.key[1].name, kept.now_ms)
+    return withdraw(papers, list_standing(papers, kept.now_ms), is_wanted, room)
+
+
+def _is_kept(row: HitTargetRow, now_ms: int) -> bool:
+    return row["mode"] != "once" and row["until_ms"] > now_ms
 
 
 def _is_named(group: HitApprovalRow, word: str) -> bool:

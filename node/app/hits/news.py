@@ -41,7 +41,8 @@ def read_hit_news(
     """
     state, officer = read_own(own_file(session, "hits")), officer_of(session)
     awaited = _read_digests(state, "awaited")
-    request = HitsRequest(key=officer[1].public if officer else None, news=True, ids=[*map(bytes.fromhex, awaited)])
+    key = officer[1].public if officer else None
+    request = HitsRequest(key=key, news=True, ids=[*map(bytes.fromhex, awaited)], review=True)
     try:
         answer = send(node, request)
     except (UsageError, BusyError):  # the node runs an older program, or cannot open sealed entries now
@@ -67,7 +68,11 @@ def read_hit_news(
         if askers or has_news:
             rows.append({**row, "askers": askers})
     needs_approval = any(not group.get("own") for group in answer.get("waiting", ()))
-    return HitNews(rows, [approval_notice()] if needs_approval else [])
+    notices = [approval_notice()] if needs_approval else []
+    if count := len(answer.get("misread", ())) + len(answer.get("outdated", ())):
+        text = _("kept targets that were misread, or whose record has changed: {count}").format(count=count)
+        notices.append(Notice(text, command="hamkor hits"))
+    return HitNews(rows, notices)
 
 
 def mark_seen(session: Session, rows: Iterable[HitTargetRow], *, await_rest: bool = False) -> None:

@@ -6,18 +6,21 @@ The officer's program seals targets itself, for readers that it derives from sig
 import time
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
-from typing import Final
+from operator import attrgetter
+from typing import Final, NamedTuple
 
 from keys.entropy import system_entropy
 from keys.errors import BusyError, LocalError, UsageError
-from keys.signing import PublicKey, SigningKey
+from keys.signing import SigningKey
 from keys.translatable import translatable
 from ledger.compartments.encryption import prepare
+from ledger.compartments.key_repair import list_suppliable_keys
 from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
 from ledger.hits.clerk import DeskWorker
 from ledger.hits.companions import find_entries_erased_together
 from ledger.hits.desks import AgencyDesk, find_desks
+from ledger.hits.keeping import TargetChanges, batch_selectors
 from ledger.hits.papers import HitMessages, select_hit_messages
 from node.api.calls.erasures import SealedStepRow
 from node.api.calls.hits import DesksRequest, HitsAnswer, HitsRequest, HitTargetRow
@@ -26,9 +29,10 @@ from node.api.request import as_value, send
 from node.app.core.input_errors import as_usage_error
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
-from node.app.reading.sealed import sign_drafts
+from node.app.reading.sealed import help_newcomers, note_reading, sign_drafts
 from node.client import Node
 from node.client.sealed_access import Sealed, fetch, parse_valid_entries
+from node.requests.sealed.hit_records import SourceRecords
 from node.requests.sealed.hit_rows import hits_view
 from node.requests.views.rows import author_row
 from node.system.clock import now, wall_ms
@@ -38,10 +42,15 @@ from protocol.hit import HitBody, OrderBody, Selector, TargetBody, encode_hit, h
 from protocol.limits import ITEMS_MAX, WHY_BYTES_MAX
 from protocol.sealed_body import contents
 
-# With four forms each, this many fit into one target. It is half of a day's quota, so it needs no second person.
-_SELECTORS_PER_TARGET_MAX: Final = 100
 _POLL_S: Final = 0.1
 _BUSY_WAIT_S_MAX: Final = 60.0  # for a desk that has just started
+
+
+class OpenedTargets(NamedTuple):
+    """The entries about hits that an officer's own key has opened, and the records that their targets come from."""
+
+    clerk: DeskWorker
+    records: SourceRecords
 
 
 def load_desks(node: Node, sealed: Sealed) -> dict[str, AgencyDesk]:
@@ -60,8 +69,7 @@ def pack_targets(
             latin=WHY_BYTES_MAX,
             cyrillic=WHY_BYTES_MAX // 2,
         )
-    starts = range(0, len(selectors), _SELECTORS_PER_TARGET_MAX)
-    batches = (tuple(selectors[start : start + _SELECTORS_PER_TARGET_MAX]) for start in starts)
+    batches = batch_selectors(selectors, of_record=record is not None)
     return [TargetBody(batch, mode, why, phone, record) for batch in batches]
 
 
@@ -89,11 +97,17 @@ def write_approvals(session: Session, node: Node, ids: Iterable[bytes]) -> list[
     return _seal_and_sign(session, node, sealed, [_find_own_desk(session, node, sealed).circle], orders)
 
 
-def write_drops(session: Session, node: Node, rows: Iterable[HitTargetRow]) -> list[EntryId]:
-    """End these targets now. Each order is sealed for the readers of the targets that it names."""
+def write_changes_of_targets(session: Session, node: Node, changes: TargetChanges) -> list[EntryId]:
+    """Write new targets, and then the orders that end old ones, so that a crash in between loses nothing.
+
+    Each order is sealed for the readers of the targets that it names.
+    """
     signed_ids: list[EntryId] = []
-    for readers, targets in groupby(sorted(rows, key=_parse_readers), _parse_readers):
-        orders = [OrderBody(drop=batch) for batch in _batch_ids(bytes.fromhex(row["id"]) for row in targets)]
+    for readers, new_targets in groupby(changes.write, lambda new: new.readers):
+        bodies = [new.body for new in new_targets]
+        signed_ids += _seal_and_sign(session, node, fetch(session.home, node, ()), readers, bodies)
+    for readers, targets in groupby(sorted(changes.drop, key=attrgetter("readers")), attrgetter("readers")):
+        orders = [OrderBody(drop=batch) for batch in _batch_ids(target.id for target in targets)]
         signed_ids += _seal_and_sign(session, node, fetch(session.home, node, ()), readers, orders)
     return signed_ids
 
@@ -105,35 +119,84 @@ def read_hits(
     ids: Sequence[bytes] | None = None,
     words: str | None = None,
     limit: int | None = None,
+    review: bool = False,
+    with_marked: bool = False,
 ) -> HitsAnswer:
     """Return the targets that the officer may read, selected as in `HitsRequest`; {} if the agency has no desk.
 
-    The officer's key is unlocked if it opens more than the node's. Raises BusyError if the node stays busy.
+    The officer's key is unlocked if it opens more than the node's. With `with_marked` and a purpose, the targets of
+    marked records are included, and their reading is logged. Raises BusyError if the node stays busy.
     """
     officer, deadline_s = officer_of(session), _monotonic_s() + _BUSY_WAIT_S_MAX
-    request = HitsRequest(key=officer[1].public if officer else None, settle=True, ids=ids, words=words, limit=limit)
+    key = officer[1].public if officer else None
+    request = HitsRequest(key=key, settle=True, ids=ids, words=words, limit=limit, review=review)
     while (answer := send(node, request)).get("busy"):
         if _monotonic_s() > deadline_s:
             raise BusyError("the node is still opening what is sealed; ask again in a while")
         time.sleep(_POLL_S)
-    if officer is None or not answer.get("arrivals"):
-        return answer if "rows" in answer else {}
-    return decrypt_hits(session, node, session.signer(officer[0])[0], answer["arrivals"], request)
+    if officer is not None and answer.get("arrivals"):
+        answer = decrypt_hits(session, node, session.signer(officer[0])[0], answer["arrivals"], request)
+    if with_marked and session.purpose() and (answer.get("marked_left_out") or _list_marked_records(answer)):
+        return _read_marked(session, node, request)
+    return answer if "rows" in answer else {}
 
 
 def decrypt_hits(
     session: Session, node: Node, signer: SigningKey, arrivals: Sequence[int], request: HitsRequest
 ) -> HitsAnswer:
     """Answer a request in this process, by opening the entries at these arrivals with the officer's key."""
-    sealed, now_ms = fetch(session.home, node, arrivals), wall_ms()
+    opened = _open_entries(session, node, signer, fetch(session.home, node, arrivals))
+    return {} if opened is None else _view(opened, signer, request, reveal=False)
+
+
+def open_targets(session: Session, node: Node, entries: str = "targets") -> OpenedTargets | None:
+    """Open the officer's targets with their own key; None if their agency has no desk. See `HitsRequest.entries`."""
+    signer = session.signer(session.key[0])[0]
+    answer = send(node, HitsRequest(key=signer.public, limit=0, settle=True, entries=entries))
+    sealed = fetch(session.home, node, answer.get("arrivals"), with_hits=True)  # all, if an older node lists none
+    return _open_entries(session, node, signer, sealed)
+
+
+def _open_entries(session: Session, node: Node, signer: SigningKey, sealed: Sealed) -> OpenedTargets | None:
+    """Decrypt entries about hits, and give their keys to the readers that lack them, such as a desk's new node."""
     desks, standing = load_desks(node, sealed), sealed.held.people.authority.of(signer.public)
     if standing is None or standing.agency not in desks:
-        return {}
-    clerk = DeskWorker(HitMessages(standing.agency, desks, sealed.held.people))
-    clerk.papers.take(select_hit_messages(sealed.held, open_all(sealed.held, Ring(signer), sealed.entries)))
-    while clerk.matcher.step(now_ms):
+        return None
+    clerk, view = DeskWorker(HitMessages(standing.agency, desks, sealed.held.people)), sealed.open(signer)
+    clerk.papers.take(select_hit_messages(sealed.held, open_all(sealed.held, view.ring, sealed.entries)))
+    if list_suppliable_keys(sealed.held, view.ring):
+        help_newcomers(session, node, view)
+    return OpenedTargets(clerk, SourceRecords(lambda: fetch(session.home, node).open(signer).opened))
+
+
+def _view(opened: OpenedTargets, signer: SigningKey, request: HitsRequest, *, reveal: bool) -> HitsAnswer:
+    now_ms = wall_ms()
+    while opened.clerk.compare(now_ms):
         continue
-    return request.answer_from(hits_view(clerk, signer.public, request.fields(), now_ms))
+    view = hits_view(opened.clerk, signer.public, request.fields(), now_ms, opened.records, reveal=reveal)
+    return request.answer_from(view)
+
+
+def _read_marked(session: Session, node: Node, request: HitsRequest) -> HitsAnswer:
+    """Answer a request with the words of marked records, once the officer's reading of them is durable.
+
+    That none of them has the words reveals something too. Then all that were searched count as read.
+    """
+    opened, purpose = open_targets(session, node, "all"), session.purpose()
+    if opened is None:
+        return {}
+    signer = session.signer(session.key[0])[0]
+    answer, targets = _view(opened, signer, request, reveal=True), opened.clerk.papers.targets.values()
+    searched = {target.body.record for target in targets if target.body.record and opened.records.mark(target)}
+    records = {EntryId(bytes.fromhex(record)) for record in _list_marked_records(answer)} or searched
+    note_reading(session, node, fetch(session.home, node).open(signer), records, purpose["command"], purpose["why"])
+    return answer
+
+
+def _list_marked_records(answer: HitsAnswer) -> list[str]:
+    """Return the ids of the marked records whose targets an answer lists."""
+    of_rows = [row["record"] for row in answer.get("rows", ()) if row["record"] and row.get("marked")]
+    return [*of_rows, *(record for group in answer.get("waiting", ()) for record in group.get("marked_records", ()))]
 
 
 def find_related_targets(session: Session, node: Node, erased_id: EntryId) -> list[SealedStepRow]:
@@ -178,14 +241,6 @@ def _find_own_desk(session: Session, node: Node, sealed: Sealed) -> AgencyDesk:
         hint = translatable("its admin sets one up: hamkor desk --phone NUMBER --key AGENCY.key")
         raise LocalError("{agency} has no desk yet", agency=agency, hint=hint)
     return desk
-
-
-def _parse_readers(row: HitTargetRow) -> list[Grantee]:
-    readers = []
-    for agency, unit, name in row["readers"]:
-        assert isinstance(agency, bytes), "a reader begins with the root key of its agency"
-        readers.append(Grantee(PublicKey(agency), str(unit), str(name)))
-    return readers
 
 
 def _monotonic_s() -> float:

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from node.api.calls.hits import HitAskerRow, HitTargetRow
+from node.api.calls.hits import HitAskerRow, HitsAnswer, HitTargetRow
 from node.text.formatting import moment, when
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -30,6 +30,18 @@ class TargetText(NamedTuple):
     all_clear: str  # empty unless all have answered and nobody says "call us"
 
 
+def review_notices(answer: HitsAnswer) -> list[Notice]:
+    """Name the kept targets that an earlier version has misread, and say how to keep them again."""
+    text = _("{id}: kept in a form that misses what was meant: {what}")
+    return [
+        Notice(
+            text.format(id=row["id"][:7], what=", ".join(row["selectors"])),
+            _("keep it again with `hamkor hit --keep`, or drop it with `hamkor hits --drop`"),
+        )
+        for row in answer.get("misread", ())
+    ]
+
+
 def is_answered(row: HitTargetRow) -> bool:
     """Return whether every desk has compared a target with all that it keeps."""
     return all(answer["progress"] == "done" for answer in row["answers"])
@@ -38,6 +50,11 @@ def is_answered(row: HitTargetRow) -> bool:
 def has_call(row: HitTargetRow) -> bool:
     """Return whether a target had a hit, so that some agency says "call us"."""
     return any(answer["calls"] for answer in row["answers"])
+
+
+def is_kept_by_colleague(row: HitTargetRow) -> bool:
+    """Return whether another officer of the same unit keeps some of a target."""
+    return any(keeper["author"]["key"] != row["author"]["key"] for keeper in row.get("kept_here", ()))
 
 
 def abbreviate_list(texts: Sequence[str]) -> str:
@@ -63,7 +80,8 @@ def agency_answers(
     calls, states = list[AgencyAnswer](), list[AgencyAnswer]()
     is_silent = rows[0]["mode"] == "silent"
     has_one_selector = sum(len(row["selectors"]) for row in rows) == 1
-    has_left_desk = any(answer["own"] and answer["progress"] == "done" for row in rows for answer in row["answers"])
+    own_progress = {answer["progress"] for row in rows for answer in row["answers"] if answer["own"]}
+    has_left_desk = not own_progress.isdisjoint(("partly", "done"))
     for answers in zip(*(row["answers"] for row in rows), strict=True):  # one agency's answers to all the targets
         agency, phone, is_own = answers[0]["agency"], answers[0]["phone"], answers[0]["own"]
         progress = min((answer["progress"] for answer in answers), key=_PROGRESS_ORDER.index)
@@ -73,7 +91,8 @@ def agency_answers(
             about = "" if has_one_selector else ", ".join(call["selectors"]) + ": "
             calls.append(AgencyAnswer(agency, about + text, is_call=True))
         needs_no_state = progress == "done" and (agency_calls or briefly or is_own or is_silent)
-        if needs_no_state or not (has_left_desk or is_own):
+        was_dropped_unasked = progress == "none" and rows[0]["mode"] != "once" and rows[0]["until_ms"] <= now_ms
+        if needs_no_state or was_dropped_unasked or not (has_left_desk or is_own):
             continue
         if progress == "waits" and rows[0]["until_ms"] <= now_ms:
             states.append(AgencyAnswer(agency, _("it waited until it ended, and was not compared")))
@@ -82,7 +101,7 @@ def agency_answers(
         if progress == "none" and (heard_ms := (last_heard_ms or {}).get(agency)):
             text += "; " + _("last heard {time}").format(time=moment(heard_ms, now_ms))
         states.append(AgencyAnswer(agency, text, command=_APPROVE_COMMAND if progress == "waits" and is_own else ""))
-    return calls + states
+    return [*calls, *_describe_keepers(rows), *states]
 
 
 def target_text(row: HitTargetRow, now_ms: int) -> TargetText:
@@ -94,11 +113,28 @@ def target_text(row: HitTargetRow, now_ms: int) -> TargetText:
         state = _("kept no longer, since {day}").format(day=day)
     else:
         state = (_("silent until {day}") if row["mode"] == "silent" else _("kept until {day}")).format(day=day)
-    why = f"«{row['why']}»" if row["why"] else _("record {id}").format(id=(row["record"] or "")[:7])
+    why = f"«{row['why']}»"
+    if row["record"]:
+        why = " ".join(filter(None, (_("record {id}").format(id=row["record"][:7]), row.get("marked"))))
     head = f"{abbreviate_list(row['selectors'])} — {state}; {row['author']['name']}, {why}"
     askers = [_describe_asker(row, asker, now_ms) for asker in row["askers"]]
-    is_clear = row["mode"] == "once" and is_answered(row) and not has_call(row)
+    is_clear = row["mode"] == "once" and is_answered(row) and not has_call(row) and not row.get("kept_here")
     return TargetText(head, askers, _("all have answered; nobody says: call us") if is_clear else "")
+
+
+def _describe_keepers(rows: Sequence[HitTargetRow]) -> list[AgencyAnswer]:
+    """Say who in the unit that has asked keeps the same targets. Its desk does not report those."""
+    keepers, own_ids = list[AgencyAnswer](), {row["id"] for row in rows}
+    for row in rows:
+        for keeper in (keeper for keeper in row.get("kept_here", ()) if keeper["id"] not in own_ids):
+            text = _("{name} of your unit keeps {what} until {day}").format(
+                name=keeper["author"]["name"],
+                what=abbreviate_list(keeper["selectors"]),
+                day=when(keeper["until_ms"])[:10],
+            )
+            why = f"«{keeper['why']}»" if keeper["why"] else _("has a sealed record on it")
+            keepers.append(AgencyAnswer(keeper["author"]["agency"], f"{text}: {why}", is_call=True))
+    return keepers
 
 
 def _describe_progress(progress: str, *, is_own: bool, is_silent: bool) -> str:

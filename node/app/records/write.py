@@ -43,6 +43,7 @@ if TYPE_CHECKING:
     from node.client.sealed_access import DecryptedView
 
 _FINDING_STEPS: Final = ("attach", "comment")  # steps whose writer may have no other copy
+_CHANGING_STEPS: Final = ("amend", "accept", "retract")  # steps after which a record may name other targets
 _WARNED_KEY: Final = "warned of erasure"  # in the officer's "seen" file
 
 
@@ -148,7 +149,13 @@ def write_steps(session: Session, target: Target, drafts: list[Draft]) -> WriteR
     from node.app.reading.sealed import seal
 
     with session.node() as node:
-        return WriteResult(tuple(seal(session, node, target.mine, target.readers, drafts)), addressees)
+        written = WriteResult(tuple(seal(session, node, target.mine, target.readers, drafts)), addressees)
+        is_changed = any(parse_step(body).step in _CHANGING_STEPS for _kind, body, _refs in drafts)
+        if not is_changed or session.key[1].agency != target.agency:  # another agency only proposes
+            return written
+        from node.app.hits.keeping import follow_changed_record
+
+        return written.with_notices(*follow_changed_record(session, node, target.record))
 
 
 @contextmanager

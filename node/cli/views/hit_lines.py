@@ -1,12 +1,18 @@
 """Lays out targets and their answers for the commands `hit`, `hits` and `news`."""
 
 from collections.abc import Sequence
+from typing import Final
 
 from node.api.calls.hits import HitApprovalRow, HitTargetRow
+from node.api.calls.search import SearchMatch
 from node.app.hits.summaries import AgencyAnswer, agency_answers, target_text
 from node.cli.terminal.output import bold, hanging_lines, red
 from node.text.i18n import _
+from node.text.labels import summary_text, type_label
 from node.text.notices import Notice
+from node.text.record_state import event_and_writing_days, is_alert_in_force, state_word
+
+_RECORDS_SHOWN_MAX: Final = 5
 
 
 def target_lines(row: HitTargetRow, now_ms: int) -> list[str]:
@@ -27,6 +33,18 @@ def answer_lines(row: HitTargetRow, answers: Sequence[AgencyAnswer], *, indent: 
         text = Notice(answer.text, command=answer.command).with_advice()
         lines += hanging_lines(start, text, len(start), bold if answer.is_call else str)
     return lines
+
+
+def on_record_lines(matches: Sequence[SearchMatch]) -> list[str]:
+    """Return the lines for the records that name a target: every alert in force, and the first few others."""
+    shown = matches[: max(_RECORDS_SHOWN_MAX, sum(map(is_alert_in_force, matches)))]
+    lines = [f"  {_('On record')}:"] if matches else []
+    for match in shown:
+        parts = (state_word(match), type_label(match["type"]), event_and_writing_days(match)[0], summary_text(match))
+        style = red if is_alert_in_force(match) else str
+        lines += hanging_lines(f"    {match['short']}  ", " ".join(filter(None, parts)), 6, style)
+    more = Notice(_("and {count} more").format(count=len(matches) - len(shown)), command="hamkor find")
+    return [*lines, "    " + more.with_advice()] if len(shown) < len(matches) else lines
 
 
 def waiting_lines(group: HitApprovalRow) -> list[str]:

@@ -79,12 +79,13 @@ class SealedQuestionHandler:
             case {"op": "receipts"}:
                 return {"due": [*self._reader.receipts_due()]}
             case {"op": "status"}:
-                return self._reader.status()
+                return self._reader.status() | {"desk_unopened": as_value(self._hits.unopened(now().wall_ms))}
             case {"op": "help"}:
                 drafts, again_ms = self._reader.help(now().mono_ns // 1_000_000, system_entropy)
                 return {"drafts": _draft_rows(drafts), "again_ms": again_ms}
             case {"op": "desk"}:
-                drafts, again_ms = self._hits.work(now().wall_ms, now().mono_ns // 1_000_000, system_entropy)
+                mono_ms, is_behind = now().mono_ns // 1_000_000, question.get("is_behind") is True
+                drafts, again_ms = self._hits.work(now().wall_ms, mono_ms, system_entropy, is_behind=is_behind)
                 return {"drafts": _draft_rows(drafts), "again_ms": again_ms}
             case {"op": "hits", "request": dict() as request}:
                 return self._hits.answer(request, now().wall_ms)

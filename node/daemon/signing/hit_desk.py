@@ -4,7 +4,7 @@ The indexer drafts them.
 """
 
 import logging
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
@@ -34,10 +34,15 @@ class _DueDrafts(NamedTuple):
 
 
 class DeskService:
-    """The daemon task that signs the hit desk's drafts. `arrived` is signalled when the ledger grows."""
+    """The daemon task that signs the hit desk's drafts.
 
-    def __init__(self, ledger: Ledger, indexing: Indexing, own: NodeWriter, arrived: RepeatingEvent) -> None:
-        self._ledger, self._indexing, self._own, self._arrived = ledger, indexing, own, arrived
+    `arrived` is signalled when the ledger grows. `coming` returns None unless entries are known to be on their way.
+    """
+
+    def __init__(
+        self, ledger: Ledger, indexing: Indexing, own: NodeWriter, arrived: RepeatingEvent, coming: Callable[[], object]
+    ) -> None:
+        self._ledger, self._indexing, self._own, self._arrived, self._coming = ledger, indexing, own, arrived, coming
         self._is_desk = False
 
     async def run(self) -> None:
@@ -67,7 +72,7 @@ class DeskService:
         """
         arrival = self._ledger.arrival()
         missing = await self._indexing.caught_up() if self._is_desk else self._indexing.missing()
-        match await self._indexing.ask({"op": "desk"}):
+        match await self._indexing.ask({"op": "desk", "is_behind": self._coming() is not None}):
             case {"drafts": list() as drafts, "again_ms": int() as again_ms}:
                 self._is_desk = True
                 due_drafts = [] if missing else [(str(kind), space, body) for kind, space, body in drafts]

@@ -1,66 +1,185 @@
 """Builds the answer to "hits", at a node or from the entries that an officer's own key decrypts."""
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from typing import Final, cast
 
 from keys.errors import UsageError
 from keys.signing import PublicKey
-from ledger.hits.clerk import DeskWorker
-from ledger.hits.forms import forms_of, list_compared
+from ledger.hits.clerk import OFFICER_QUOTA, DeskWorker
+from ledger.hits.forms import forms_of
+from ledger.hits.keeping import list_standing
 from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.standing import TargetStatus, get_target_status, list_target_statuses
 from node.api.arguments import Request, ids_in
-from node.api.calls.hits import HitAgencyRow, HitApprovalRow, HitAskerRow, HitsAnswer, HitTargetRow
+from node.api.calls.hits import (
+    HitAgencyRow,
+    HitApprovalRow,
+    HitAskerRow,
+    HitKeeperRow,
+    HitsAnswer,
+    HitTargetRow,
+    MisreadRow,
+)
+from node.requests.sealed.hit_records import SourceRecords
 from node.requests.views.rows import author_row
 from protocol.codec import Value
 from protocol.entry import EntryId
-from protocol.hit import Selector
 from protocol.spoken_words import from_words, to_words
 
 PROGRESS: Final = ("none", "waits", "partly", "done")
 MODES: Final = {"once": "once", "keep": "keep", "mute": "silent"}
+MASK: Final = "•••"
 _DEFAULT_LIMIT: Final = 500
 _ID_DIGITS_MIN: Final = 6
+_EXAMPLES_MAX: Final = 3
 
 
-def hits_view(clerk: DeskWorker, key: PublicKey, request: Request, now_ms: int) -> dict[str, Value]:
+def hits_view(
+    clerk: DeskWorker, key: PublicKey, request: Request, now_ms: int, records: SourceRecords, *, reveal: bool = False
+) -> dict[str, Value]:
     """Return the targets that a key may read, with the most recent activity last. The clerk must have compared all.
 
     `request` has the arguments of `HitsRequest`. "total" counts the targets beyond its limit too. For a member of the
-    desk, "waiting" lists what needs a second person's agreement.
+    desk, "waiting" lists what needs a second person's agreement. The words of marked records are masked, and are not
+    searched, unless the caller asks to `reveal` them and logs that reading.
     """
     papers, ids = clerk.papers, [*map(EntryId, ids_in(request, "ids"))] if "ids" in request else None
-    own_grantees = set(papers.who.grantees(key))
-    at_desk = key in papers.desk.members
+    view = _TargetView(papers, key, records, now_ms, reveal=reveal)
+    at_desk, left_out = key in papers.desk.members, 0
     if ids is not None and not request.get("news"):
         targets = [
             get_target_status(papers, papers.targets[target_id]) for target_id in ids if target_id in papers.targets
         ]
     else:
         targets = list_target_statuses(papers, clerk.reporter.inquiries(now_ms) if at_desk else ())
-    targets = [standing for standing in targets if not own_grantees.isdisjoint(standing.target.readers)]
+    targets = [standing for standing in targets if view.is_readable(standing.target)]
     if request.get("news"):
         awaited = set(ids or ())
         targets = [
             standing for standing in targets if standing.askers or standing.calls or standing.target.id in awaited
         ]
     if isinstance(words := request.get("words"), str) and words:
-        targets = _filter_by_words(targets, words)
+        targets, left_out = view.filter_by_words(targets, words)
     targets.sort(key=_last_activity_ms)
     limit = request.get("limit")
     latest = targets[max(0, len(targets) - (limit if type(limit) is int else _DEFAULT_LIMIT)) :]
     answer: HitsAnswer = {
-        "rows": [_target_row(papers, standing) for standing in latest],
+        "rows": [view.target_row(standing) for standing in latest],
         "total": len(targets),
         "at_desk": at_desk,
         "now_ms": now_ms,
-        "more": sum(more for readers, (_, more) in papers.overflow.items() if not own_grantees.isdisjoint(readers)),
-        "waiting": _approval_rows(clerk, key, now_ms) if at_desk else [],
+        "more": sum(more for readers, (_, more) in papers.overflow.items() if not view.grantees.isdisjoint(readers)),
+        "waiting": _approval_rows(clerk, view, now_ms) if at_desk else [],
         "no_desk": sorted(papers.who.authority.council.members.keys() - papers.desks.keys()),
+        "marked_left_out": left_out,
     }
+    if request.get("review"):
+        answer["misread"], answer["outdated"] = view.list_misread(), view.list_outdated()
     return cast("dict[str, Value]", answer)
+
+
+class _TargetView:
+    """Shows targets to one key."""
+
+    def __init__(
+        self, papers: HitMessages, key: PublicKey, records: SourceRecords, now_ms: int, *, reveal: bool
+    ) -> None:
+        self.key, self.records, self.grantees = key, records, set(papers.who.grantees(key))
+        self._papers, self._now_ms, self._reveal = papers, now_ms, reveal
+        self._standing = [target for target in list_standing(papers, now_ms) if self.is_readable(target)]
+
+    def is_readable(self, target: OwnTarget) -> bool:
+        return not self.grantees.isdisjoint(target.readers)
+
+    def is_masked(self, target: OwnTarget) -> bool:
+        return not self._reveal and bool(self.records.mark(target))
+
+    def texts(self, target: OwnTarget) -> list[str]:
+        """Return the texts of a target's selectors. Forms that do not follow from a text are added to it."""
+        if self.is_masked(target):
+            return [MASK] * len(target.body.selectors)
+        misread = self.records.misread(target)
+        return [f"{one.text} [{'; '.join(one.forms)}]" if one in misread else one.text for one in target.body.selectors]
+
+    def filter_by_words(self, targets: Iterable[TargetStatus], words: str) -> tuple[list[TargetStatus], int]:
+        """Return the targets for which `words` is a selector, the telephone words of an asker, or the start of an id.
+
+        Also return how many others were not compared with the words, because they are masked.
+        """
+        forms, phone_words, id_prefix = forms_of(words), b"", words.lower() if len(words) >= _ID_DIGITS_MIN else "-"
+        with suppress(UsageError):
+            phone_words = from_words(words)
+        found, left_out = [], 0
+        for standing in targets:
+            target = standing.target
+            is_named = any(entry_id.hex().startswith(id_prefix) for entry_id in (target.id, target.body.record or b""))
+            if is_named or any(asker.caller.words == phone_words for asker in standing.askers):
+                found.append(standing)
+            elif self.is_masked(target):
+                left_out += bool(forms)
+            elif not forms.isdisjoint(target.masks) or any(one.text == words for one in target.body.selectors):
+                found.append(standing)
+        return found, left_out
+
+    def target_row(self, standing: TargetStatus) -> HitTargetRow:
+        target = standing.target
+        row = _target_row(self._papers, standing, self.texts(target), self.records.mark(target))
+        if not self.is_masked(target):
+            if target.body.record is None and not (target.is_kept and standing.until_ms <= self._now_ms):
+                row["kept_here"] = self._list_keepers(target)
+            return row
+        row["masked"] = True
+        for call in (call for answer in row["answers"] for call in answer["calls"]):
+            call["selectors"] = [MASK] * len(call["selectors"])
+        for asker in row["askers"]:  # their reason may repeat the plate
+            asker["selectors"], asker["why"] = [MASK] * len(asker["selectors"]), asker["why"] and MASK
+        return row
+
+    def list_misread(self) -> list[MisreadRow]:
+        """Return the standing targets that would miss what their text means, unless it has been kept again."""
+        rows: list[MisreadRow] = []
+        for target in self._standing:
+            misread = [] if target.body.record else self.records.misread(target)  # a record's are replaced
+            kept = {
+                one.text
+                for other in (self._standing if misread else ())
+                for one in other.body.selectors
+                if other.readers == target.readers and not other.body.record and one not in self.records.misread(other)
+            }
+            if texts := [one.text for one in misread if one.text not in kept]:
+                rows.append({"id": target.id.hex(), "selectors": texts})
+        return rows
+
+    def list_outdated(self) -> list[str]:
+        """Return the records for which targets must be written or dropped now."""
+        targets = [target for target in self._papers.targets.values() if self.is_readable(target)]
+        plans = self.records.plan_changes(self._papers, targets, OFFICER_QUOTA, self._now_ms)
+        return [record.hex() for record, changes in plans if changes.write or changes.drop]
+
+    def _list_keepers(self, target: OwnTarget) -> list[HitKeeperRow]:
+        """Return the other targets of the same readers that keep one of this target's selectors.
+
+        A marked record's target is shown only to the officer who has asked, whose reason is in the ledger. Like
+        another desk's "call us", it says whom to call and nothing of the record.
+        """
+        rows: list[HitKeeperRow] = []
+        for other in self._standing:
+            if other is target or other.readers != target.readers or other.masks.keys().isdisjoint(target.masks):
+                continue
+            if target.author == self.key or not self.records.mark(other):
+                texts = [one.text for one in target.body.selectors if not other.masks.keys().isdisjoint(one.forms)]
+                rows.append(
+                    {
+                        "id": other.id.hex(),
+                        "author": author_row(self._papers.who.authority, other.author),
+                        "until_ms": self._papers.until_ms(other),
+                        "why": "" if other.body.record else other.body.why,
+                        "selectors": texts,
+                    }
+                )
+        return rows
 
 
 def _last_activity_ms(standing: TargetStatus) -> int:
@@ -68,24 +187,7 @@ def _last_activity_ms(standing: TargetStatus) -> int:
     return max(standing.target.from_ms, *(asker.time_ms for asker in standing.askers), 0)
 
 
-def _filter_by_words(targets: Iterable[TargetStatus], words: str) -> list[TargetStatus]:
-    """Return the targets for which `words` is a selector, the telephone words of an asker, or the start of an id."""
-    forms, phone_words, id_prefix = forms_of(words), b"", words.lower() if len(words) >= _ID_DIGITS_MIN else "-"
-    with suppress(UsageError):
-        phone_words = from_words(words)
-    return [
-        standing
-        for standing in targets
-        if not forms.isdisjoint(standing.target.masks)
-        or any(asker.caller.words == phone_words for asker in standing.askers)
-        or any(
-            entry_id.hex().startswith(id_prefix)
-            for entry_id in (standing.target.id, standing.target.body.record or b"")
-        )
-    ]
-
-
-def _target_row(papers: HitMessages, standing: TargetStatus) -> HitTargetRow:
+def _target_row(papers: HitMessages, standing: TargetStatus, texts: Sequence[str], mark: str) -> HitTargetRow:
     target, body = standing.target, standing.target.body
     answers: list[HitAgencyRow] = [
         {
@@ -125,39 +227,33 @@ def _target_row(papers: HitMessages, standing: TargetStatus) -> HitTargetRow:
         "why": body.why,
         "answers": answers,
         "askers": askers,
-        "selectors": [_describe_selector(selector) for selector in body.selectors],
+        "kept_here": [],
+        "marked": mark,
+        "selectors": [*texts],
         "record": None if body.record is None else body.record.hex(),
         "readers": [[reader.agency, reader.unit, reader.name] for reader in target.readers],
     }
 
 
-def _describe_selector(selector: Selector) -> str:
-    """Return a selector's text.
-
-    If its forms do not follow from that text, add them, since they are what is compared.
-    """
-    if list_compared(selector) is not None:
-        return selector.text
-    return f"{selector.text} [{'; '.join(selector.forms)}]"
-
-
-def _approval_rows(clerk: DeskWorker, key: PublicKey, now_ms: int) -> list[HitApprovalRow]:
+def _approval_rows(clerk: DeskWorker, view: _TargetView, now_ms: int) -> list[HitApprovalRow]:
     """Return what waits for a second person: each silent target, and what exceeds the quota of an officer or agency."""
     papers, rows = clerk.papers, list[HitApprovalRow]()
     groups: dict[tuple[str, bytes], list[OwnTarget]] = defaultdict(list)
     for target in clerk.partition_targets(now_ms)[1]:
         groups[papers.name_of(target.author), target.id if target.is_silent else b""].append(target)
     for (name, silent), targets in groups.items():
-        selectors = [selector for target in targets for selector in target.body.selectors]
+        examples = targets[:_EXAMPLES_MAX]
+        texts = [text for target in examples for text in view.texts(target)]
         rows.append(
             {
                 "agency": papers.agency,
                 "name": name,
-                "own": name == papers.name_of(key),
+                "own": name == papers.name_of(view.key),
                 "silent": bool(silent),
                 "ids": [target.id for target in targets],
-                "count": len(selectors),
-                "selectors": [_describe_selector(selector) for selector in selectors[: None if silent else 3]],
+                "count": sum(len(target.body.selectors) for target in targets),
+                "selectors": texts[: None if silent else _EXAMPLES_MAX],
+                "marked_records": [(one.body.record or b"").hex() for one in examples if view.records.mark(one)],
                 "why": "; ".join(list(dict.fromkeys(target.body.why for target in targets if target.body.why))[:3]),
             }
         )

@@ -148,6 +148,7 @@ def joined_status(status: Mapping[str, Value], read: Mapping[str, Value]) -> dic
         "records": sum(counts.values()),
         "sealed_unread": read["unread"],
         "lacking_keys": read["lacking"],
+        "desk_unopened": read.get("desk_unopened"),
         **{name: read.get(name, []) for name in ("sole_readers", "crossed_lists")},
     }
 

@@ -183,6 +183,14 @@ def _explain_lacking_keys(answer: StatusAnswer) -> _Lines:
             yield _("lacks keys"), text.format(name=name, agency=agency, nodes=", ".join(reader["helpers"]) or "-")
 
 
+def _explain_unopened_targets(answer: StatusAnswer) -> _Lines:
+    if unopened := answer["desk_unopened"]:
+        text = _("this node cannot open all targets yet ({count} entries), so the desk gives no final answers")
+        advice = _("one of these officers gives it the keys by running `hamkor hits`: {names}")
+        names = ", ".join(unopened["people"]) or "-"
+        yield _("desk"), Notice(text.format(count=unopened["count"]), advice.format(names=names))
+
+
 def _explain_sole_readers(answer: StatusAnswer) -> _Lines:
     readers = answer["sole_readers"]
     for reader in readers[:_ROWS_SHOWN]:
@@ -247,6 +255,7 @@ FACTS: Final = (
     StatusFact("cut_off_ms", alarm=True, trouble=_explain_cut_off),
     StatusFact("open_forks", alarm=True, trouble=_explain_open_forks),
     StatusFact("capped_logs", alarm=needs_new_key, trouble=capped_in_use, detail=capped_before),
+    StatusFact("desk_unopened", alarm=True, trouble=_explain_unopened_targets),
     # Other problems
     StatusFact("forks", trouble=_value_line(noted("FORKS"), "{forks}", "hamkor forks")),
     StatusFact("acts_not_for_all", trouble=_explain_sealed_acts),

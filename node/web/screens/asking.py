@@ -5,9 +5,9 @@ from typing import NamedTuple
 from starlette.responses import Response
 
 from keys.errors import UsageError
-from ledger.hits.forms import read_selector
+from ledger.hits.forms import read_selectors
 from node.app.core.results import WriteResult
-from node.app.hits.ask import HitReport, ask_agencies, find_latest_report
+from node.app.hits.ask import HitReport, ask_agencies, describe_compared, find_latest_report, read_typed_target
 from node.app.hits.news import callback_phone
 from node.text.i18n import _
 from node.web.core.request import PageCall
@@ -18,12 +18,15 @@ class HitLine(NamedTuple):
 
     phone: str
     report: HitReport
+    compared: list[str]
 
 
 def hit_line(call: PageCall, words: str) -> HitLine | None:
     """Return the latest answers about the words of a search, or None if the agencies cannot be asked about them."""
     report = find_latest_report(call.session, words)
-    return None if report is None else HitLine(callback_phone(call.session), report)
+    if report is None:
+        return None
+    return HitLine(callback_phone(call.session), report, describe_compared(read_selectors(words)))
 
 
 def ask(call: PageCall) -> Response:
@@ -39,7 +42,7 @@ def ask(call: PageCall) -> Response:
         call.session.why = call.field("why")
         if not call.session.why:
             raise UsageError("{field}: this is needed", field=_("Why do you ask?"))
-        ask_agencies(call.session, [read_selector(words)], phone=call.field("phone"))
+        ask_agencies(call.session, read_typed_target(words), phone=call.field("phone"))
         return WriteResult()  # the search screen shows what was asked
 
     return call.run(sign, lambda: f"/found/{call.part('token')}")

@@ -16,6 +16,7 @@ from protocol.hit import (
     SILENT,
     AnswerBody,
     DeskReply,
+    Evaluation,
     HeardBody,
     NamingBody,
     OrderBody,
@@ -24,7 +25,7 @@ from protocol.hit import (
     encode_hit,
     parse_hit,
 )
-from protocol.question import open_box
+from protocol.question import item_tagger, open_box
 from tests.support.hit_world import AGENCIES, DAY_MS, Desks, key
 
 TRUCK, OTHER = "01A777BC", "01B888CD"
@@ -387,3 +388,37 @@ def test_bodies_come_back_as_written_and_any_field_of_another_shape_is_refused()
             for value in ({}, [[0]], -1):
                 with pytest.raises(FormatError):
                     parse_hit(paper.kind, encode(fields | {name: value}))
+
+
+def test_questions_beyond_the_quota_cost_no_hashes_until_they_pass(monkeypatch: pytest.MonkeyPatch) -> None:
+    desks = Desks(agencies=("mia", "scc"))
+    kept = desks.ask("scc-a", TRUCK, mode=KEEP)
+    desks.settle()
+    monkeypatch.setattr("ledger.hits.answers.ASKED_QUOTA", 2)
+    salts: list[bytes] = []
+    monkeypatch.setattr("ledger.hits.matching.item_tagger", lambda salt: salts.append(salt) or item_tagger(salt))
+    targets = []
+    for _ in range(12):  # the same form needs a new salt each time
+        desks.now_ms += 1
+        targets.append(desks.ask("mia-a", TRUCK))
+    desks.settle()
+    answerer = desks.clerks["scc"].answerer
+    assert (len(set(salts)), len(answerer.waiting()), len(answerer._open_questions)) == (2, 10, 0)
+    desks.agree("scc-duty", *(question.id for question in answerer.waiting()))
+    desks.settle()
+    assert [calls(desks, "mia-a", target) for target in targets] == [[("scc", (TRUCK,))]] * 12
+    desks.settle(DAY_MS)
+    assert len(askers(desks, "scc-a", kept)) > 2
+
+
+def test_points_under_ever_new_keys_are_not_unblinded(monkeypatch: pytest.MonkeyPatch) -> None:
+    desks = Desks(agencies=("mia", "scc"))
+    desks.ask("scc-a", TRUCK, mode=KEEP)
+    desks.settle()
+    (question,) = desks.clerks["scc"].papers.questions
+    unblinded: list[object] = []
+    monkeypatch.setattr("protocol.question.DeskKey.unblind", lambda *given: unblinded.append(given))
+    rows = [Evaluation(question, bytes([n]) * 16, bytes([m]) * 32) for n in range(50) for m in range(10)]
+    desks.write("mia-1", tuple(sorted(desk.circle for desk in desks.desks.values())), AnswerBody(points=tuple(rows)))
+    desks.settle()
+    assert len(unblinded) == 6, "three further keys, and two rows for each"

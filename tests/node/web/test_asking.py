@@ -58,7 +58,12 @@ def test_an_officer_asks_from_a_search_and_is_told_whom_to_call(network: HitNetw
     assert line(window, plate) == ""  # nobody has a desk
     network.set_up_desks()
     network.run("scc-hq", "Karimov", "hit", "01A777BC", "--keep", "--why", "a case", "--wait", 40)
-    assert (line(window, plate).startswith("Ask the other agencies"), line(window, words)) == (True, "")
+    assert line(window, plate).startswith("Compared as plate: 01A777BC Ask the other agencies")
+    assert line(window, words) == ""
+    person = window.send("/find", {"words": "гр. Олим Акмалович Каримов 1985"})
+    assert line(window, person).startswith("Compared as person: КАРИМОВ + ОЛИМ, born 1985 Ask")
+    unclear = window.send("/find", {"words": "Tolo Komol Hotok 1990"})
+    assert "which words are the surname" in window.post(f"{unclear}/ask", {"why": "x"}).json["dialog"]
 
     for wrong, said in (({"why": " "}, "this is needed"), ({"why": "x", "phone": "soon"}, "telephone number")):
         assert said in window.post(f"{plate}/ask", wrong).json["dialog"]

@@ -5,15 +5,15 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import IndexBehindError, UsageError
-from ledger.hits.forms import read_selector
+from ledger.hits.forms import forms_of, unique_selectors
 from node.app.core.session import Session
 from node.app.core.typed_text import text_of
-from node.app.hits.ask import ask_agencies
-from node.app.hits.summaries import abbreviate_list, has_call, is_answered
+from node.app.hits.ask import ask_agencies, describe_compared, read_typed_target
+from node.app.hits.summaries import abbreviate_list, is_answered
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
-from node.cli.terminal.output import print_json, say, say_lines
+from node.cli.terminal.output import hanging_lines, print_json, say, say_lines
 from node.cli.terminal.prompter import print_notices
-from node.cli.views.hit_lines import answer_lines
+from node.cli.views.hit_lines import answer_lines, on_record_lines
 from node.text.i18n import _
 from protocol.hit import KEEP, ONCE, SILENT, Selector
 
@@ -52,20 +52,30 @@ def declare(parser: Parser) -> None:
 
 
 def hit(session: Session, *, options: HitOptions) -> int:
-    """Ask, and print the answers. Exits with 0 on a hit, with 9 while some agency has not answered, else with 1."""
+    """Ask, and print the answers.
+
+    Exits with 0 on a hit, which includes a colleague's target and an alert in force; with 9 while some agency has not
+    answered; else with 1.
+    """
     selectors = _read_selectors(options)
     if not 0 <= options.wait <= _WAIT_S_MAX:
         raise UsageError("--wait takes 0 to {most} seconds", most=_WAIT_S_MAX)
-    report = ask_agencies(session, selectors, mode=options.mode, phone=options.phone, wait_s=options.wait)
-    if session.json:
-        print_json({"ids": report.ids, "rows": report.rows, "no_desk": report.no_desk})
-    else:
+    compared = describe_compared(selectors)
+    if not session.json:
         say(abbreviate_list([selector.text for selector in selectors]))
+        say_lines(line for text in compared for line in hanging_lines("  ", text, 4))
+    mode, phone, wait_s = options.mode, options.phone, options.wait
+    report = ask_agencies(session, selectors, mode=mode, phone=phone, wait_s=wait_s, searches=True)
+    if session.json:
+        found = {"compared": compared, "on_record": report.on_record.matches}
+        print_json({"ids": report.ids, "rows": report.rows, "no_desk": report.no_desk, **found})
+    else:
+        say_lines(on_record_lines(report.on_record.matches))
         say_lines(answer_lines(report.rows[0], report.answers) if report.rows else [])
-        print_notices(report.warnings)
+        print_notices([*report.warnings, *report.on_record.notices])
         for notice in report.advice:
             say(notice.with_advice())
-    if any(map(has_call, report.rows)):
+    if report.is_hit:
         return 0
     return 1 if report.rows and all(map(is_answered, report.rows)) else IndexBehindError.exit_code
 
@@ -78,17 +88,13 @@ def _read_selectors(options: HitOptions) -> list[Selector]:
     if options.file is not None:
         from node.cli.commands.hits.selector_file import read_selector_file  # imported late: it loads the table readers
 
-        selectors = [*map(read_selector, options.what), *read_selector_file(options.file, options.column)]
-    else:
-        words = options.what or [text_of([], _("Plate, phone, or name with the year of birth"))]
-        try:
-            selectors = [read_selector(word) for word in words]
-        except UsageError:
-            if any(" " in word for word in words) or sum(map(_looks_complete, words)) > 1:
-                raise
-            selectors = [read_selector(" ".join(words))]
-    unique = {selector.forms: selector for selector in reversed(selectors)}  # reversed, so the first spelling wins
-    return [*reversed(unique.values())]
+        typed = [selector for word in options.what for selector in read_typed_target(word)]
+        return unique_selectors([*typed, *read_selector_file(options.file, options.column)])
+    words = options.what or [text_of([], _("Plate, phone, or name with the year of birth"))]
+    is_one_text = not any(" " in word for word in words) and sum(map(_looks_complete, words)) <= 1
+    if is_one_text and not all(map(forms_of, words)):
+        words = [" ".join(words)]
+    return unique_selectors(selector for word in words for selector in read_typed_target(word))
 
 
 def _looks_complete(word: str) -> bool:

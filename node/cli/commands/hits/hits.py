@@ -3,10 +3,12 @@
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.hits.decisions import approve, drop_targets, find_approvable, find_kept_targets
+from node.app.hits.keeping import follow_outdated_records
 from node.app.hits.news import mark_seen
 from node.app.hits.queries import read_hits
-from node.app.hits.summaries import approval_notice
-from node.cli.parsing.arguments import Parser, add_key, list_of, runs
+from node.app.hits.summaries import approval_notice, review_notices
+from node.app.reading.gaps import left_out_notices, masked_notices
+from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.terminal.output import alarm, bold, note, print_json, say, say_lines
 from node.cli.terminal.prompter import print_notices
 from node.cli.views.gaps import print_truncation_notice
@@ -28,6 +30,7 @@ def declare(parser: Parser) -> None:
     acts.add_argument("--drop", action="store_true", help=_("stop keeping the targets that the words name"))
     parser.add_argument("--limit", type=int, default=20)
     parser.add_argument("--yes", action="store_true", help=_("do not ask"))
+    add_why(parser)
     add_key(parser)
 
 
@@ -38,7 +41,11 @@ def hits(session: Session, *, words: list[str], agree: bool, drop: bool, limit: 
             return _approve_waiting(session, node, words)
         if drop:
             return _drop_kept(session, node, words)
-        answer = read_hits(session, node, words=" ".join(words), limit=max(1, limit))
+        text, limit = " ".join(words), max(1, limit)
+        answer = read_hits(session, node, words=text, limit=limit, review=True, with_marked=True)
+        if followed := follow_outdated_records(session, node, answer):
+            print_notices(followed)
+            answer = read_hits(session, node, words=text, limit=limit, review=True, with_marked=True)
     rows = answer.get("rows", [])
     if session.json:
         print_json({"rows": [], "waiting": [], "total": 0, **answer})
@@ -46,6 +53,7 @@ def hits(session: Session, *, words: list[str], agree: bool, drop: bool, limit: 
     say_lines(line for row in rows for line in target_lines(row, answer["now_ms"]))
     print_truncation_notice(len(rows), answer.get("total"), counted=True)
     mark_seen(session, rows)
+    print_notices([*masked_notices(rows), *left_out_notices(answer.get("marked_left_out", 0)), *review_notices(answer)])
     if not rows:
         note(_("no target that you read fits these words") if words else _("no targets yet; to ask: hamkor hit PLATE"))
     if overflow_count := answer.get("more"):
@@ -68,13 +76,13 @@ def _approve_waiting(session: Session, node: Node, words: list[str]) -> int:
 
 
 def _drop_kept(session: Session, node: Node, words: list[str]) -> int:
-    rows, now_ms = find_kept_targets(session, node, words)
-    if not rows:
+    kept = find_kept_targets(session, node, words)
+    if not kept.rows:
         note(_("no target that is kept fits these words"))
         return 1
     if not session.json:
-        say_lines(line for row in rows for line in target_lines(row, now_ms))
-    return _print_decision(session, node, drop_targets(session, node, rows), _("kept no longer"))
+        say_lines(line for row in kept.rows for line in target_lines(row, kept.now_ms))
+    return _print_decision(session, node, drop_targets(session, node, kept), _("kept no longer"))
 
 
 def _print_decision(session: Session, node: Node, written: WriteResult, outcome: str) -> int:

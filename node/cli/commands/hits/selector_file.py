@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import UsageError
-from ledger.hits.forms import read_selector
+from ledger.hits.forms import read_selectors
 from node.app.core.file_input import read_file
 from node.app.tables.sheet import Row, is_workbook, sheet_of
 from node.cli.terminal.output import note
@@ -22,7 +22,7 @@ _ROWS_MAX: Final = 10_000
 
 
 def read_selector_file(path: Path, column: str | None) -> list[Selector]:
-    """Return one selector from each row below the headings. Raises UsageError naming the first row that has none."""
+    """Return the selectors in the rows below the headings. Raises UsageError naming the first row that has none."""
     with _copy_to_memory(path) as copy:
         if not is_workbook(copy) and encoding_of(iter([copy.read_bytes()])) is None:
             raise UsageError("{file} is no text or table that can be read; save it as UTF-8", file=path)
@@ -48,10 +48,10 @@ def read_selector_file(path: Path, column: str | None) -> list[Selector]:
 
 
 def _read_row(row: Row, index: int) -> list[Selector]:
-    """Return the selector in the cell at `index`, or [] if that cell is empty."""
+    """Return the selectors in the cell at `index`: none if it is empty, and all readings of an unclear name."""
     if row.problem:
         raise UsageError(row.problem)
-    return [read_selector(cell) for cell in row.cells[index : index + 1] if cell.strip()]
+    return [selector for cell in row.cells[index : index + 1] if cell.strip() for selector in read_selectors(cell)]
 
 
 def _locate_column(path: Path, rows: list[Row], column: str | None) -> tuple[int, int]:

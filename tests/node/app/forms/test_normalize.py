@@ -47,10 +47,15 @@ def test_what_has_two_readings_is_refused_where_nobody_can_be_asked(fields):
         seizure(**fields)
 
 
-@pytest.mark.parametrize("phone", ["90 123 45 6", "234-56-78", "901234567.0", "84951234567"])
+@pytest.mark.parametrize("phone", ["90 123 45 6", "234-56-78", "901234567.0"])
 def test_number_of_no_country_is_no_phone(phone):
     filled = fill_record("phone", {"msisdn": phone}, OWNER, NOW, nobody)
     assert [problem.field for problem in record_problems("phone", filled)] == ["msisdn"]
+
+
+def test_number_of_two_countries_is_asked_about() -> None:
+    with pytest.raises(UsageError, match=r"Which number is meant\? \+74951234567 \| \+84951234567"):
+        fill_record("phone", {"msisdn": "84951234567"}, OWNER, NOW, nobody)
 
 
 @pytest.mark.parametrize("plate", ["01A777BC (MAN)", "MAN 01A777BC", "?"])

@@ -1,9 +1,10 @@
-"""A phone field is signed only with a country that the text gives, or that the officer has chosen."""
+"""Phones and plates in fields are signed only as the text gives them, or as the officer has chosen."""
 
 from collections.abc import Sequence
 
 import pytest
 
+from node.app.forms.parse_values import plate_written
 from node.app.forms.phones import parse_phone
 
 
@@ -26,3 +27,10 @@ def test_a_number_of_uncertain_country_is_asked_about(text: str, phone: str | No
         return len(options) - 1
 
     assert (parse_phone(text, choose_last), seen) == (phone, offered)
+
+
+@pytest.mark.parametrize(
+    ("text", "plate"), [("гос. номер O1 A 777 BC", "01A777BC"), ("A123BC77 RUS", "A123BC77"), ("BO 123 AB", "BO123AB")]
+)
+def test_a_plate_loses_its_label_and_country_but_no_letter_that_may_be_meant(text: str, plate: str) -> None:
+    assert plate_written(text) == plate

@@ -1,0 +1,101 @@
+"""Keeps and drops targets so that they say what their record says, or what the officer still wants.
+
+The officer's own key opens the targets, since a replacement needs their exact forms. `ledger/hits/keeping.py` decides
+what to write.
+"""
+
+from collections.abc import Collection, Sequence
+
+from keys.errors import HamkorError, UsageError
+from ledger.hits.keeping import TargetChanges, count_room
+from node.api.calls.hits import DesksRequest, HitsAnswer, HitsRequest
+from node.api.request import send
+from node.app.core.interaction import can_ask
+from node.app.core.officer_files import officer_of
+from node.app.core.session import Session
+from node.app.hits.queries import open_targets, write_changes_of_targets
+from node.app.hits.summaries import abbreviate_list
+from node.client import Node
+from node.system.clock import wall_ms
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
+from protocol.entry import EntryId
+from protocol.hit import SILENT, Selector
+
+
+def follow_changed_record(session: Session, node: Node, record: EntryId) -> list[Notice]:
+    """Update the targets of a sealed record that was just corrected, retracted or restored, and say what changed.
+
+    The step is already written, so a failure is reported as a notice and not raised.
+    """
+    try:
+        if not _may_have_targets(session, node, record):
+            return []
+        return _follow_records(session, node, [record], names_record=False)
+    except HamkorError as error:
+        text = _("The record is changed, but its targets are not: {why}").format(why=notice_of(error).text)
+        return [Notice(text, command="hamkor hits")]
+
+
+def follow_outdated_records(session: Session, node: Node, answer: HitsAnswer) -> list[Notice]:
+    """Update the targets of records that somebody else has changed, if the officer's key can be used now."""
+    records, officer = [EntryId(bytes.fromhex(record)) for record in answer.get("outdated", ())], officer_of(session)
+    if not records:
+        return []
+    can_sign = officer is not None and (
+        session.open_signer(officer[0]) or can_ask() or session.passphrase_fd is not None
+    )
+    if not can_sign or session.home.past is not None:
+        text = _("records have changed since their targets were kept: {count}").format(count=len(records))
+        return [Notice(text, _("your key updates them: hamkor hits --key FILE"))]
+    return _follow_records(session, node, records, names_record=True)
+
+
+def describe_changes(changes: TargetChanges, *, is_marked: bool = False) -> list[Notice]:
+    """Say which selectors are kept from now on, and which no longer. Those of a marked record are only counted."""
+
+    def listed(selectors: Sequence[Selector]) -> str:
+        return str(len(selectors)) if is_marked else abbreviate_list([selector.text for selector in selectors])
+
+    notices = []
+    if changes.removed:
+        notices.append(Notice(_("Your desk no longer keeps: {what}").format(what=listed(changes.removed))))
+    if changes.added and any(new.body.mode == SILENT for new in changes.write):
+        text = _("Once a second person agrees, your desk silently keeps: {what}")
+        notices.append(Notice(text.format(what=listed(changes.added)), command="hamkor hits --agree"))
+    elif changes.added:
+        notices.append(Notice(_("Your desk now keeps: {what}").format(what=listed(changes.added))))
+    if changes.deferred:
+        text = _("Still kept: {what}. First a second person must agree to keeping the rest of its list.")
+        advice = _("after `hamkor hits --agree` at your desk, run `hamkor hits` and drop what is left")
+        notices.append(Notice(text.format(what=listed(changes.deferred)), advice))
+    return notices
+
+
+def _may_have_targets(session: Session, node: Node, record: EntryId) -> bool:
+    """Return False if the node can tell that this officer reads no target of the record."""
+    try:
+        if not send(node, DesksRequest()):
+            return False
+        answer = send(node, HitsRequest(key=session.key[1].public, words=record.hex(), limit=0, settle=True))
+    except UsageError:  # the node runs a program without desks
+        return False
+    return bool(answer.get("total") or answer.get("arrivals") or answer.get("busy"))
+
+
+def _follow_records(session: Session, node: Node, records: Collection[EntryId], *, names_record: bool) -> list[Notice]:
+    """Sign the targets and drops that are due for these records, and return notices about them."""
+    opened = open_targets(session, node)
+    if opened is None:
+        return []
+    papers, now_ms, notices = opened.clerk.papers, wall_ms(), []
+    targets = [target for target in papers.targets.values() if target.body.record in records]
+    room = count_room(papers, session.key[1].name, now_ms)
+    for record, changes in list(opened.records.plan_changes(papers, targets, room, now_ms)):
+        write_changes_of_targets(session, node, changes)
+        source = opened.records.get(record)
+        described = describe_changes(changes, is_marked=source is None or bool(source.mark))
+        if names_record and described:
+            notices.append(Notice(_("The record {id} has changed.").format(id=record.hex()[:7])))
+        notices += described
+    return notices

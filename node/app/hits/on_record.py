@@ -1,0 +1,68 @@
+"""Finds what the ledger already says about the targets of a question, which no desk would report."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from ledger.hits.forms import TargetMeaning, forms_of, list_compared
+from ledger.records.field_values import names
+from node.api.arguments import LIMIT_MAX
+from node.api.calls.search import FindRequest, SearchMatch
+from node.api.request import as_value, send
+from node.client import Node
+from node.text.i18n import _
+from node.text.notices import Notice
+from node.text.record_state import is_alert_in_force
+from protocol.hit import Selector
+
+_SEARCHES_MAX: Final = 200  # as many as an officer can ask about in a day
+_MATCHES_MAX: Final = 20  # for each, besides alerts
+
+
+@dataclass(frozen=True, slots=True)
+class OnRecord:
+    """The records that name some targets, with the alerts in force first.
+
+    `has_alert` is True if such an alert is certainly about a target: a name alone, without its year, is not enough.
+    """
+
+    matches: Sequence[SearchMatch] = ()
+    has_alert: bool = False
+    notices: Sequence[Notice] = ()  # what was not searched
+
+
+def find_on_record(node: Node, selectors: Sequence[Selector]) -> OnRecord:
+    """Search for each selector as `find` does without a purpose, and leave out retracted records."""
+    matches, has_alert, left_out_count = dict[str, SearchMatch](), False, 0
+    for selector in selectors[:_SEARCHES_MAX]:
+        for meaning in list_compared(selector) or ():
+            query = _make_query(meaning)
+            answer = send(node, FindRequest(words=query, limit=_MATCHES_MAX))
+            found, left_out_count = answer["hits"], answer.get("marked_left_out", 0)
+            if len(found) == _MATCHES_MAX:
+                found = [*send(node, FindRequest(words=f"type:alert {query}", limit=LIMIT_MAX))["hits"], *found]
+            for match in found:
+                if not match.get("retracted") and (meaning.kind == "person" or not match.get("alike")):
+                    matches.setdefault(match["id"], match)
+                    has_alert |= is_alert_in_force(match) and (meaning.kind != "person" or _names(match, selector))
+    notices = []
+    if left_out_count:
+        text = _("marked records left out of this answer: {count}").format(count=left_out_count)
+        notices.append(Notice(text, command="hamkor find --why"))
+    if len(selectors) > _SEARCHES_MAX:
+        notices.append(
+            Notice(_("The records here were searched for the first {count} only.").format(count=_SEARCHES_MAX))
+        )
+    ordered = sorted(matches.values(), key=lambda match: not is_alert_in_force(match))
+    return OnRecord(ordered, has_alert, notices)
+
+
+def _make_query(meaning: TargetMeaning) -> str:
+    if meaning.kind in ("phone", "plate") and len(meaning.value) <= (16 if meaning.kind == "phone" else 12):
+        return f"{meaning.kind}:{meaning.value}"
+    return meaning.value.replace(" + ", " ")
+
+
+def _names(alert: SearchMatch, selector: Selector) -> bool:
+    """Return True if one of an alert's targets is this selector."""
+    return any(forms_of(text) & set(selector.forms) for text in names(as_value(alert["fields"].get("targets"))))

@@ -1,0 +1,106 @@
+"""Looks up the sealed records from which targets were made: their marks, and what they name now (SPEC.md 20.3)."""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from functools import cached_property
+from typing import NamedTuple, cast
+
+from keys.errors import FormatError, UsageError
+from ledger.entries.ledger import Arrived
+from ledger.hits.forms import list_compared, unique_selectors
+from ledger.hits.keeping import NamedSelectors, TargetChanges, follow_record
+from ledger.hits.papers import HitMessages, OwnTarget
+from ledger.hits.record_targets import RecordVersion, mark_of_reason, read_history, read_record, reason_for_mark
+from node.api.calls.records import RecordAnswer
+from node.requests.sealed.index import DecryptedIndex
+from protocol.body import parse_record, parse_step
+from protocol.entry import EntryId
+from protocol.hit import Selector
+
+
+class SourceRecord(NamedTuple):
+    """A record as it stands now."""
+
+    mark: str
+    named: NamedSelectors
+
+
+class SourceRecords:
+    """What is known about targets beyond their entries, as far as one key can read their records.
+
+    `decrypt` is called only if a target has a record. The results are cached, so make a new one after an erasure.
+    """
+
+    def __init__(self, decrypt: Callable[[], DecryptedIndex]) -> None:
+        self._decrypt = decrypt
+        self._records: dict[EntryId, tuple[int, SourceRecord | None]] = {}  # with the number of its entries
+        self._misread: dict[EntryId, list[Selector]] = {}
+
+    @cached_property
+    def _opened(self) -> DecryptedIndex:
+        return self._decrypt()
+
+    def get(self, record: EntryId) -> SourceRecord | None:
+        """Return a record, or None if this key cannot read it."""
+        thread = self._opened.records.thread(record)
+        if record not in self._records or self._records[record][0] != len(thread):
+            self._records[record] = len(thread), self._look_up(record, thread) if thread else None
+        return self._records[record][1]
+
+    def mark(self, target: OwnTarget) -> str:
+        """Return the mark of a target's record; if that cannot be read, the mark that the target itself states."""
+        if target.body.record is None:
+            return ""
+        record = self.get(target.body.record)
+        return mark_of_reason(target.body.why) if record is None else record.mark
+
+    def misread(self, target: OwnTarget) -> list[Selector]:
+        """Return the selectors of a target whose forms are not those of their text."""
+        if target.id not in self._misread:
+            self._misread[target.id] = [one for one in target.body.selectors if list_compared(one) is None]
+        return self._misread[target.id]
+
+    def plan_changes(
+        self, papers: HitMessages, targets: Sequence[OwnTarget], room: int, now_ms: int
+    ) -> Iterator[tuple[EntryId, TargetChanges]]:
+        """Yield each record whose targets, among these, do not keep what it names now, with the changes due."""
+        by_record: dict[EntryId, list[OwnTarget]] = defaultdict(list)
+        for target in targets:
+            if target.body.record is not None and target.is_kept:
+                by_record[target.body.record].append(target)
+        for record_id, own_targets in sorted(by_record.items()):
+            if (record := self.get(record_id)) is not None:
+                changes = follow_record(papers, own_targets, record.named, reason_for_mark(record.mark), room, now_ms)
+                room -= sum(len(new.body.selectors) for new in changes.write)
+                if changes.write or changes.drop or changes.deferred:
+                    yield record_id, changes
+
+    def _look_up(self, record: EntryId, thread: Sequence[Arrived]) -> SourceRecord | None:
+        try:
+            answer = cast("RecordAnswer", self._opened.desk.look_up({"op": "record", "prefix": record.hex()}))
+        except UsageError:  # its body is malformed
+            return None
+        # While a field is in conflict, each of its values may be the right one.
+        versions = [{name: value} for name, rivals in answer["conflicting"].items() for _, value in rivals]
+        selectors = [
+            selector
+            for version in ([] if answer.get("retracted") is not None else [{}, *versions])
+            for selector in read_record(answer["type"], {**answer["values"], **version}).selectors
+        ]
+        history = read_history(answer["type"], _list_versions(thread))
+        return SourceRecord(answer["marked"], history._replace(selectors=unique_selectors(selectors)))
+
+
+def _list_versions(thread: Sequence[Arrived]) -> list[RecordVersion]:
+    """Return a record as it was written, and after each correction or retraction in the order of their times."""
+    first = thread[0].entry
+    versions = [RecordVersion(first.time_ms, parse_record(first.body or b"").fields)]
+    for entry in sorted((arrived.entry for arrived in thread[1:]), key=lambda entry: entry.time_ms):
+        with suppress(FormatError):  # a malformed step changes nothing
+            step, last = parse_step(entry.body or b""), versions[-1]._replace(time_ms=entry.time_ms)
+            if step.step == "retract":
+                versions.append(last._replace(is_retracted=not step.fields.get("undo")))
+            elif step.step in ("amend", "accept") and isinstance(changed := step.fields.get("set"), dict):
+                versions.append(last._replace(fields={**last.fields, **changed}))
+    return versions

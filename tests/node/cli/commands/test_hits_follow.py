@@ -1,0 +1,162 @@
+"""`hit` gives no false all-clear: targets follow their records, and an answer is final only when it is complete.
+
+The tests share one network, in which scc's desk starts with the program of 7219bace.
+"""
+
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from protocol.acts import Certify, encode_act
+from tests.support.cluster import seeded, until
+from tests.support.hit_network import HitNetwork
+from tests.support.released import released_program
+
+pytestmark = [pytest.mark.live, pytest.mark.slow]
+WAIT = ("--wait", 60)
+MISREAD = "Olim Akmalovich Karimov 1985"
+
+
+@pytest.fixture(scope="module")
+def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return released_program(tmp_path_factory.getbasetemp(), "7219bace")
+
+
+@pytest.fixture(scope="module")
+def net(tmp_path_factory: pytest.TempPathFactory, released: Path) -> Iterator[HitNetwork]:
+    made = HitNetwork(tmp_path_factory.mktemp("follow"))
+    made.nodes["scc-hq"].program = released
+    try:
+        made.start("relay", "mia-1", "scc-hq")
+        made.set_up_desks()
+        yield made
+    finally:
+        made.cluster.stop()
+
+
+def run_released(net: HitNetwork, program: Path, *words: object) -> int:
+    """Nazarova types a command of the released program at scc's node."""
+    command = [sys.executable, "-m", "node.cli", "--home", net.folder / "scc-hq", *words, "--key", net.key("Nazarova")]
+    env = os.environ | {"PYTHONPATH": str(program)}
+    return subprocess.run([*map(str, command)], cwd=program, env=env, capture_output=True, check=False).returncode
+
+
+def hit_among(net: HitNetwork, *texts: str) -> list[str]:
+    """Those of the texts for which mia is told to call scc, in its final answer."""
+    net.settle()
+    (row,) = net.json("mia-1", "Umarov", "hit", *texts, "--why=a stop", *WAIT)["rows"]
+    (answer,) = (answer for answer in row["answers"] if answer["agency"] == "scc")
+    assert answer["progress"] == "done"
+    return [text for call in answer["calls"] for text in call["selectors"]]
+
+
+def scc(net: HitNetwork, *words: object, by: str = "Nazarova") -> str:
+    return " ".join(net.run("scc-hq", by, *words)[1].split())
+
+
+def add(net: HitNetwork, *words: str, by: str = "Nazarova") -> str:
+    return str(net.json("scc-hq", by, "add", *words, "--yes", "--hit")["ids"][0])
+
+
+def test_a_released_desk_and_its_targets_go_on_matching(net: HitNetwork, released: Path) -> None:
+    kept = ("Каримов Жасур 1990", "90 111 22 33", "87012345678", "01 KG 123 ABC", "10A111AA", MISREAD)
+    assert run_released(net, released, "hit", *kept, "--keep", "--why=case 1", *WAIT) == 1
+    asked = ("Jasur Akmal o‘g‘li Karimov 1990", "tel: +998901112233", "8 701 234 56 78", "01 123 ABC", "10A111AA")
+    assert hit_among(net, *asked) == [*asked]
+    net.run("mia-1", "Umarov", "hit", "гр. Сафаров Умед 1985", "0555 123 456", "--keep", "--why=case 2", *WAIT)
+    for text in ("Safarov Umed 1985", "+996555123456"):
+        assert run_released(net, released, "hit", text, "--why=a stop", *WAIT) == 0
+    assert "no longer keeps: 10A111AA" in scc(net, "hits", "--drop", "10A111AA", "--yes")
+    assert hit_among(net, *asked) == [*asked[:-1]]
+
+
+def test_after_the_upgrade_misread_targets_are_named_until_they_are_kept_again(net: HitNetwork) -> None:
+    assert net.nodes["scc-hq"].stop() == 0
+    net.nodes["scc-hq"].program = None
+    net.start("scc-hq")
+    assert f"misses what was meant: 87012345678, {MISREAD};" in scc(net, "hits")
+    assert "misread, or whose record has changed: 1" in scc(net, "news")
+    said = scc(net, "hit", MISREAD, "87012345678", "--keep", "--why=case 1", *WAIT)
+    assert "person: KARIMOV + OLIM, born 1985 phone: +77012345678" in said
+    assert "misses what was meant" not in scc(net, "hits")
+    assert hit_among(net, "Каримов Олим 1985") == ["Каримов Олим 1985"]
+
+
+def test_targets_follow_a_correction_a_retraction_and_an_erasure(net: HitNetwork) -> None:
+    person, plates = "Nazarov Bobur 1980", ("20B204CA", "20B240CA")
+    seizure = ("seizure", "seized_at=2026-03-14 22:40", "region=Surxondaryo", "items=geroin 2 kg kukun")
+    record = add(net, *seizure, f"suspects={person}", f"vehicles={plates[0]}", "--to=scc-hq")
+    assert hit_among(net, person, *plates) == [person, plates[0]]
+    said = scc(net, "fix", record, f"vehicles={plates[1]}")
+    assert f"no longer keeps: {plates[0]} Your desk now keeps: {plates[1]}" in said
+    assert hit_among(net, person, *plates) == [person, plates[1]]
+    assert "no longer keeps" in scc(net, "retract", record, "a mistake")
+    assert hit_among(net, person, *plates) == []
+    assert "now keeps" in scc(net, "retract", record, "--undo")
+    assert hit_among(net, person, *plates) == [person, plates[1]]
+    assert "targets and the desk's questions are erased" in scc(net, "erase", record, "--reason=closed", "--yes")
+    assert hit_among(net, person, *plates) == []
+
+
+def test_a_correction_from_another_unit_is_followed_by_the_unit_that_keeps(net: HitNetwork) -> None:
+    record = add(net, "vehicle", "plate=30B111AA", "--to=scc")
+    assert "keeps" not in scc(net, "fix", record, "plate=30B112AA", by="Karimov")
+    assert "whose record has changed: 1" in scc(net, "news")
+    assert f"The record {record[:7]} has changed. Your desk no longer keeps: 30B111AA" in scc(net, "hits")
+    assert hit_among(net, "30B111AA", "30B112AA") == ["30B112AA"]
+
+
+@pytest.mark.parametrize(("by", "plate"), [("Nazarova", "40B111AA"), ("Karimov", "40B222AA")])
+def test_the_target_of_a_marked_record_is_listed_only_with_a_logged_purpose(
+    net: HitNetwork, by: str, plate: str
+) -> None:
+    readers = "--to=scc-hq" if by == "Nazarova" else "--to=scc-post"  # the desk cannot read the second record
+    record = add(net, "vehicle", f"plate={plate}", "handling.tlp=AMBER+STRICT", readers, by=by)
+    assert hit_among(net, plate) == [plate]
+    for reader in (by, "Nazarova"):
+        for words in (("hits",), ("hits", "--json"), ("hits", record), ("news",)):
+            assert plate not in scc(net, *words, by=reader)
+    assert scc(net, "hits", plate) == scc(net, "hits", "40B999AA")
+    assert plate not in str(net.nodes["scc-hq"].ask("hits", key=seeded("Nazarova").public, why="a purpose"))
+    assert "a caller" not in scc(net, "consultations", record, by=by)
+    assert plate in scc(net, "hits", plate, "--why=a caller")
+    assert "a caller" in scc(net, "consultations", record, by=by)
+
+
+def test_a_colleagues_target_and_an_alert_are_shown(net: HitNetwork) -> None:
+    net.run("mia-1", "Aliyev", "hit", "50C100CC", "--keep", "--why=case 8", *WAIT)
+    net.run("scc-hq", "Nazarova", "add", "vehicle", "plate=50C200CC")
+    net.run("scc-hq", "Nazarova", "alert", "send", "--to=mia-hq", "--target=50C200CC", "Armed; do not stop")
+    net.run("scc-hq", "Nazarova", "add", "vehicle", "plate=50C200CC", "make=DAF")
+    net.settle()
+    status, said = net.run("mia-1", "Umarov", "hit", "50C100CC", "--why=x", *WAIT)
+    assert (status, "Aliyev of your unit keeps 50C100CC" in said, "Nobody says" in said) == (0, True, False)
+    status, said = net.run("mia-1", "Umarov", "hit", "50 C 200 CC", "--why=x", *WAIT)
+    assert (status, "Armed" in said.partition("On record:\n")[2].splitlines()[0], "Nobody says" in said) == (
+        0,
+        True,
+        False,
+    )
+
+
+def test_a_new_desk_node_is_not_done_until_an_officer_has_given_it_the_keys(net: HitNetwork) -> None:
+    net.run("mia-1", "Umarov", "hit", "60F100FF", "--keep", "--why=case 9", *WAIT)
+    net.settle()
+    net.nodes["mia-1"].kill()
+    node = net.add_node("mia-3", "mia", "mia-hq")
+    net.sign(
+        "relay", "mia", [("act", encode_act(Certify(seeded("mia-3").public, "node", "mia-3", "mia", "mia-hq", ())))]
+    )
+    assert net.run("relay", "mia", "revoke", "mia-1", "--reason=lost", "--yes")[0] == 0
+    net.start("mia-3")
+    net.settle()
+    assert net.run("scc-hq", "Nazarova", "hit", "60F100FF", "--why=a stop", "--wait=0")[0] == 9
+    until(lambda: "mia has not compared all yet" in scc(net, "hits", "60F100FF"), 90, "the first answer", 0.5)
+    assert {"Aliyev", "Umarov"} <= set(node.status()["desk_unopened"]["people"])
+    net.run("mia-3", "Umarov", "hits")
+    until(lambda: "call its desk" in scc(net, "hits", "60F100FF"), 90, "the hit", 0.5)
+    until(lambda: node.status()["desk_unopened"] is None, 90, "all keys", 0.5)
