@@ -111,6 +111,7 @@ class SearchSuite:
         office.follow(index)
         assert found(index, "denov", office, after=came) == [office.first]
         assert index.came(came, 9) == [(came + 1, comment, office.first)]
+        assert (len(index.came(came, 9, office.scc.public)), index.came(came, 9, office.mia.public)) == (1, [])
         assert (index.count_came(came, office.scc.public), index.count_came(came, office.mia.public)) == (1, 0)
         assert [entry for _at, entry, _record in index.came_for(-1, office.scc.public, 9)] == [office.proposed]
         assert index.imported_as(["row7", "row8"]).keys() == {"row7"}

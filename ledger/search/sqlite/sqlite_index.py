@@ -137,14 +137,15 @@ class Search(CheckpointTables):
         with self.connection() as db:
             return [EntryId(row[1]) for row in db.execute(sql, (record, limit))]
 
-    def came(self, after: int, most: int) -> list[tuple[int, EntryId, EntryId]]:
+    def came(self, after: int, most: int, except_author: bytes = b"") -> list[tuple[int, EntryId, EntryId]]:
         """Return (arrival, entry id, record id) of the records and steps that arrived after `after`, latest first."""
         sql = (
-            "SELECT arrival, record, record FROM docs WHERE arrival > ? UNION ALL"
-            " SELECT arrival, id, record FROM steps WHERE arrival > ? ORDER BY 1 DESC LIMIT ?"
+            "WITH own AS (SELECT number FROM authors WHERE key = ?2)"
+            " SELECT arrival, record, record FROM docs WHERE arrival > ?1 AND author NOT IN own UNION ALL"
+            " SELECT arrival, id, record FROM steps WHERE arrival > ?1 AND author NOT IN own ORDER BY 1 DESC LIMIT ?3"
         )
         with self.connection() as db:
-            rows = db.execute(sql, (after, after, most)).fetchall()
+            rows = db.execute(sql, (after, except_author, most)).fetchall()
         return [(arrival, EntryId(entry), EntryId(record)) for arrival, entry, record in rows]
 
     def came_for(self, after: int, author: bytes, most: int) -> list[tuple[int, EntryId, EntryId]]:

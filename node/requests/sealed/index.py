@@ -66,9 +66,10 @@ class _Index(MemoryIndex):
         renumbered = [replace(hit, arrival=self._memory.came[hit.arrival]) for hit in hits]
         return sorted(renumbered, key=lambda hit: -hit.arrival)[:limit] if late else renumbered
 
-    def came(self, after: int, most: int) -> list[tuple[int, EntryId, EntryId]]:
+    def came(self, after: int, most: int, except_author: bytes = b"") -> list[tuple[int, EntryId, EntryId]]:
         """Return what `Index.came` does, with the arrival numbers of the real ledger."""
-        return self._renumber_by_arrival(super().came(self._last_position_before(after), SEQ_MAX), after)[:most]
+        rows = super().came(self._last_position_before(after), SEQ_MAX, except_author)
+        return self._renumber_by_arrival(rows, after)[:most]
 
     def came_for(self, after: int, author: bytes, most: int) -> list[tuple[int, EntryId, EntryId]]:
         """Return what `Index.came_for` does, with the arrival numbers of the real ledger."""

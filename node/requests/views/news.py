@@ -68,7 +68,7 @@ class News:
     def after(self, start: int, request: NewsRequest, now_ms: int) -> NewsPage:
         """Return the news after the arrival `start`, ignoring the request's own `after` and `since`."""
         caller = request.by or b""
-        arrived = self._projection.came(start, _ENTRIES_MAX)
+        arrived = self._projection.came(start, _ENTRIES_MAX, caller)
         rows_max = NEWS_MAX if request.limit is None else min(max(1, request.limit), NEWS_MAX)
         rows = self._news_rows(arrived, caller, now_ms, rows_max)
         is_cut = len(rows) == rows_max or len(arrived) == _ENTRIES_MAX
@@ -119,10 +119,10 @@ class News:
         self, record: EntryId, entry_ids: list[EntryId], arrival: int, caller: bytes, now_ms: int
     ) -> NewsRow | None:
         """Return a record's row, or None if none of its new entries is news. `entry_ids` has the latest first."""
-        stored = next(self._projection.documents(self._ledger, [record]), None)
-        if stored is None:
+        stored = [*self._projection.documents(self._ledger, [record])]  # an unfinished query would close its connection
+        if not stored:
             return None
-        type_name, _entry, document = stored
+        type_name, _entry, document = stored[0]
         authority = self._ledger.authority
         step_entries = (self._ledger.entry(entry_id) for entry_id in reversed(entry_ids) if entry_id != record)
         steps = [self._news_step(step) for step in step_entries if step and self._is_other_person(step.key, caller)]
