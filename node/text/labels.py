@@ -117,6 +117,7 @@ _RELATIONS: Final[Mapping[str, str]] = {
     "updates": noted("updates"),
     "same_event": noted("same event"),
     "part_of": noted("part of"),
+    "includes": noted("includes"),
     "mentions": noted("mentions"),
     "related": noted("related"),
 }

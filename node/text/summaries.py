@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any, Final, cast
 from node.text.entities import people_in
 from node.text.formatting import masked_text
 from node.text.i18n import _
-from node.text.labels import code_label, summary_text
+from node.text.labels import code_label, summary_text, value_text
 from node.text.record_state import match_mark, message_text
 
 if TYPE_CHECKING:
@@ -64,11 +64,12 @@ def people_text(people: Sequence[str], line: str) -> str:
 
 
 def detail_lines(fields: "Fields", query: str, line: str) -> list[str]:
-    """Return what a record's `line` leaves out: its people and region, and the sentence that matches `query`."""
+    """Return what a record's `line` leaves out: its make, people and region, and the sentence that matches `query`."""
     from node.text.matches import matched_text  # imported late: a script needs none of it
 
     region = code_label("region", fields["region"]) if fields.get("region") else ""
-    people_and_region = " · ".join(filter(None, (people_text(people_in(fields), line), region)))
+    make = " ".join(value_text(fields[name]) for name in ("colour", "make", "model", "operator") if fields.get(name))
+    people_and_region = " · ".join(filter(None, (make, people_text(people_in(fields), line), region)))
     return [*filter(None, (people_and_region, matched_text(query, fields, f"{line} {people_and_region}")))]
 
 

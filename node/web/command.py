@@ -1,15 +1,16 @@
 """`hamkor page`: work in a window, without a terminal."""
 
 import os
+import sys
 from pathlib import Path
 from typing import Final
 
-from keys.errors import UsageError
+from keys.errors import HamkorError, UsageError
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Commands, add_parser, runs
 from node.cli.parsing.table import COMMANDS
 from node.cli.terminal.output import note, say, say_lines
-from node.text.i18n import _
+from node.text.i18n import _, translate
 
 _PORTS: Final = range(1024, 65536)  # those that an ordinary account may listen on
 
@@ -31,7 +32,7 @@ def add(commands: Commands) -> None:
 
 def page(session: Session, *, icon: bool, no_window: bool, port: int | None = None) -> int:
     """Run `hamkor page`: open a window, and serve it unless another `hamkor page` already does."""
-    from node.web.window import install_icon  # not above: help needs none of this
+    from node.web.window import install_icon, report_on_desktop  # not above: help needs none of this
 
     if icon:
         say(_("hamkor is in the menu of applications now ({path})").format(path=install_icon(session)))
@@ -42,7 +43,11 @@ def page(session: Session, *, icon: bool, no_window: bool, port: int | None = No
 
     if no_window and port is None and "SSH_CONNECTION" in os.environ:
         note(_("To use the page from the machine that you came from, forward a port and give it with --port."))
-    open_page(
-        session, show_address=(lambda address: say_lines([address])) if no_window or port else None, port=port or 0
-    )
+    has_window = not (no_window or port)
+    try:
+        open_page(session, show_address=None if has_window else lambda address: say_lines([address]), port=port or 0)
+    except HamkorError as error:
+        if has_window and not sys.stderr.isatty():  # it was started by its icon
+            report_on_desktop(translate(error.told))
+        raise
     return 0

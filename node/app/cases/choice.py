@@ -6,14 +6,13 @@ from typing import Final
 from keys.errors import UsageError
 from node.api.calls.search import FindRequest
 from node.api.request import send
-from node.app.cases.listing import case_status, list_cases
+from node.app.cases.listing import case_status, case_title, list_cases
 from node.app.core.interaction import Unranked, choose
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.subjects.events import describe_event
 from node.text.formatting import fit
 from node.text.i18n import _
-from node.text.summaries import row_text
 
 _OPTIONS_MAX: Final = 12
 _CASES_SEARCHED_MAX: Final = 200  # the latest
@@ -29,7 +28,7 @@ def choose_case(session: Session, question: str) -> str:
     options = sorted(open_cases, key=lambda case: case["author"]["agency"] != agency)[:_OPTIONS_MAX]
     if not options:
         raise UsageError("there is no open case; open one first, under Cases")
-    labels = Unranked(fit(f"{case['short']} {row_text(case)}", _OPTION_CHARS_MAX) for case in options)
+    labels = Unranked(fit(f"{case['short']} {case_title(case)}", _OPTION_CHARS_MAX) for case in options)
     return options[choose(question, labels)]["id"]
 
 

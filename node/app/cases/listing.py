@@ -3,11 +3,13 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from node.api.calls.rows import Fields
+from node.api.calls.rows import EntryView, Fields
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
 from node.api.request import send
 from node.app.core.session import Session
 from node.client import Node
+from node.text.labels import value_text
+from node.text.summaries import row_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,6 +21,11 @@ class CaseList:
 def case_status(fields: Fields) -> str:
     """Return "open", "suspended" or "closed". A case that states no status is open."""
     return str(fields["status"]) if fields.get("status") in ("suspended", "closed") else "open"
+
+
+def case_title(case: EntryView) -> str:
+    """Return a case's title, or what stands in for it if the case is masked or has none."""
+    return value_text(case["fields"].get("title") or "") or row_text(case) or case["short"]
 
 
 def list_cases(session: Session, node: Node, *, limit: int) -> CaseList:

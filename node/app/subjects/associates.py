@@ -29,7 +29,7 @@ def count_associates(records: Iterable[EntryView]) -> list[Associate]:
     """Return the subjects in these records' fields, the most frequent first, and the latest among equals."""
     days: dict[Subject, list[str]] = {}
     roles: dict[Subject, str] = {}
-    for record in records:
+    for record in sorted(records, key=lambda record: record["time_ms"]):  # the latest description counts
         mentions = {mention.subject: mention for mention in mentions_in(record["fields"])}
         for subject, mention in mentions.items():
             days.setdefault(subject, []).append(event_and_writing_days(record)[0])

@@ -18,5 +18,5 @@ def case_page(session: Session, case: ShowAnswer, now_ms: int) -> None:
         say()
         say_lines([bold(section.title)])
         for line in section.lines:
-            start = "  " + "".join(f"{part}  " for part in (line.short and bold(line.short), line.start) if part)
+            start = ("  " + bold(line.short) if line.short else "") + (f"  {line.start}  " if line.start else "  ")
             say_lines(hanging_lines(start, f"{line.text} ({line.details})" if line.details else line.text, 6))

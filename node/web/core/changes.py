@@ -23,6 +23,7 @@ class ChangeFeed:
 
     def __init__(self, workplace: Workplace) -> None:
         self.count = 0
+        self.has_had_window = False
         self._workplace = workplace
         self._changed = asyncio.Event()
         self._listeners = 0
@@ -51,6 +52,7 @@ class ChangeFeed:
     async def stream(self) -> AsyncIterator[str]:
         """Yield the server-sent events for one browser: the current state, and the state after each change."""
         self._listeners += 1
+        self.has_had_window = True
         try:
             while not self._closed:
                 changed = self._changed

@@ -10,6 +10,7 @@ from jinja2 import Environment, FileSystemLoader
 from markupsafe import Markup, escape
 
 from node.app.cases.case_file import describe_exhibit, describe_keeping
+from node.app.cases.listing import case_status, case_title
 from node.app.core.interaction import notify
 from node.app.forms.prompts import code_explained
 from node.app.records.duplicates import seizure_text
@@ -113,6 +114,8 @@ def _environment() -> Environment:
     )
     functions = (
         _,
+        case_status,
+        case_title,
         clock_of,
         clock_time,
         code_explained,

@@ -5,7 +5,7 @@ from typing import Final
 from starlette.responses import Response
 
 from node.api.arguments import LIMIT_MAX
-from node.app.cases.listing import case_status, list_cases
+from node.app.cases.listing import list_cases
 from node.app.core.interaction import notify
 from node.app.reading.gaps import cut_sentence, unread_notices
 from node.web.core.request import PageCall, Responder
@@ -20,7 +20,7 @@ def cases(call: PageCall) -> Response:
     for notice in unread_notices(listed.answer):
         notify(notice)
     cut = cut_sentence(len(listed.answer["hits"]), listed.answer.get("total"))
-    return call.screen("cases", cases=listed.cases, cut=cut, case_status=case_status)
+    return call.screen("cases", cases=listed.cases, cut=cut)
 
 
 ADDRESSES: Final[dict[str, Responder]] = {"GET /cases": cases}

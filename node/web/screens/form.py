@@ -31,7 +31,7 @@ from node.app.submission.next_steps import FormStart, is_sealed_record, link_to_
 from node.app.submission.readers import EVERY_AGENCY, must_choose_readers, reader_choices
 from node.app.submission.submit import submit_form
 from node.system.clock import wall_ms
-from node.text.formatting import shorten_ids
+from node.text.formatting import shorten_ids, when
 from node.text.i18n import _, noted
 from node.web.core.form_view import FormLines, parse_lines, refuse_open_line, render_form
 from node.web.core.lines import answers_from, draft_texts, parse_line
@@ -40,6 +40,8 @@ from node.web.core.request import PageCall, Responder
 from node.web.core.unsent import TypedForm
 from node.web.screens.files import listed_uploads, open_uploads
 from protocol.schema import resolve, type_schema
+
+_NOW_MS_MAX: Final = 10 * 60_000
 
 
 class _KnownSubject(NamedTuple):
@@ -59,7 +61,7 @@ def new(call: PageCall) -> Response:
     drafts = {draft.began_ms: draft for draft in list_drafts(call.session, type_name)}
     draft, key = drafts.pop(began_ms, None), _address(type_name, began_ms)
     if key in unsent.forms:
-        texts = unsent.forms[key].texts()
+        texts = _typed_texts(unsent.forms[key])
     elif draft is not None:
         texts = _saved_texts(call, draft, questions)
     else:
@@ -207,6 +209,14 @@ def _default_texts(call: PageCall, empty: Answers) -> dict[str, list[str]]:
         "case": {"status": "open"},
     }.get(empty.type, {})
     return {name: [text] for name, text in (implied_answers(call.session, empty) | defaults).items()}
+
+
+def _typed_texts(form: TypedForm) -> dict[str, list[str]]:
+    """Return the texts of a form that is held in memory. If it was left a while ago, "now" means that time."""
+    texts = form.texts()
+    if texts.get("seized_at") == [_("now")] and wall_ms() - form.time_ms > _NOW_MS_MAX:
+        texts["seized_at"] = [when(form.time_ms)]
+    return texts
 
 
 def _saved_texts(call: PageCall, draft: Answers, questions: Sequence[Question]) -> dict[str, list[str]]:

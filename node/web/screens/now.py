@@ -50,6 +50,8 @@ def now(call: PageCall) -> Response:
     call.shift.waiting = [inject["short"] for inject in inbox.happens] + [row["short"] for row in inbox.duties()]
     call.shift.waiting += decisions.short_ids()
     call.shift.alerts_seen, call.shift.has_alarms = {_version_of(row) for row in alerts}, False
+    others = [*(row for row in settled if not row["steps"]), *(row for _name, row in inbox.watched), *inbox.others]
+    shown_others = others[: None if call.part("all") else len(others) - len(inbox.others) + _NEWS_ROWS_MAX]
     return call.screen(
         "now",
         inbox=inbox,
@@ -65,7 +67,9 @@ def now(call: PageCall) -> Response:
         list_changes=[notice.text for notice in list_notices if notice.text],
         review_due=status.get("review_due"),
         answers=[*(row for row in settled if row["steps"]), *inbox.answers, *inbox.mine],
-        others=[*(row for row in settled if not row["steps"]), *(row for _name, row in inbox.watched), *inbox.others],
+        awaited=inbox.awaited[: None if call.part("all") else _NEWS_ROWS_MAX],
+        others=shown_others,
+        unlisted=inbox.unlisted + len(others) - len(shown_others),
     )
 
 

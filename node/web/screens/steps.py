@@ -27,7 +27,7 @@ from node.app.teamwork.steps import acknowledge, available_steps
 from node.app.teamwork.waiting import own_unit
 from node.text.i18n import _, noted
 from node.text.labels import label
-from node.web.core.request import PageCall
+from node.web.core.request import PageCall, Responder
 from node.web.screens.files import attach_uploads
 from protocol.codec import Value
 
@@ -184,3 +184,4 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "move": lambda call, id_: move_asset(call.session, id_, _read_fields(call, "asset", "move")),
     "service": lambda call, id_: record_service(call.session, id_, _read_fields(call, "asset", "service")),
 }
+ADDRESSES: Final[dict[str, Responder]] = {"POST /r/{id}/step/{step}": take_step}

@@ -8,7 +8,6 @@ from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.teamwork import ProgressRequest
 from node.api.request import send
 from node.app.cases.choice import choose_case
-from node.app.cases.listing import case_status
 from node.app.cases.membership import add_to_case, load_cases_of
 from node.app.core.results import WriteResult
 from node.app.reading.freshness import check_freshness
@@ -63,7 +62,6 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         link_warning=link_warning,
         line=hit_line(call, words.partition(":")[2] or words),
         read_subject=read_subject,
-        case_status=case_status,
     )
 
 

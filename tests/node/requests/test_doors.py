@@ -5,8 +5,10 @@ that is not tried here fails.
 """
 
 import argparse
+import re
 from collections.abc import Iterator
 from contextlib import closing
+from itertools import product
 from pathlib import Path
 from typing import Any
 
@@ -18,12 +20,15 @@ from node.api.table import DIRECT_STORE_READERS, REQUESTS
 from node.cli.toplevel.parser import build_parser
 from node.client import open_node
 from node.text.formatting import shorten_ids
+from node.web.app import ADDRESSES
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value
 from protocol.entry import Place
 from protocol.frame import sign_run
 from protocol.schema import type_names, type_schema
+from tests.support.office import SECRET
 from tests.support.office import SEIZURE as WHOLE
+from tests.support.page_world import serving_home
 from tests.support.past import DAY_MS, FIRST_MS, Past
 
 SEIZURE = tuple(word for word in WHOLE if not word.startswith("region"))
@@ -203,7 +208,7 @@ MAKING = {  # commands that make or check files of keys, acts and charters: no r
     "council propose threshold", "council approve", "council show", "revoke", "rekey", "init", "join", "officer new",
     "officer card", "text", "found", "demo", "exercise", "sim", "setup", "team", "unlock", "lock", "help", "desk",
 }  # fmt: skip
-# `watch` is tried in tests/node/cli/commands/test_consultations.py, `page` in tests/node/web/test_screens.py
+# `watch` is tried in tests/node/cli/commands/test_consultations.py, `page` below
 AT_A_RUNNING_NODE = {"run", "peers", "offline", "online", "unlink", "watch", "page"}
 
 
@@ -283,6 +288,40 @@ def test_no_command_tells_what_marked_records_say(
                 out + err + "".join(path.read_text(errors="replace") for path in tmp_path.iterdir() if path.is_file())
             )
             assert WORD.lower() not in told.lower(), (command, words)
+
+
+def test_no_screen_tells_what_marked_records_say(
+    marked: Marked, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Every address that the page answers with a screen is tried, for every marked record where it is about one."""
+    monkeypatch.setenv("HOME", str(tmp_path))
+    office = marked.office
+    open_case = office.write(0, "add", "case", "title=open", by=0)
+    for member in (marked.ids["seizure"].hex(), marked.ids["evidence"].hex(), marked.early):
+        office.ok(0, "link", open_case, member, "--relation=includes", by=0)
+    with serving_home(office.nodes[0].home, office.keys[0], tmp_path) as served:
+        window = served.window
+        window.post("/enter", {"officer": office.cluster.officers[0].public.hex(), ":passphrase": SECRET.decode()})
+        found = [window.send("/find", {"words": words}) for words in ("01A777BC", "+998901112233", "since:2000")]
+        found.append(window.send("/links", {"entity": "Vehicle:01A777BC"}))
+        choices = {
+            "id": [open_case, marked.early, *(record.hex() for record in marked.ids.values())],
+            "token": [address.rpartition("/")[2] for address in found],
+            "type": ["alert", "evidence"],
+        }
+        journal_before = marked.journal()
+        for path in (address.removeprefix("GET ") for address in ADDRESSES if address.startswith("GET ")):
+            names = re.findall("{(.*?)}", path)
+            for values in product(*(choices.get(name, ["x"]) for name in names)):
+                reply = window.request("GET", re.sub("{.*?}", "{}", path).format(*values) + "?all=1")
+                reply = window.request("GET", reply.headers["location"]) if reply.status == 303 else reply
+                assert reply.status < 500, (path, values)
+                assert WORD.lower().encode() not in reply.content.lower(), (path, values)
+        for path in (f"/r/{open_case}/add", f"/r/{marked.early}/case"):  # their dialogs list records
+            assert WORD.lower() not in window.post(path, {"words": "since:2000"}).text.lower()
+        assert marked.journal() == journal_before
+        assert WORD in window.get(window.send("/purpose", {"why": "to see that it is there", ":back": found[0]}))
+        assert marked.journal() > journal_before
 
 
 def test_a_bundle_with_marked_records_is_written_down(marked: Marked, tmp_path: Path) -> None:

@@ -4,8 +4,9 @@ import os
 import re
 import shutil
 import stat
+import subprocess
 from collections.abc import Iterator
-from contextlib import closing, nullcontext
+from contextlib import closing
 from http.client import HTTPConnection
 from pathlib import Path
 from types import SimpleNamespace
@@ -17,6 +18,7 @@ from keys import keyfile
 from keys.errors import LocalError
 from keys.unlocked_key import find_unlocked_key
 from node.cli import main
+from node.system.subprocesses import python
 from node.web import server, window
 from node.web.app import ADDRESSES
 from node.web.core import gate
@@ -105,15 +107,18 @@ def test_window_has_its_own_profile_and_no_secret_in_its_arguments(
     assert browser.folder.is_relative_to(tmp_path / ("snap/chromium/common" if is_snap else "run"))
 
 
-def test_browser_that_fails_is_reported_with_its_last_words(tmp_path: Path) -> None:
-    program = tmp_path / "chromium"
-    for ending, failure in (("exit 0", nullcontext()), ("exit 1", pytest.raises(LocalError, match="Missing X server"))):
-        program.write_text(f"#!/bin/sh\necho noise >&2; echo Missing X server >&2; {ending}\n")
-        program.chmod(0o700)
-        browser = window.Browser(program, tmp_path / "window")
-        browser.open("about:blank")
-        with failure:
-            browser.check(HANGS_S)
+def test_browser_that_fails_ends_the_page_with_its_last_words(units: Units, tmp_path: Path) -> None:
+    scripts = {"chromium": "echo noise >&2; echo Missing X server >&2; exit 1", "notify-send": 'echo "$@" > "$0.text"'}
+    for name, script in scripts.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
+        (tmp_path / name).chmod(0o700)
+    home = units.nodes["tosheva"].home.path
+    command, environment = python("node.cli", "--home", str(home), "page", f"--key={units.key('tosheva')}")
+    own = {**environment, **dict.fromkeys(("PATH", "HOME", "XDG_RUNTIME_DIR", "DISPLAY"), str(tmp_path))}
+    ended = subprocess.run(command, env=own, capture_output=True, text=True, timeout=HANGS_S, check=False)
+    assert ended.returncode == LocalError.exit_code
+    assert "chromium cannot be started: Missing X server" in " ".join(ended.stderr.split())
+    assert "Missing X server" in (tmp_path / "notify-send.text").read_text()
 
 
 def test_text_of_others_stays_text(units: Units, entered: Served) -> None:
