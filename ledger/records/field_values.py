@@ -5,6 +5,7 @@ from datetime import datetime
 from decimal import Decimal, InvalidOperation
 
 from protocol.codec import Value
+from protocol.schema import ends
 
 
 def extract_message(type_name: str, fields: Mapping[str, Value]) -> str:
@@ -43,3 +44,8 @@ def time_ms(value: Value) -> int | None:
     except ValueError:
         return None
     return round(moment.timestamp() * 1000) if moment is not None and moment.tzinfo is not None else None
+
+
+def expiry_ms(type_name: str, fields: Mapping[str, Value]) -> int | None:
+    """Return when an alert or an intelligence report expires, or None if the record does not say."""
+    return time_ms(ends(type_name, fields))

@@ -11,7 +11,7 @@ from functools import cached_property
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
-from ledger.records.field_values import time_ms
+from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
 from ledger.records.state import RecordState, cause_of_end
 from ledger.search.alert_chain import find_later_alerts, relation_of
@@ -19,9 +19,7 @@ from ledger.search.index import Index
 from ledger.search.operations import entry_at
 from ledger.search.reviews import Terms, review_ms
 from ledger.search.same_event import find_counted_reports
-from protocol.codec import Value
 from protocol.entry import Entry, EntryId
-from protocol.schema import ends
 
 
 class CurrentStates:
@@ -123,8 +121,3 @@ class CurrentStates:
     @cached_property
     def _elsewhere(self) -> Mapping[bytes, bytes]:
         return self._find_elsewhere()
-
-
-def expiry_ms(type_name: str, fields: Mapping[str, Value]) -> int | None:
-    """Return when an alert or an intelligence report expires, or None if the record does not say."""
-    return time_ms(ends(type_name, fields))

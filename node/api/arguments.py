@@ -8,6 +8,7 @@ from protocol.codec import Value
 from protocol.limits import SEQ_MAX
 
 LIMIT_MAX: Final = 1000
+MATCHES_MAX: Final = 100_000  # of one search; such an answer takes about 100 MB
 COUNTED_MAX: Final = 10_000  # rows that are counted beyond those shown: more would slow down every broad search
 
 Request = Mapping[str, Value]  # as it comes from the socket, unchecked
@@ -26,9 +27,9 @@ def _read_whole_number(raw: Value, name: str) -> int:
     return raw
 
 
-def _read_limit(raw: Value, _name: str) -> int:
-    if type(raw) is not int or not 0 < raw <= LIMIT_MAX:
-        raise UsageError("the limit must be from 1 to {limit_max}", limit_max=LIMIT_MAX)
+def _read_limit(raw: Value, _name: str, limit_max: int = LIMIT_MAX) -> int:
+    if type(raw) is not int or not 0 < raw <= limit_max:
+        raise UsageError("the limit must be from 1 to {limit_max}", limit_max=limit_max)
     return raw
 
 
@@ -37,6 +38,7 @@ RequiredText = Annotated[str, read_required_text]
 AnyText = Annotated[str, lambda raw, _name: str(raw or "")]  # any other value is converted to text
 WholeNumber = Annotated[int, _read_whole_number]
 RowLimit = Annotated[int, _read_limit]  # from 1 to LIMIT_MAX
+MatchLimit = Annotated[int, lambda raw, name: _read_limit(raw, name, MATCHES_MAX)]
 Truthy = Annotated[bool, lambda raw, _name: bool(raw)]  # any value but an empty one or 0 means True
 
 

@@ -52,7 +52,7 @@ def content_rows(op: str, answer: Value) -> list[dict[str, Value]]:
 
 def record_id_of(row: Mapping[str, Value]) -> EntryId:
     """Return the id of the record that a row shows, or that its step is on."""
-    record = row.get("record") or row.get("id") or row["from"]
+    record = row.get("record") or row.get("id") or row.get("alert") or row["from"]
     return EntryId(record if isinstance(record, bytes) else bytes.fromhex(str(record)))
 
 

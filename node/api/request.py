@@ -22,6 +22,7 @@ from typing import (
     Annotated,
     Any,
     ClassVar,
+    Final,
     Generic,
     Protocol,
     Self,
@@ -42,6 +43,8 @@ from protocol.codec import Value
 Answer = TypeVar("Answer")
 Context = TypeVar("Context")
 Handler = Callable[[Context, Mapping[str, Value]], object]  # checks a map from the socket, and answers it
+
+ARGUMENT_NAMES: Final[dict[str, set[str]]] = {}  # by operation, of the request classes that are loaded
 
 
 class RequestTarget(Protocol):
@@ -88,6 +91,11 @@ class _Arguments(Generic[Answer]):
     """An immutable set of named arguments, declared by the annotations of a subclass."""
 
     op: ClassVar[str]
+
+    def __init_subclass__(cls) -> None:
+        super().__init_subclass__()
+        if hasattr(cls, "op"):
+            ARGUMENT_NAMES.setdefault(cls.op, set()).update(_declared_arguments(cls))
 
     def __init__(self, **arguments: object) -> None:
         declared = _declared_arguments(type(self))

@@ -25,6 +25,7 @@ class RequestSpec:
     counts: bool = False  # the answer itself says how many entries were not searched
     long: bool = False  # it may read the whole index
     subject: str = ""  # if a ledger and its index can answer it: its module in `node/api/calls/`
+    feed: bool = False  # `node/requests/feed/` answers it in several steps; its handler is only the first
     action: bool = False  # the node itself answers it. A stopped node can carry out only some actions
     stream: bool = False  # a running node can keep sending items
     rows_of: str | None = None  # the request whose rows that stream sends
@@ -46,6 +47,8 @@ TABLE: Final = {
     "find": RequestSpec("hits", subject="search", counts=True, long=True),
     "states": RequestSpec("rows", subject="states", long=True),
     "sealed_records": RequestSpec("rows", subject="states", long=True),
+    "changes": RequestSpec("rows", subject="changes", counts=True, long=True, feed=True),
+    "wanted": RequestSpec("targets", subject="changes", counts=True, long=True, feed=True),
     "watch": RequestSpec(stream=True, rows_of="find"),
     "stats": RequestSpec(subject="seizures", counts=True, long=True),
     "same": RequestSpec("rows", subject="seizures", answers=False),
@@ -110,7 +113,12 @@ TABLE: Final = {
 UNKNOWN: Final = RequestSpec(index=False)  # any other request, which the node refuses
 REQUESTS: Final = {op: row for op, row in TABLE.items() if row.subject}  # those that a ledger and its index answer
 RUNNING: Final = {op: row.rows_of for op, row in TABLE.items() if not row.subject}  # all others
-SEARCHES: Final = ("find", "stats", "sealed_records")  # with a purpose, these are logged even if nothing matches
+SEARCHES: Final = (
+    "find",
+    "stats",
+    "sealed_records",
+    "wanted",
+)  # with a purpose, these are logged even if nothing matches
 OPERATING: Final = frozenset(op for op, row in TABLE.items() if row.operating)
 # The module and function of each command that reads the store itself, and what it reveals of marked records.
 DIRECT_STORE_READERS: Final = {

@@ -17,6 +17,7 @@ from keys.translatable import translatable
 from node.api.errors import error_from_value, not_understood
 from node.api.framing import REQUEST_BYTES_MAX, MessageReader, framed
 from node.api.incomplete import Coverage
+from node.api.known_arguments import warn_of_unknown_arguments
 from node.api.request import as_value, send
 from node.home import Home, open_home
 from node.home.layout import CONNECT_WAIT_S, is_alive, is_closed, socket_address
@@ -73,6 +74,7 @@ class _Daemon:
         self._wait_s = wait_s
 
     def ask(self, op: str, **fields: Value) -> Value:
+        warn_of_unknown_arguments(op, fields)
         if op == "import" and isinstance(bundle := fields.get("path"), str):
             from node.client.bundle_upload import readable_by_node  # imported late: only imports need it
 
@@ -86,6 +88,7 @@ class _Daemon:
         return request(self._path, _run_request(run))
 
     def follow(self, op: str, **fields: Value) -> Iterator[Value]:
+        warn_of_unknown_arguments(op, fields)
         for answer in _exchange(self._path, {"op": op, "follow": True, **fields}, wait_s=None):
             if "item" in answer:
                 yield answer["item"]
@@ -140,6 +143,7 @@ class _Direct:
         self.coverage = coverage
 
     def ask(self, op: str, **fields: Value) -> Value:
+        warn_of_unknown_arguments(op, fields)
         return self._direct.answer({"op": op, **fields}, self.coverage)
 
     def submit(self, run: "Run") -> Value:

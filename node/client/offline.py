@@ -36,7 +36,8 @@ from node.home.store_repair import repair_store
 from node.home.write_check import is_read_only
 from node.requests.audit_log.disclosure import Readings
 from node.requests.audit_log.journal import ReadingJournal
-from node.requests.dispatch import SendItems, dispatch_now, node_is_stopped
+from node.requests.backend import SendItems
+from node.requests.dispatch import dispatch_now, node_is_stopped
 from node.requests.handlers.router import RequestRouter
 from node.system.accounts import account_name
 from node.system.clock import wall_ms

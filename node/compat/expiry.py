@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from ledger.search.current import expiry_ms
+from ledger.records.field_values import expiry_ms
 from protocol.codec import Value
 
 

@@ -15,6 +15,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from tests.bench import peers
+from tests.bench.changes import changes
 from tests.bench.files import files
 from tests.bench.growth import growth
 from tests.bench.hits import hits
@@ -29,7 +30,7 @@ from tests.bench.thin import breaking, fleet, thin
 
 ROWS: dict[str, Callable[[Bench], None]] = {
     "append": append, "admission": admission, "audit": audit, "sync": sync, "stick": stick, "idle": idle, "many": many,
-    "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth,
+    "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth, "changes": changes,
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "page": page, "hits": hits,
     "thin": thin, "breaking": breaking, "fleet": fleet,
 }  # fmt: skip
@@ -39,7 +40,9 @@ def main() -> None:
     """Run the rows that are asked for."""
     parser = argparse.ArgumentParser(prog="make bench", description="What hamkor costs, beside limits and peers.")
     parser.add_argument("--only", action="append", choices=ROWS, metavar="ROW", help=f"one of {', '.join(ROWS)}")
-    parser.add_argument("--size", type=int, default=100_000, help="records; growth and memory take ten times as many")
+    parser.add_argument(
+        "--size", type=int, default=100_000, help="records; growth, changes and memory take ten times as many"
+    )
     parser.add_argument("--rounds", type=int, default=3, help="of which the median is shown")
     parser.add_argument("--no-peers", action="store_true", help="without hypercore, ssb-db2 and OrbitDB")
     parser.add_argument("--json", type=Path, metavar="FILE", help="also write all rows to a file")

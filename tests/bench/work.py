@@ -70,14 +70,16 @@ def sign_reports(network_id: bytes, signer: SigningKey, place: Place, numbers: S
     return sign_run(NetworkId(network_id), signer, place, [("record", report(number)) for number in numbers], time_ms)
 
 
-def fill(node: Node, authors: Sequence[SigningKey], count: int, *, first: int = 0) -> None:
+def fill(node: Node, authors: Sequence[SigningKey], count: int, *, first: int = 0, time_ms: int = 2) -> None:
     """Write `count` reports, spread over the authors, into the store of a node that is not running."""
     with closing(open_lmdb(node.home.store_path)) as storage:
         ledger = load(storage)
         for number, author in enumerate(authors):
             mine = range(first + number, first + count, len(authors))
             for start in range(0, len(mine), 1000):
-                run = sign_reports(ledger.network_id, author, Cluster.place(ledger, author), mine[start : start + 1000])
+                run = sign_reports(
+                    ledger.network_id, author, Cluster.place(ledger, author), mine[start : start + 1000], time_ms
+                )
                 admit(ledger, [run])
 
 

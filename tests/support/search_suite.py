@@ -15,6 +15,7 @@ from ledger.search.reviews import DAY_MS, MONTH_MS, Term
 from protocol.body import Consultation, encode_consultation, encode_record, encode_step
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
+from protocol.zone import local
 from sim.machines.founding import START_WALL_MS
 from tests.support.ledgers import World
 
@@ -201,6 +202,27 @@ class SearchSuite:
         assert index.all_steps_of(office.first)[-1:] == late
         assert index.sealed(0, 9) == []
         assert index.voices(office.ledger).agencies == office.ledger.authority.agencies
+
+    def test_lists_what_has_changed(self, index: IndexWriter, office: Office) -> None:
+        ledger, end_ms = office.ledger, START_WALL_MS + DAY_MS
+        alert = office.add(office.mia, "alert", valid_until=local(end_ms).isoformat())
+        office.follow(index)
+        progress, stop = index.progress(ledger), ledger.arrival()
+        assert (progress.cursor, progress.late, progress.is_settled) == (stop, 0, True)
+        assert index.schema_version() > 0
+        older = index.older_records(0, stop, (), 9)
+        assert [row.record for row in older] == [office.first, office.same, office.case, alert]
+        assert index.older_records(0, stop, ["alert", "case"], 9, unexpired_at=(end_ms, True)) == [older[2]]
+        assert [row.record for row in index.touched(older[2].arrival, stop, ["case"], 9)] == [office.case] * 3
+        spans = (end_ms - 1, end_ms), (end_ms, end_ms + 1)
+        assert [list(index.timed(index.terms(), span, 0, marked=True)) for span in spans] == [[older[3]], []]
+        assert index.writers_before(older[1].arrival) == [(office.mia.public, "mia")]
+        office.revoke(office.key("scc"), office.scc.public, None)
+        assert not index.progress(ledger).is_settled
+        office.follow(index)
+        assert [len(index.cuts_before(ledger, arrival)) for arrival in (older[1].arrival, stop)] == [0, 1]
+        index.start_again()
+        assert index.progress(ledger).file != progress.file
 
     def test_judges_what_nodes_attest(self, index: IndexWriter, office: Office) -> None:
         node, log = office.other.public, office.mia.public

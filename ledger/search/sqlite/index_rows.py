@@ -12,7 +12,7 @@ from ledger.entries.eraser import Closed, is_erased
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import StoredEntry
 from ledger.records.document import LINK, Document, Operation
-from ledger.records.field_values import decimal, names, time_ms
+from ledger.records.field_values import decimal, expiry_ms, names, time_ms
 from ledger.records.handling import handling_level
 from ledger.records.workflow import WORKFLOWS, outline, position
 from ledger.search.index_terms import SearchText, index_words, selector_tokens
@@ -72,6 +72,7 @@ class Batch:
     terms: list[tuple[object, ...]] = field(default_factory=list)
     # Steps without a body: (an id that the step names, its arrival, its id).
     bare: list[tuple[EntryId, int, EntryId]] = field(default_factory=list)
+    expiries: list[tuple[int, int]] = field(default_factory=list)
     imports: list[tuple[int]] = field(default_factory=list)
 
 
@@ -221,6 +222,8 @@ def add_doc(item: StoredEntry, content: Record, ledger: Ledger, batch: Batch, au
     terms = terms_of(content.type, fields)
     if terms is not None:
         batch.terms.append((item.arrival, *terms))
+    if (end_ms := expiry_ms(content.type, fields)) is not None:
+        batch.expiries.append((item.arrival, end_ms))
     batch.items += [(item.arrival, *item_row) for item_row in items]
     if "links" in fields and counts:
         batch.links += link_rows(Document.created(operation_of(ledger, item, "", fields, said_ms=content.time_ms)))

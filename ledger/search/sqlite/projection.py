@@ -18,6 +18,7 @@ cannot be read is counted as malformed, and no search finds it.
 | `links`     | current link         | from, relation, to, by which agency                                          |
 | `spots`     | record with a place  | R*Tree                                                                       |
 | `terms`     | `retention` record   | how soon an agency must review its records of a type                         |
+| `expiries`  | record that expires  | when                                                                         |
 | `named`     | id that a step names | the step's arrival: used if that id arrives after the step                   |
 | `consulted` | record that was read | in which consultation; `consultations` holds when, by which officer, account |
 | `sealed`    | `readers`, `keys` or | its arrival, for readers of sealed entries (`sealed_rows`)                   |
@@ -56,6 +57,7 @@ from ledger.entries.ledger import Ledger
 from ledger.entries.rows import StoredEntry
 from ledger.records.document import Document, Operation
 from ledger.records.exhibits import Receivers
+from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
 from ledger.records.workflow import WORKFLOWS, outline
 from ledger.search.index import STEPS_MAX
@@ -83,7 +85,7 @@ from ledger.search.sqlite.sqlite_index import Search
 from protocol.body import parse_record
 from protocol.entry import EntryId
 
-SCHEMA_VERSION: Final = 21
+SCHEMA_VERSION: Final = 22
 _BATCH_BYTES_MAX: Final = 16 * 1024 * 1024  # of bodies that one call of `catch_up` holds in memory
 _RESERVED_BYTES: Final = 256 * 1024 * 1024  # of the disk, for everything but the index; at most an eighth of it
 _DISK_BYTES_PER_BYTE: Final = 2  # at most, for each byte of a body: once in SQLite's log, and once in its file
@@ -113,6 +115,8 @@ CREATE INDEX docs_review ON docs (review_ms);
 CREATE TABLE terms (
   doc INTEGER PRIMARY KEY, type TEXT NOT NULL, months INTEGER NOT NULL, closed_days INTEGER NOT NULL
 ) STRICT;
+CREATE TABLE expiries (doc INTEGER PRIMARY KEY, end_ms INTEGER NOT NULL) STRICT;
+CREATE INDEX expiries_end ON expiries (end_ms);
 CREATE TABLE steps (
   arrival INTEGER PRIMARY KEY, id BLOB NOT NULL, author INTEGER NOT NULL, seq INTEGER NOT NULL, type TEXT NOT NULL,
   record BLOB NOT NULL, doc INTEGER
@@ -147,7 +151,7 @@ CREATE VIRTUAL TABLE words USING fts5 (
 );
 INSERT INTO words (words, rank) VALUES ('automerge', 8);
 CREATE TABLE state (name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT;
-INSERT INTO state VALUES ('cursor', 0), ('malformed', 0);
+INSERT INTO state VALUES ('cursor', 0), ('malformed', 0), ('file', random());
 """
 
 
@@ -626,6 +630,8 @@ def _store(
     terms = terms_of(type_name, fields)
     if terms is not None:
         batch.terms.append((arrival, *terms))
+    if (end_ms := expiry_ms(type_name, fields)) is not None:
+        batch.expiries.append((arrival, end_ms))
     _insert(db, batch)
 
 
@@ -653,6 +659,7 @@ def _insert(db: sqlite3.Connection, batch: Batch) -> None:
     db.executemany("INSERT OR IGNORE INTO links VALUES (?, ?, ?, ?)", batch.links)
     db.executemany("INSERT OR REPLACE INTO spots VALUES (?, ?, ?, ?, ?)", batch.spots)
     db.executemany("INSERT OR REPLACE INTO terms VALUES (?, ?, ?, ?)", batch.terms)
+    db.executemany("INSERT OR REPLACE INTO expiries VALUES (?, ?)", batch.expiries)
     db.executemany("INSERT INTO named VALUES (?, ?)", batch.named)
     db.executemany("INSERT INTO sealed VALUES (?)", batch.sealed)
     db.executemany("INSERT OR IGNORE INTO imports VALUES (?)", batch.imports)
@@ -673,12 +680,14 @@ def _delete_restored_rows(db: sqlite3.Connection, batch: Batch) -> None:
             db.execute("DELETE FROM items WHERE doc = ?", (old_arrival,))
             db.execute("DELETE FROM spots WHERE doc = ?", (old_arrival,))
             db.execute("DELETE FROM terms WHERE doc = ?", (old_arrival,))
+            db.execute("DELETE FROM expiries WHERE doc = ?", (old_arrival,))
             delete_current_words(db, old_arrival)
 
 
 def _delete_derived_rows(db: sqlite3.Connection, arrival: int, record: bytes) -> None:
-    """Delete a record's rows in the tables `items`, `links`, `spots` and `terms`."""
+    """Delete a record's rows in the tables `items`, `links`, `spots`, `terms` and `expiries`."""
     db.execute("DELETE FROM items WHERE doc = ?", (arrival,))
     db.execute("DELETE FROM links WHERE source = ?", (record,))
     db.execute("DELETE FROM spots WHERE doc = ?", (arrival,))
     db.execute("DELETE FROM terms WHERE doc = ?", (arrival,))
+    db.execute("DELETE FROM expiries WHERE doc = ?", (arrival,))

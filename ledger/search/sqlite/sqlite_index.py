@@ -22,7 +22,7 @@ from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from ledger.search.reviews import Term, Terms
 from ledger.search.same_event import group_events, read_facts, read_links
-from ledger.search.sqlite.checkpoint_tables import CheckpointTables
+from ledger.search.sqlite.change_tables import ChangeTables
 from ledger.search.sqlite.conditions import Condition, find_matching_entries, seizure_conditions
 from ledger.search.sqlite.docs_table import doc_of, state_of
 from ledger.search.sqlite.imports import has_imports_of_0_1, perhaps_imported
@@ -35,7 +35,7 @@ _IMPORTED: Final = (
 )
 
 
-class Search(CheckpointTables):
+class Search(ChangeTables):
     """An index file, for reading. Each call gets its own connection, so threads may read while one writes.
 
     `close`, or garbage collection, closes its connections. It can be used again after `close`.

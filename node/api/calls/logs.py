@@ -1,6 +1,6 @@
 """Requests about entries as they stand in their logs."""
 
-from typing import Annotated, TypedDict
+from typing import Annotated, NotRequired, TypedDict
 
 from node.api.arguments import RowLimit, WholeNumber, read_required_text
 from node.api.calls.rows import Author, EntryView, SealedCoverage
@@ -11,6 +11,8 @@ _KeyName = Annotated[str, lambda raw, name: read_required_text(raw, name) if raw
 
 class LogRow(EntryView):
     arrival: int
+    erases: NotRequired[list[str]]  # for an order to erase: the ids of the entries that it names
+    cancels_erasure: NotRequired[list[str]]  # the same for an entry that takes such an order back
 
 
 class LogAnswer(SealedCoverage):

@@ -2,7 +2,7 @@
 
 from typing import NotRequired, TypedDict, final
 
-from node.api.arguments import RequiredText, RowLimit, Truthy
+from node.api.arguments import MatchLimit, RequiredText, Truthy
 from node.api.calls.rows import EntryView, FieldVersion, IncomingEntries, LinkRow, SealedCoverage, SilentNode
 from node.api.request import NodeRequest, StreamRequest
 
@@ -57,7 +57,7 @@ class FindRequest(NodeRequest[FindAnswer]):
 
     op = "find"
     words: RequiredText
-    limit: RowLimit = 50
+    limit: MatchLimit = 50
     after: int | None = None  # only records that arrived or changed after this arrival
     total: bool = False  # also count the matches beyond the limit
     partly: bool = False  # fill the list with records that match only some of the words

@@ -33,6 +33,10 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     ),
     "news": CommandRow("look", "commands.teamwork.news", noted("what has arrived since you last looked")),
     "watch": CommandRow("look", "commands.read.watch", noted("print new hits as they arrive")),
+    "wanted": CommandRow("look", "commands.read.wanted", noted("the plates, phones and names of all alerts in force")),
+    "changes": CommandRow(
+        "more", "commands.read.changes", noted("the records that have changed, as JSON for another program")
+    ),
     "stats": CommandRow("look", "commands.read.stats", noted("count seizures and add up masses, each event once")),
     "report": CommandRow(
         "look", "commands.import_export.report", noted("the paper on a period's seizures, to print and sign")

@@ -52,7 +52,8 @@ from node.daemon.links.ping import heard_ms
 from node.daemon.signing.node_writer import submitted
 from node.engine.peer import Peer
 from node.home.health import may_be_swapped
-from node.requests.dispatch import SendItems, dispatch
+from node.requests.backend import SendItems
+from node.requests.dispatch import dispatch
 from node.requests.handlers.router import RequestRouter
 from node.requests.handlers.stick import store_stick_reports, use_key_for_stick
 from node.requests.handlers.table import load_all_handlers

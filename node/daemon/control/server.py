@@ -24,7 +24,7 @@ from node.api.table import spec_of
 from node.daemon.control.access import Caller, caller, give_to_group
 from node.daemon.support.supervisor import report_failure
 from node.home.layout import socket_address
-from node.requests.dispatch import SendItems
+from node.requests.backend import SendItems
 from node.system.accounts import account_name
 from protocol.codec import Value
 

@@ -11,7 +11,7 @@ from node.api.calls.search import FindAnswer, SearchMatch, WatchRequest
 from node.api.request import as_value
 from node.api.table import spec_of
 from node.daemon.indexer.process import Indexing
-from node.requests.dispatch import Backend, SendItems, merge_sealed_records
+from node.requests.backend import Backend, SendItems, merge_sealed_records
 from node.requests.watched_records import WatchedRecords
 from protocol.codec import Value
 from protocol.limits import SEQ_MAX

@@ -1,11 +1,14 @@
 """Answers requests about entries as they stand in their logs."""
 
-from node.api.calls.logs import ForkRow, ForksRequest, LogAnswer, LogRequest
+from ledger.entries.ledger import Arrived
+from node.api.calls.logs import ForkRow, ForksRequest, LogAnswer, LogRequest, LogRow
+from node.api.calls.rows import EntryView
 from node.requests.handlers.record import marked_views
 from node.requests.views.key_lookup import one_standing
 from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
 from protocol.entry import entry_id
+from protocol.erasure import parse_erasure
 
 
 def log(sources: Sources, request: LogRequest) -> LogAnswer:
@@ -19,9 +22,19 @@ def log(sources: Sources, request: LogRequest) -> LogAnswer:
         page, next_cursor = ledger.arrived(first, limit)
     views = marked_views(sources, (arrived.entry for arrived in page))
     return {
-        "entries": [{**view, "arrival": arrived.arrival} for view, arrived in zip(views, page, strict=True)],
+        "entries": [_make_row(view, arrived) for view, arrived in zip(views, page, strict=True)],
         "cursor": next_cursor,
     }
+
+
+def _make_row(view: EntryView, arrived: Arrived) -> LogRow:
+    row: LogRow = {**view, "arrival": arrived.arrival}
+    body = arrived.entry.plain
+    if arrived.entry.kind == "erasure" and body is not None and view["status"] != "malformed":
+        order = parse_erasure(body)
+        ids = [named_id.hex() for named_id in order.entries]
+        row.update({"erases": ids} if order.ground else {"cancels_erasure": ids})
+    return row
 
 
 def forks(sources: Sources, _request: ForksRequest) -> list[ForkRow]:

@@ -48,7 +48,7 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     after = request.after if request.after is not None and -1 <= request.after <= SEQ_MAX else -1
     search = partial(sources.searched.find, authors=authors, after=after)
     hits = search(query, request.limit)
-    is_cut = request.total and len(hits) == request.limit
+    is_cut = request.total and len(hits) == request.limit < COUNTED_MAX
     total = len(search(query, COUNTED_MAX, named_max=LIMIT_MAX)) if is_cut else len(hits)
     if after >= 0:
         hits += _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})

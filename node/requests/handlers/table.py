@@ -70,6 +70,13 @@ def _states() -> _Table:
     return [StatesRequest.answered_by(states.states), SealedRecordsRequest.answered_by(states.sealed_records)]
 
 
+def _changes() -> _Table:
+    from node.requests.handlers.changed_ids import ChangedIdsRequest, list_changed_ids
+
+    _op, handler = ChangedIdsRequest.answered_by(list_changed_ids)
+    return [("changes", handler), ("wanted", handler)]
+
+
 def _seizures() -> _Table:
     from node.api.calls import seizures as calls
     from node.requests.handlers import search, seizures
@@ -211,6 +218,7 @@ _TABLES: Final[dict[str, Callable[[], _Table]]] = {
     "erasures": _erasures,
     "search": _search,
     "states": _states,
+    "changes": _changes,
     "seizures": _seizures,
     "upkeep": _upkeep,
     "news": _news,

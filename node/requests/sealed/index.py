@@ -229,6 +229,14 @@ class DecryptedIndex:
             case {"op": "news", "after": int() as start}:
                 news = News(self.ledger, self._index, self._me)
                 return as_value(news.after(start, NewsRequest.parse(question), self.desk.clock()))
+            case {"op": "changes"}:
+                from node.requests.handlers.changed_ids import (  # few commands need it
+                    ChangedIdsRequest,
+                    list_changed_ids,
+                )
+
+                plain = [(self.ledger.beside, self._plain)] if self.ledger.beside and self._plain else []
+                return as_value(list_changed_ids(self.desk, ChangedIdsRequest.parse(question), plain))
             case {"op": "entries", "ids": list() as ids}:
                 entries = [self.ledger.opened(bytes.fromhex(str(hex_id))) for hex_id in ids]
                 views = marked_views(self.desk, (entry for entry in entries if entry is not None))

@@ -11,6 +11,7 @@ import pytest
 
 from keys.errors import BusyError, UsageError
 from node.api.calls import (
+    changes,
     checkpoints,
     erasures,
     files,
@@ -190,6 +191,8 @@ class BusyLedger:
             search.FindRequest(words="lorry blue nowhere", partly=True),
             search.FindRequest(words="lorry"),
             states.StatesRequest(records=ids),
+            changes.ChangesRequest(),
+            changes.WantedRequest(),
             states.SealedRecordsRequest(),
             states.SealedRecordsRequest(words="lorry", counted=True),
             seizures.SameRequest(records=ids),

@@ -154,7 +154,7 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "progress": [{"records": ids}], "imported_by_0_1": [{}],
         "imported_records": [{"ids": [f"{WORD}7"], "records": ids}],
         "states": [{"records": ids}], "sealed_records": [{}, {"words": WORD}],
-        "news": [{"after": -1}, {"since": "30d"}],
+        "news": [{"after": -1}, {"since": "30d"}], "changes": [{}], "wanted": [{}],
     }  # fmt: skip
 
 
@@ -258,6 +258,7 @@ def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:
         "roster add": [("unit=unit-1", "officer=x")], "roster list": [(), ("--json",)],
         "seizure": [()], "new": [("case", "title=x", "--yes")], "ask": [("unit-1", "x")], "reply": [(rfi, "x")],
         "fix": [(case, "narrative+=x"), (case,)], "news": [(), ("--since=30d", "--json")],
+        "changes": [()], "wanted": [(), ("--json",)],
         "handover": [(), ("--since=30d",)], "completion": [("words", "--", "show", "")],
         "tell": [(case, "--to=unit-1", "--yes")], "readers": [(), ("--unread",)],
         "hit": [("01A777BC", "--why=x")], "hits": [(), (WORD,)],

@@ -1,0 +1,113 @@
+"""Reads from the index which records have changed. `ledger/search/changes.py` explains the method."""
+
+import sqlite3
+from collections.abc import Collection, Iterator
+from typing import Final
+
+from ledger.entries.ledger import Ledger
+from ledger.search.index import IndexProgress, Touched
+from ledger.search.reviews import Terms
+from ledger.search.sqlite.checkpoint_tables import CheckpointTables
+from protocol.entry import EntryId
+
+_STATE_STEPS: Final = "'amend', 'accept', 'decline', 'tag', 'link', 'retract', 'review'"
+_FIRST_ARRIVAL: Final = "SELECT arrival FROM {table} WHERE author = a.number AND seq >= {seq} ORDER BY seq LIMIT 1"
+
+
+class ChangeTables(CheckpointTables):
+    """The queries of the change feed. `Index` specifies them."""
+
+    def schema_version(self) -> int:
+        """Return a number that changes whenever a program derives something else from the same entries."""
+        with self.connection() as db:
+            return int(db.execute("PRAGMA user_version").fetchone()[0])
+
+    def progress(self, ledger: Ledger) -> IndexProgress:
+        """Return how far the index has followed the ledger."""
+        with self.connection() as db:
+            counters = dict(db.execute("SELECT name, value FROM state"))
+            cuts = dict(db.execute("SELECT key, size FROM cuts"))
+        is_settled = cuts == dict(ledger.cuts) and counters.get("emptied", 0) == ledger.emptied()
+        return IndexProgress(counters["file"], counters["cursor"], counters.get("late", 0), is_settled)
+
+    def older_records(
+        self, first: int, stop: int, types: Collection[str], most: int, *, unexpired_at: tuple[int, bool] | None = None
+    ) -> list[Touched]:
+        """Return the records that count and have an arrival from `first` to before `stop`, in that order."""
+        sql = "SELECT arrival, record, type FROM docs d WHERE counts AND arrival >= ? AND arrival < ?"
+        sql += _require_types(types)
+        values: list[object] = [first, stop, *types]
+        if unexpired_at is not None:
+            sql += (
+                " AND NOT EXISTS (SELECT 1 FROM expiries WHERE doc = arrival AND end_ms <= ? AND (? OR marked_ms = 0))"
+            )
+            values += unexpired_at
+        with self.connection() as db:
+            return _read_touched(db.execute(f"{sql} ORDER BY arrival LIMIT ?", (*values, most)))
+
+    def touched(self, first: int, stop: int, types: Collection[str], most: int) -> list[Touched]:
+        """Return the records that the entries from `first` to before `stop` create or change, in that order."""
+        of_types = _require_types(types, may_use_index=False)
+        sql = (
+            f"SELECT arrival, record, type FROM docs d WHERE arrival >= ? AND arrival < ?{of_types}"  # noqa: S608
+            " UNION ALL SELECT s.arrival, d.record, d.type FROM steps s CROSS JOIN docs d ON d.arrival = s.doc"
+            f" WHERE s.arrival >= ? AND s.arrival < ? AND s.type IN ({_STATE_STEPS}){of_types} ORDER BY 1 LIMIT ?"
+        )
+        with self.connection() as db:
+            return _read_touched(db.execute(sql, (first, stop, *types, first, stop, *types, most)))
+
+    def timed(self, terms: Terms, span_ms: tuple[int, int], first: int, *, marked: bool) -> Iterator[Touched]:
+        """Yield the records from arrival `first` on that expire or are closed within a span, in order of arrival."""
+        after_ms, until_ms = span_ms
+        ranges = terms.closing_ranges(after_ms, until_ms)
+        expiring = "SELECT doc FROM expiries WHERE end_ms > ? AND end_ms <= ?"
+        closing = " UNION ALL SELECT arrival FROM docs WHERE review_ms BETWEEN ? AND ?" * len(ranges)
+        sql = (
+            "SELECT arrival, record, type, agency, review_ms, iif(? OR marked_ms = 0, end_ms, NULL)"  # noqa: S608
+            " FROM docs CROSS JOIN authors ON number = author LEFT JOIN expiries ON doc = arrival"
+            f" WHERE arrival IN ({expiring}{closing}) AND +arrival >= ? ORDER BY arrival"
+        )
+        with self.connection() as db:
+            rows = db.execute(sql, (marked, *span_ms, *(end for pair in ranges for end in pair), first)).fetchall()
+        for arrival, record, type_name, agency, review_ms, end_ms in rows:
+            closes_ms = terms.closes_ms(terms.due_ms(review_ms, agency, type_name), agency, type_name)
+            if any(moment is not None and after_ms < moment <= until_ms for moment in (end_ms, closes_ms)):
+                yield Touched(arrival, EntryId(record), type_name)
+
+    def writers_before(self, stop: int) -> list[tuple[bytes, str]]:
+        """Return the key and agency of each author of a record or step that arrived before `stop`."""
+        sql = f"SELECT key, agency FROM authors a WHERE {_has_entry_before('0')} ORDER BY key"  # noqa: S608
+        with self.connection() as db:
+            return db.execute(sql, {"stop": stop}).fetchall()
+
+    def cuts_before(self, ledger: Ledger, stop: int) -> list[tuple[bytes, int, str]]:
+        """Return (key, size, reason) for each cutoff or fork that affects a record or step from before `stop`."""
+        sql = f"SELECT 1 FROM authors a WHERE key = :key AND ({_has_entry_before(':seq')})"  # noqa: S608
+        with self.connection() as db:
+            cuts = db.execute("SELECT key, size, why FROM cuts ORDER BY key").fetchall()
+            return [
+                (key, size, why)
+                for key, size, why in cuts
+                if db.execute(sql, {"key": key, "seq": _first_affected_seq(ledger, key, size), "stop": stop}).fetchone()
+            ]
+
+
+def _first_affected_seq(ledger: Ledger, key: bytes, size: int) -> int:
+    """Return from where a log's entries may have stopped counting. Past a fork, another branch may count instead."""
+    log = ledger.log(key)  # type: ignore[arg-type]  # the index stores keys as bytes
+    return size if log is None or log.forked_at is None else min(size, log.forked_at)
+
+
+def _has_entry_before(seq: str) -> str:
+    """Return the SQL condition that author `a` has a record or step from `seq` on that arrived before `:stop`."""
+    return " OR ".join(f"({_FIRST_ARRIVAL.format(table=table, seq=seq)}) < :stop" for table in ("docs", "steps"))
+
+
+def _require_types(types: Collection[str], *, may_use_index: bool = True) -> str:
+    """Return an SQL condition on `docs d`. With the index of types, SQLite would have to sort several of them."""
+    column = "d.type" if may_use_index and len(types) == 1 else "+d.type"
+    return f" AND {column} IN ({', '.join('?' * len(types))})" if types else ""
+
+
+def _read_touched(rows: sqlite3.Cursor) -> list[Touched]:
+    return [Touched(arrival, EntryId(record), type_name) for arrival, record, type_name in rows]

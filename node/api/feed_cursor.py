@@ -1,0 +1,41 @@
+"""The cursor of the change feed: a reader's positions in the plain and in the decrypted ledger, as text."""
+
+import re
+from typing import Final, NamedTuple
+
+from keys.errors import UsageError
+from keys.translatable import translatable
+from ledger.search.changes import Position
+
+_POSITION: Final = rf"(?:[0-9a-f]{{1,15}}\.){{{len(Position._fields) - 1}}}[0-9a-f]{{1,16}}"
+_CURSOR: Final = re.compile(rf"c1-({_POSITION})(?:-({_POSITION}))?")
+
+
+class Cursor(NamedTuple):
+    """A position is None before the first page, and while a ledger has no sealed entries."""
+
+    plain: Position | None = None
+    sealed: Position | None = None
+
+
+def parse_cursor(text: str) -> Cursor:
+    """Read a cursor; "" stands for the beginning. Raises UsageError if it is none."""
+    if not text.strip():
+        return Cursor()
+    match = _CURSOR.fullmatch(text.strip())
+    cursor = Cursor(*map(_parse_position, match.groups())) if match else None
+    if cursor is None or any(position and position.records > position.steps for position in cursor):
+        raise UsageError(
+            "{text} is not a cursor",
+            text=repr(text[:40]),
+            hint=translatable("give the cursor of the last page, or none to start from the beginning"),
+        )
+    return cursor
+
+
+def format_cursor(cursor: Cursor) -> str:
+    return "-".join(["c1", *(".".join(f"{number:x}" for number in position) for position in cursor if position)])
+
+
+def _parse_position(text: str | None) -> Position | None:
+    return Position(*(int(digits, 16) for digits in text.split("."))) if text else None

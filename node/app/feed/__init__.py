@@ -1,0 +1,1 @@
+"""What other systems of an agency follow: the change feed and the wanted list."""

@@ -1,0 +1,26 @@
+"""`hamkor changes`: print the current state of the records that have changed, for another program."""
+
+import sys
+
+from node.app.core.session import Session
+from node.app.feed.following import read_changes
+from node.cli.parsing.arguments import Parser, add_own_key, add_why, runs
+from node.cli.terminal.output import print_json
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    runs(parser, changes, "hamkor changes --since CURSOR --type alert --follow")
+    parser.add_argument("--since", metavar="CURSOR", default="", help=_("the cursor of the last page that you stored"))
+    parser.add_argument("--type", metavar="TYPE,...", default="", help=_("only records of these types"))
+    parser.add_argument("--follow", action="store_true", help=_("go on as new ones come"))
+    add_why(parser)
+    add_own_key(parser)
+
+
+def changes(session: Session, *, since: str, type_: str, follow: bool) -> int:
+    """Print one page of JSON on each line."""
+    for page in read_changes(session, since, type_.replace(",", " ").split(), follow=follow):
+        print_json(page)
+        sys.stdout.flush()
+    return 0

@@ -1,0 +1,57 @@
+"""`hamkor wanted`: list the plates, phones and names of all alerts in force."""
+
+import sys
+
+from node.api.calls.changes import Wanted, WantedTarget
+from node.app.core.session import Session
+from node.app.feed.following import read_wanted
+from node.cli.parsing.arguments import Parser, add_own_key, add_why, runs
+from node.cli.terminal.output import note, print_json, say, table
+from node.cli.views.gaps import print_unheard_nodes, print_unread_notices
+from node.system.clock import wall_ms
+from node.text.formatting import when
+from node.text.i18n import _
+
+
+def declare(parser: Parser) -> None:
+    runs(parser, wanted, 'hamkor wanted --follow --json --why "camera 3"')
+    parser.add_argument("--follow", action="store_true", help=_("print the whole list again whenever it changes"))
+    add_why(parser)
+    add_own_key(parser)
+
+
+def wanted(session: Session, *, follow: bool) -> int:
+    """Print the list. Exit with 1 if it is empty."""
+    is_empty = True
+    for listed in read_wanted(session, follow=follow):
+        is_empty = not listed["targets"]
+        if session.json:
+            print_json(listed)
+        else:
+            _print_list(listed, has_time=follow)
+        sys.stdout.flush()
+    return 1 if is_empty else 0
+
+
+def _print_list(listed: Wanted, *, has_time: bool) -> None:
+    if has_time:
+        say(when(wall_ms()))
+    if listed["targets"]:
+        headings = _("target"), _("kind"), _("alert"), _("until"), _("instruction")
+        table(headings, [_format_row(target) for target in listed["targets"]])
+    else:
+        note(_("no alert in force that can be read here has a target"))
+    if count := listed["marked_left_out"]:
+        note(
+            _("marked alerts that may be in force are left out: {count}; --why TEXT includes them").format(count=count)
+        )
+    print_unread_notices({"sealed_unread": listed["sealed_unread"]})
+    print_unheard_nodes(listed["not_heard"])
+
+
+def _format_row(target: WantedTarget) -> tuple[str, ...]:
+    kinds = {"plate": _("plate"), "phone": _("phone"), "name": _("name"), "other": _("other")}
+    shown = target["written"] if target["kind"] == "name" else target["value"]
+    until = "" if target["until_ms"] is None else when(target["until_ms"])
+    instruction = " ".join(filter(None, (target["marked"] and f"[{target['marked']}]", target["instruction"])))
+    return shown, kinds[target["kind"]], target["alert"][:7], until, instruction

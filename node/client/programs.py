@@ -1,0 +1,104 @@
+"""Typed functions for the programs of an agency. docs/api.md describes each argument.
+
+Every command imports this package, so the request classes are loaded only when a function is called.
+"""
+
+from __future__ import annotations
+
+from time import sleep
+from typing import TYPE_CHECKING, Final, TypeVar, overload
+
+from keys.errors import BusyError, IndexBehindError
+from keys.translatable import translatable
+from node.api.request import send
+from node.system.clock import mono_ns
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+    from node.api.calls.changes import Page, Unchanged, Wanted
+    from node.api.calls.records import ShowAnswer
+    from node.api.calls.search import FindAnswer
+    from node.api.calls.status import StatusAnswer
+    from node.api.request import Purpose
+    from node.client.connection import Node
+
+_POLL_S: Final = 0.25
+_Answer = TypeVar("_Answer", "Page", "Wanted | Unchanged")
+
+
+def find(node: Node, words: str, *, limit: int = 50, why: str = "") -> FindAnswer:
+    """Return up to `limit` records that match a query, newest first. "total" counts up to 10,000 matches."""
+    from node.api.calls.search import FindRequest
+
+    return send(node, FindRequest(words=words, limit=limit, total=True, **_purpose(why, "find")))
+
+
+def show(node: Node, record: str, *, history: bool = False, why: str = "") -> ShowAnswer | None:
+    """Return a record as it stands now, or None if no id begins with `record`."""
+    from node.api.calls.records import ShowRequest
+
+    return send(node, ShowRequest(prefix=record, history=history, **_purpose(why, "show")))
+
+
+def status(node: Node) -> StatusAnswer:
+    """Return what `hamkor status --json` prints about the node."""
+    from node.api.calls.status import StatusRequest
+
+    return send(node, StatusRequest())
+
+
+def changes(
+    node: Node, since: str = "", *, types: Sequence[str] = (), why: str = "", wait_s: float = 0, limit: int = 1000
+) -> Page:
+    """Return the next page of changed records. If there is none, wait up to `wait_s` for one."""
+    from node.api.calls.changes import ChangesRequest
+
+    def ask(cursor: str) -> Page:
+        return send(node, ChangesRequest(since=cursor, types=types, limit=limit, **_purpose(why, "changes")))
+
+    return _wait(node, ask, since, wait_s, lambda page: bool(page["rows"]) or page["reset"])
+
+
+@overload
+def wanted(node: Node, *, why: str = "", wait_s: float = 0) -> Wanted: ...
+@overload
+def wanted(node: Node, since: str, *, why: str = "", wait_s: float = 0) -> Wanted | None: ...
+def wanted(node: Node, since: str = "", *, why: str = "", wait_s: float = 0) -> Wanted | None:
+    """Return the targets of all alerts in force.
+
+    With the cursor of an earlier list in `since`, wait up to `wait_s` for an alert to change, and return None if none
+    does.
+    """
+    from node.api.calls.changes import WantedRequest
+
+    def ask(cursor: str) -> Wanted | Unchanged:
+        return send(node, WantedRequest(since=cursor, **_purpose(why, "wanted")))
+
+    answer = _wait(node, ask, since, wait_s, lambda answer: "targets" in answer)
+    return answer if "targets" in answer else None
+
+
+def _wait(
+    node: Node, ask: Callable[[str], _Answer], cursor: str, wait_s: float, has_news: Callable[[_Answer], bool]
+) -> _Answer:
+    """Ask until there is news or the time is up. Meanwhile the node may restart, or build its index again."""
+    deadline_ns = mono_ns() + wait_s * 10**9
+    while True:
+        try:
+            answer = ask(cursor)
+        except (BusyError, IndexBehindError):
+            if mono_ns() >= deadline_ns or not node.running:
+                raise
+        else:
+            if has_news(answer) or mono_ns() >= deadline_ns:
+                return answer
+            if not node.running:  # this process has the store open, so nothing could arrive
+                hint = translatable("start it with: hamkor run")
+                raise BusyError("nothing new arrives while the node is stopped", hint=hint)
+            cursor = answer["cursor"]
+        sleep(_POLL_S)
+
+
+def _purpose(why: str, command: str) -> Purpose:
+    return {"why": why.strip(), "command": command} if why.strip() else {}

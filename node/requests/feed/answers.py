@@ -1,0 +1,137 @@
+"""Builds the answers to "changes" and "wanted", and logs or hides the marked records in them."""
+
+from collections.abc import Awaitable, Callable, Iterator
+from typing import Final, cast
+
+from keys.errors import UsageError
+from ledger.records.field_values import expiry_ms, extract_message
+from ledger.records.state import Status
+from ledger.search.language.targets import read_alert_target
+from node.api.arguments import Request
+from node.api.calls.changes import ChangedRecord, ChangesRequest, Page, Unchanged, Wanted, WantedRequest, WantedTarget
+from node.api.calls.states import StateRow, StatesRequest
+from node.api.request import Purpose, as_value
+from node.requests.backend import Backend
+from node.requests.feed.reader import FeedReader
+from protocol.codec import Value
+from protocol.schema import type_names
+
+
+async def answer_changes(node: Backend, raw_request: Request) -> Value:
+    """Return a `Page`, or the statement that its reader must sign first."""
+    request = ChangesRequest.parse(raw_request)
+    if unknown_types := set(request.types) - set(type_names()):
+        raise UsageError(
+            "there is no type {name}; the types are: {type_names}",
+            name=repr(min(unknown_types)[:24]),
+            type_names=", ".join(type_names()),
+        )
+    reader = FeedReader(node, _purpose_of(request), request.types, limit=request.limit)
+    page, rows = await reader.read_page(request.since)
+    _hide_without_purpose(node, request, rows)
+    answer: Page = {
+        "rows": [_change_of(row) for row in rows],
+        "cursor": page.cursor,
+        "reset": page.is_reset,
+        "more": page.is_full or node.desk.index.cursor() < node.desk.ledger.arrival(),
+        "not_heard": node.desk.absent(),
+    }
+    return node.desk.disclose(raw_request, as_value(answer)) if request.why else as_value(answer)
+
+
+async def answer_wanted(node: Backend, raw_request: Request) -> Value:
+    """Return `Wanted`, or the statement that its reader must sign first; or `Unchanged`, which is no reading."""
+    request = WantedRequest.parse(raw_request)
+    reader = FeedReader(node, _purpose_of(request), ("alert",), unexpired=True)
+    if request.since:
+        changed = await reader.list_ids(request.since)
+        if not changed.ids and not changed.is_reset:
+            unchanged: Unchanged = {"unchanged": True, "cursor": changed.cursor, "not_heard": node.desk.absent()}
+            return as_value(unchanged)
+    alerts: dict[str, StateRow] = {}
+    cursor = ""
+    while True:
+        page, rows = await reader.read_page(cursor)
+        if page.is_reset:
+            alerts.clear()
+        alerts |= {row["id"]: row for row in rows}
+        cursor = page.cursor
+        if not page.is_full:
+            break
+    _hide_without_purpose(node, request, list(alerts.values()))
+    answer: Wanted = {
+        "targets": [target for alert in alerts.values() for target in _list_targets(alert)],
+        "marked_left_out": sum(bool(alert.get("masked")) and not alert["state"] for alert in alerts.values()),
+        "sealed_unread": page.sealed_unread,
+        "cursor": cursor,
+        "not_heard": node.desk.absent(),
+    }
+    if not request.why:
+        return as_value(answer)
+    # That a marked alert adds nothing to the list says something about it too, so the list is logged even then.
+    marked = [alert for alert in alerts.values() if alert["marked"]]
+    searched = {"searched": sum(not alert.get("sealed") for alert in marked), "searched_sealed": len(marked)}
+    return node.desk.disclose(raw_request, as_value({**answer, **searched}))
+
+
+def _purpose_of(request: ChangesRequest | WantedRequest) -> Purpose:
+    return {"why": request.why} if request.why else {}
+
+
+def _hide_without_purpose(node: Backend, request: ChangesRequest | WantedRequest, rows: list[StateRow]) -> None:
+    """Mask the marked records in place, unless the request has a purpose."""
+    if not request.why:
+        node.desk.disclose({**request.as_map(), "op": StatesRequest.op}, as_value({"rows": rows}))
+
+
+def _change_of(row: StateRow) -> ChangedRecord:
+    if row["state"] == "gone":
+        return {"id": row["id"], "status": "gone", "cause": row["cause"]}
+    change: ChangedRecord = {
+        "id": row["id"],
+        "status": cast("Status", row["state"]) if row["state"] else "masked",
+        "cause": row["cause"],
+        "type": row["type"],
+        "author": row["author"],
+        "time_ms": row["time_ms"],
+        "fields": row["fields"],
+        "conflicts": row["conflicts"],
+        "tags": row["tags"],
+        "links": row["links"],
+        "retracted": row["retracted"],
+        "marked": row["marked"],
+        "masked": bool(row.get("masked")),
+        "sealed": bool(row.get("sealed")),
+    }
+    if "until_ms" in row:
+        change["until_ms"] = row["until_ms"]
+    if "counted_as" in row:
+        change["counted_as"] = row["counted_as"]
+    return change
+
+
+def _list_targets(alert: StateRow) -> Iterator[WantedTarget]:
+    """Yield the targets of an alert on which officers must act now. While officers disagree, all sides count."""
+    fields = alert["fields"]
+    if alert["state"] != "stands" or fields.get("kind") == "cancel" or fields.get("status") in ("exercise", "test"):
+        return
+    lists = [fields.get("targets"), *(side.get("value") for side in alert["conflicts"].get("targets", ()))]
+    texts = [text for targets in lists if isinstance(targets, list) for text in targets if isinstance(text, str)]
+    for text in dict.fromkeys(texts):
+        for kind, value in read_alert_target(text):
+            yield {
+                "kind": kind,
+                "value": value,
+                "written": text,
+                "alert": alert["id"],
+                "instruction": extract_message("alert", {**fields, "targets": None}),
+                "until_ms": expiry_ms("alert", fields),
+                "marked": alert["marked"],
+                "sealed": bool(alert.get("sealed")),
+            }
+
+
+ANSWERS: Final[dict[str, Callable[[Backend, Request], Awaitable[Value]]]] = {
+    ChangesRequest.op: answer_changes,
+    WantedRequest.op: answer_wanted,
+}

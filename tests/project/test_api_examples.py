@@ -1,0 +1,211 @@
+"""The three programs in docs/api.md run as they are printed, against real nodes."""
+
+import json
+import os
+import re
+import sqlite3
+import subprocess
+import sys
+from contextlib import closing, contextmanager
+from pathlib import Path
+
+import pytest
+
+from node.client import open_node
+from node.system.clock import wall_ms
+from protocol.acts import Certify, Revoke, encode_act
+from protocol.entry import Place
+from protocol.erasure import Erasure, encode_erasure
+from tests.bench.work import fill
+from tests.support.cluster import HANGS_S, seeded, sign_run, until
+from tests.support.office import SECRET, SEIZURE, Office
+from tests.support.paths import ROOT
+
+PROGRAMS = {
+    f"{name}.py": text
+    for text, name in re.findall(r'^```py\n("""(\w+) .*?)^```', (ROOT / "docs/api.md").read_text(), re.S | re.M)
+}
+ENVIRONMENT = os.environ | {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "PYTHONPATH": str(ROOT)}
+
+
+def command_for(name, folder, *arguments):
+    (folder / name).write_text(PROGRAMS[name])
+    return [sys.executable, str(folder / name), *map(str, arguments)]
+
+
+@contextmanager
+def running(command):
+    """Run a program until the block ends, and then kill it."""
+    with subprocess.Popen(command, env=ENVIRONMENT) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def submit(node, signer, kind, body):
+    place = node.ask("prepare", key=signer.public, kind=kind)
+    place = Place(signer.public, place["seq"], place["prev"])
+    with open_node(node.home) as client:
+        client.submit(sign_run(node.home.charter().network_id, signer, place, [(kind, body)], wall_ms()))
+
+
+def select(database, sql):
+    with closing(sqlite3.connect(database, timeout=HANGS_S)) as db:
+        return db.execute(sql).fetchall()
+
+
+@pytest.fixture
+def office(tmp_path):
+    office = Office(tmp_path, nodes=1)
+    yield office
+    office.cluster.stop()
+
+
+def test_there_are_three_and_each_is_under_forty_lines():
+    assert sorted(PROGRAMS) == ["feed.py", "mirror.py", "pager.py"]
+    assert all(len(text.splitlines()) < 40 for text in PROGRAMS.values())
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_they_pass_mypy_and_a_misspelt_key_does_not(tmp_path):
+    for name, text in {**PROGRAMS, "misspelt.py": PROGRAMS["mirror.py"].replace('["reset"]', '["rest"]')}.items():
+        (tmp_path / name).write_text(text)
+    command = [sys.executable, "-m", "mypy", *map(str, tmp_path.glob("*.py"))]
+    errors = [
+        line for line in subprocess.getoutput(f"cd {ROOT} && {' '.join(command)}").splitlines() if "error:" in line
+    ]
+    assert len(errors) == 1, errors
+    assert re.search(r'misspelt\.py.*no key "rest"', errors[0])
+
+
+@pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [pytest.param(2500, marks=pytest.mark.ci), 100_000])
+def test_the_mirror_equals_the_export_after_kills_corrections_a_revocation_and_an_erasure(office, tmp_path, size):
+    node, database = office.nodes[0], tmp_path / "mirror.db"
+    fill(node, office.cluster.officers[2:], size, time_ms=wall_ms())
+    office.cluster.start()
+    until(lambda: (status := node.status())["projected"] == status["arrived"], size / 100, "the index", poll_s=0.5)
+    mirror = command_for("mirror.py", tmp_path, node.home.path, database, "the mirror")
+
+    def kill_in_the_middle():
+        """Kill the mirror and the node after the mirror has stored one more page."""
+        before = select(database, "SELECT cursor FROM progress") if database.exists() else [("",)]
+
+        def has_stored_a_page():
+            has_tables = (
+                database.exists() and len(select(database, "SELECT 1 FROM sqlite_master WHERE type = 'table'")) == 2
+            )
+            return has_tables and select(database, "SELECT cursor FROM progress") != before
+
+        with running(mirror):
+            until(has_stored_a_page, HANGS_S + size / 100, "a page")
+        node.kill()
+        office.cluster.start()
+
+    def expect_equal():
+        until(lambda: (status := node.status())["projected"] == status["arrived"], size / 100, "the index", poll_s=0.5)
+        subprocess.run(mirror, env=ENVIRONMENT, check=True)
+        office.ok(0, "export", tmp_path / "all.jsonl", "--format=jsonl", "--sealed", "--why=to compare")
+        exported = {
+            row["id"]: (row["type"], row["record_state"], row["counted_as"], row["fields"])
+            for row in map(json.loads, (tmp_path / "all.jsonl").read_text().splitlines())
+        }
+        rows = select(database, "SELECT id, type, status, coalesce(counted_as, ''), fields FROM records")
+        assert {row[0]: (*row[1:4], json.loads(row[4])) for row in rows} == exported
+        return exported
+
+    corrected, retracted, erased = (
+        office.write(0, *SEIZURE, f"place=post {name}", by=0) for name in ("A", "B", "Zarafshon")
+    )
+    sealed = office.write(0, *SEIZURE, "place=post D", "handling.tlp=AMBER", "--to=unit-0", "--yes", by=0)
+    kill_in_the_middle()
+    office.ok(0, "fix", corrected, "items[0].substance=opium", by=0)
+    office.ok(0, "retract", retracted, "twice", by=0)
+    exported = expect_equal()
+    assert len(exported) == size + 4
+    assert (exported[retracted][1], exported[sealed][3]["place"]) == ("retracted", "post D")
+
+    office.ok(0, "fix", sealed, "place=post E", "--why=to correct it", by=0)
+    root, admin = seeded("test", "mia"), seeded("admin")
+    submit(node, root, "act", encode_act(Revoke(office.cluster.officers[2].public, 0, None, "lost")))
+    submit(node, root, "act", encode_act(Certify(admin.public, "admin", "admin", "mia", "", ("admin",))))
+    for signer in (root, admin):
+        submit(node, signer, "erasure", encode_erasure(Erasure((bytes.fromhex(erased),), "court", "order 7")))
+    kill_in_the_middle()
+    exported = expect_equal()
+    assert len(exported) == size // 2 + 3
+    assert exported[sealed][3]["place"] == "post E"
+    assert b"Zarafshon" not in database.read_bytes()
+
+
+@pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
+def test_the_pager_misses_nothing_while_it_or_the_node_restarts(office, tmp_path):
+    node, messages = office.nodes[0], tmp_path / "messages"
+    messages.touch()
+    pager = command_for("pager.py", tmp_path, node.home.path, tmp_path / "pager.db", "sh", "-c", f"cat >> {messages}")
+
+    def send(plate, *more):
+        return office.write(
+            0,
+            "add",
+            "alert",
+            "kind=alert",
+            "status=actual",
+            "to[]=unit-0",
+            "instruction=Stop",
+            f"targets[]={plate}",
+            *more,
+            by=0,
+        )
+
+    def wait_for(count):
+        until(lambda: len(set(messages.read_text().splitlines())) >= count, HANGS_S, f"{count} messages")
+
+    office.cluster.start()
+    first = send("01A111AA")
+    with running(pager):
+        wait_for(1)
+    marked = send("01A222AA", "handling.tlp=AMBER")
+    office.ok(0, "alert", "cancel", first, "found", by=0)
+    with running(pager):
+        wait_for(3)
+        node.kill()
+        office.cluster.start()
+        office.ok(0, "fix", marked, "instruction=Armed", "--why=to correct it", by=0)
+        wait_for(4)
+    assert set(messages.read_text().splitlines()) == {
+        f"{first[:7]}: Stop ['01A111AA']",
+        f"{first[:7]}: no longer in force",
+        f"{marked[:7]}: Stop ['01A222AA']",
+        f"{marked[:7]}: Armed ['01A222AA']",
+    }
+
+
+@pytest.mark.live
+def test_the_nightly_feed_corrects_changed_rows_and_names_retracted_ones(office, tmp_path):
+    register, passphrase = tmp_path / "register.db", tmp_path / "passphrase"
+    passphrase.write_bytes(SECRET + b"\n")
+    feed = command_for("feed.py", tmp_path, office.nodes[0].home.path, register, office.keys[0], passphrase)
+
+    def send_after(sql):
+        with closing(sqlite3.connect(register)) as db:
+            db.executescript(sql)
+        finished = subprocess.run(feed, env=ENVIRONMENT, capture_output=True, text=True, check=False)
+        hits = office.json(0, "find", "type:vehicle", "--limit=100")["hits"]
+        return finished, {hit["fields"]["plate"]: hit for hit in hits if not hit["retracted"]}
+
+    rows = ", ".join(f"({number}, '01A{100 + number}AA', 'seen')" for number in range(30))
+    finished, first = send_after(f"CREATE TABLE vehicles (number, plate, remark); INSERT INTO vehicles VALUES {rows}")
+    assert (finished.returncode, len(first)) == (0, 30), finished.stderr
+    office.ok(0, "retract", first["01A102AA"]["id"], "a mistake", by=0)
+    finished, second = send_after(
+        "UPDATE vehicles SET plate = '01B100AA' WHERE number = 0; DELETE FROM vehicles WHERE number = 1"
+    )
+    assert second.keys() == first.keys() - {"01A100AA", "01A101AA", "01A102AA"} | {"01B100AA"}, finished.stderr
+    assert second["01B100AA"]["id"] == first["01A100AA"]["id"]
+    assert finished.stdout == "row 2 was not sent, because its record is retracted: fix the register\n"
