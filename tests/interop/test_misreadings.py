@@ -4,12 +4,9 @@ import json
 import re
 import subprocess
 from collections.abc import Callable, Iterator
-from functools import partial, reduce
-from importlib import import_module
-from inspect import CO_OPTIMIZED
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from types import CodeType
 from typing import Any, NamedTuple
 
 import pytest
@@ -30,6 +27,7 @@ from tests.conformance import test_stop_vectors as stops
 from tests.conformance import test_upgrade_vectors as upgrades
 from tests.conformance import test_visit_vectors as visits
 from tests.protocol import test_text_form
+from tests.support.planting import plant
 
 HERE = Path(__file__).parent
 FOLDER = make_vectors.FOLDER
@@ -100,22 +98,6 @@ def test_no_misreading_passes_in_node(tmp_path: Path) -> None:
     assert done.returncode == 0, done.stderr
     caught = zip((right, *planted), json.loads(done.stdout), strict=True)
     assert [one.name for one, vector in caught if vector is None] == ["right"]
-
-
-def functions(code: CodeType) -> Iterator[CodeType]:
-    """The functions and methods that a module defines."""
-    for inner in code.co_consts:
-        if isinstance(inner, CodeType):
-            yield from [inner] if inner.co_flags & CO_OPTIMIZED else functions(inner)
-
-
-def plant(one: Misreading, patch: pytest.MonkeyPatch) -> None:
-    """Give the one function that the misreading changes its wrong code, wherever it was imported."""
-    sources = one.source(), one.source().replace(one.right, one.wrong, 1)
-    pairs = zip(*(functions(compile(source, one.file, "exec")) for source in sources), strict=True)
-    [code] = [wrong for right, wrong in pairs if right != wrong]
-    module = import_module(one.file.removesuffix(".py").removesuffix("/__init__").replace("/", "."))
-    patch.setattr(reduce(getattr, code.co_qualname.split("."), module), "__code__", code)
 
 
 def check_text(case: Any) -> None:
@@ -200,6 +182,6 @@ def test_no_misreading_passes_in_python() -> None:
     passing = []
     for one in misreadings(".py"):
         with pytest.MonkeyPatch.context() as patch:
-            plant(one, patch)
+            plant(one.file, one.right, one.wrong, patch)
             passing += [] if any(map(fails, one.families)) else [one.name]
     assert passing == []

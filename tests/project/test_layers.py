@@ -305,7 +305,18 @@ def missing_files(relative: str, text: str) -> list[str]:
 
 
 TEST_FILES = sorted(path.relative_to(ROOT).as_posix() for path in (ROOT / "tests").rglob("*.py"))
-NOT_MIRRORS = {"bench", "browser", "compat", "conformance", "fuzz", "interop", "package", "project", "soak"}
+NOT_MIRRORS = {
+    "bench",
+    "browser",
+    "compat",
+    "conformance",
+    "fuzz",
+    "histories",
+    "interop",
+    "package",
+    "project",
+    "soak",
+}
 RUNS_OTHER_TESTS = "tests/interop/test_misreadings.py"  # it plants faults, and checks that those tests then fail
 
 

@@ -1,0 +1,9 @@
+"""Plays random histories on three nodes, and compares every output with a small model.
+
+`officers.py` types the commands, `model.py` says what must follow from them, and `outputs.py` reads what did.
+`faults.txt` lists faults that the comparison must find when they are put into the product.
+"""
+
+import pytest
+
+pytest.register_assert_rewrite("tests.histories.officers", "tests.histories.outputs")

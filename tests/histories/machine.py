@@ -1,0 +1,100 @@
+"""The state machine: officers act in a random order, and a node is checked whenever entries reach it."""
+
+import random
+from collections import defaultdict
+from contextlib import ExitStack, chdir
+from tempfile import TemporaryDirectory
+
+from hypothesis import HealthCheck, Phase, note, seed, settings
+from hypothesis import strategies as st
+from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
+
+from tests.histories.model import HOME, NODES
+from tests.histories.officers import BOTH_HEADQUARTERS, Officers
+from tests.histories.outputs import Outputs
+
+# Each action with its weight. Writing is cheap and checking is not, so one step of the machine has several actions.
+ACTIONS = {
+    "add_seizure": 2, "send_alert": 1, "ask": 1, "cancel_alert": 2, "register_exhibit": 1, "plan_operation": 2,
+    "correct_text": 5, "edit_list": 8, "correct_item": 7, "settle_items": 3, "propose": 4, "accept": 5, "mark": 2,
+    "retract_or_undo": 3, "tag_or_untag": 2, "link": 1, "answer_same": 9, "comment": 4, "respond": 6,
+    "give_exhibit": 3, "take_exhibit": 4, "tell": 3, "erase": 1, "revoke": 1,
+}  # fmt: skip
+_ACTIONS_PER_STEP = 12
+_SEEDS = st.integers(0, 2**32)
+
+
+class History(RuleBasedStateMachine):
+    """Three nodes that are cut off from each other, except when entries are carried from one to another."""
+
+    def __init__(self):
+        super().__init__()
+        self._stack = ExitStack()
+        self._stack.enter_context(chdir(self._stack.enter_context(TemporaryDirectory())))
+        self._officers = Officers()
+        self._mirrors = defaultdict(dict)
+        self._step_count = 0
+
+    @initialize(number=_SEEDS)
+    def write_first_records(self, number):
+        draw, officers = random.Random(number), self._officers
+        officers.add_seizure(draw, "Karimov", readers=NODES)
+        officers.add_seizure(draw, "Tosheva", readers=NODES)
+        officers.add_seizure(draw, draw.choice(["Karimov", "Tosheva"]), readers=BOTH_HEADQUARTERS)
+        for action in ("send_alert", "ask", "register_exhibit", "plan_operation"):
+            getattr(officers, action)(draw, draw.choice(sorted(HOME)))
+        self._carry_everywhere()
+
+    @rule(number=_SEEDS)
+    def work_apart_then_carry(self, number):
+        """Let officers work, bring one node's entries to another, and check that one."""
+        draw = self._work(number)
+        source, target = draw.sample(sorted(NODES), 2)
+        self._officers.carry(source, target)
+        self._check(target, has_purpose=draw.random() < 0.5)
+
+    @rule(number=_SEEDS)
+    def work_apart_then_heal(self, number):
+        """Let officers work, end the partition, and check the exports and printed lists of one node too."""
+        draw = self._work(number)
+        self._carry_everywhere()
+        node = draw.choice(sorted(NODES))
+        if draw.random() < 0.3:
+            self._officers.town.ok("reindex", at=node)
+        self._check(node, has_purpose=draw.random() < 0.5).check_commands()
+
+    def teardown(self):
+        note("\n".join(self._officers.log))
+        self._stack.close()
+
+    def _work(self, number):
+        self._step_count += 1
+        draw = random.Random(f"{number} {self._step_count}")  # Hypothesis likes to repeat a number
+        for action in draw.choices(list(ACTIONS), list(ACTIONS.values()), k=_ACTIONS_PER_STEP):
+            officer = draw.choice(sorted(filter(self._officers.can_write, HOME)))
+            getattr(self._officers, action)(draw, officer)
+        return draw
+
+    def _carry_everywhere(self):
+        for source, target in (("imt-4", "scc-hq"), ("scc-hq", "mia-hq"), ("mia-hq", "scc-hq"), ("mia-hq", "imt-4")):
+            self._officers.carry(source, target)
+
+    def _check(self, node, *, has_purpose):
+        self._officers.log.append(f"check {node} {'with' if has_purpose else 'without'} a purpose")
+        view = self._officers.view(node, has_purpose=has_purpose)
+        outputs = Outputs(self._officers.town, view, self._mirrors[node, has_purpose])
+        outputs.check_requests()
+        return outputs
+
+
+def play(number, *, histories, steps):
+    """Play some histories from a seed. A failure prints its commands; shrinking it would take many minutes."""
+    options = settings(
+        max_examples=histories,
+        stateful_step_count=steps,
+        phases=[Phase.generate],
+        suppress_health_check=list(HealthCheck),
+        database=None,
+        derandomize=False,
+    )
+    run_state_machine_as_test(seed(number)(lambda: History()), settings=options)  # noqa: PLW0108  # `seed` changes its argument

@@ -1,0 +1,34 @@
+"""The histories find each fault of `faults.txt` when it is put into the product."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.histories.machine import play
+from tests.support.paths import ROOT
+from tests.support.planting import plant
+
+
+def read_faults():
+    file = ""
+    for line in Path(__file__).with_name("faults.txt").read_text().splitlines():
+        if line.startswith("["):
+            file = line.strip("[]")
+        elif line and not line.startswith("#"):
+            name, right, wrong = line.split("  ::  ")
+            yield pytest.param(file, right, wrong, id=name)
+
+
+@pytest.mark.parametrize(("file", "right", "wrong"), list(read_faults()))
+def test_the_fault_quotes_a_line_that_exists(file, right, wrong):
+    assert right in (ROOT / file).read_text()
+    assert right != wrong
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("file", "right", "wrong"), list(read_faults()))
+def test_a_history_finds_the_fault(file, right, wrong, monkeypatch):
+    """These are the first histories of the long run, which passes without the fault."""
+    plant(file, right, wrong, monkeypatch)
+    with pytest.raises(AssertionError):
+        play(2, histories=8, steps=12)

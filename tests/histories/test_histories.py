@@ -1,0 +1,26 @@
+"""After any history, every output of every node says what the model says."""
+
+import pytest
+
+from node.api.table import REQUESTS
+from node.app.tables.export_formats import FORMATS
+from tests.histories.machine import play
+from tests.histories.model import Event, View
+from tests.histories.outputs import CHECKS, EXPORT_CHECKS, contentless_requests
+
+
+def test_every_output_is_compared() -> None:
+    view = View("mia-hq", [Event("00", "create", "Karimov", "00", frozenset(), "seizure", {})])
+    assert sorted([*CHECKS, *contentless_requests(view)]) == sorted(REQUESTS)
+    assert EXPORT_CHECKS.keys() == FORMATS.keys()
+
+
+@pytest.mark.live
+def test_outputs_follow_a_few_histories() -> None:
+    play(1, histories=2, steps=5)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("number", range(2, 12))
+def test_outputs_follow_many_histories(number: int) -> None:
+    play(number, histories=8, steps=12)
