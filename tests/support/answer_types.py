@@ -4,7 +4,7 @@ import pkgutil
 from collections.abc import Iterator
 from importlib import import_module
 from types import NoneType, UnionType
-from typing import Any, Union, get_args, get_origin, get_type_hints, is_typeddict
+from typing import Any, Literal, Union, get_args, get_origin, get_type_hints, is_typeddict
 
 import node.api.calls
 from node.api.request import NodeRequest, StreamRequest
@@ -39,6 +39,8 @@ def type_errors(value: object, expected: Any, path: str = "answer", seen: set[An
     origin = get_origin(expected)
     if expected is Any:
         return []
+    if origin is Literal:
+        return [] if value in get_args(expected) else [f"{path}: {value!r} is none of {get_args(expected)}"]
     if origin in (Union, UnionType):
         attempts = []
         for member in get_args(expected):
