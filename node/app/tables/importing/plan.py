@@ -33,6 +33,8 @@ from node.text.notices import Notice, notice_of
 
 _BATCH_ROWS: Final = 2000  # that are compared with the ledger at once
 LISTED_MAX: Final = 1000  # refused, withheld or changed rows that a result lists
+_FEW_CHANGED_ROWS: Final = 3
+_UNCHANGED_ROWS_PER_CHANGED: Final = 4
 _LOOKALIKES_MAX: Final = 5000  # vanished rows whose records are fetched, at about 1 ms each
 
 
@@ -313,7 +315,9 @@ class ImportPlan:
             lookalikes = Lookalikes(filter(None, (self.reader.facts(node, one) for one in vanished if one in rest)))
             rows = (new.row for new in self._new if new.row.line not in moved_lines)
             changed = [(row, facts) for row in rows if (facts := lookalikes.take(row))]
-        if 2 * (len(rest) - len(changed)) > earlier_count:  # in another table, a likeness is chance
+        # In another table a likeness is chance, and so is one of all rows: next week's may differ only in its dates.
+        changed_max = max(_FEW_CHANGED_ROWS, (earlier_count - len(rest)) // _UNCHANGED_ROWS_PER_CHANGED)
+        if 2 * (len(rest) - len(changed)) > earlier_count or len(changed) > changed_max:
             changed = []
         for row, facts in changed:
             if self._agrees(row, facts):

@@ -6,7 +6,7 @@ without its note; and a note whose record never reached the ledger means nothing
 
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import islice
+from itertools import chain, islice
 from typing import Final, TypeVar
 
 from ledger.records.imported import absence_reason
@@ -38,19 +38,19 @@ def carry_out(session: Session, plan: ImportPlan) -> int:
     if plan.options.dry_run:
         _write_new_records(session, plan)
         return 0
-    for notes in _batches(plan.new_notes):
-        with session.node() as node:
+    # Rows that a later step needs, or that stay undecided, must be found again if this import is cut short.
+    awaited = {one.record for one in chain(plan.lookalikes, plan.corrections)}
+    awaited.update(plan.gone if plan.options.source else ())
+    with session.node() as node:
+        for notes in _batches(plan.new_notes):
             plan.notes.write(node, notes)
+        plan.notes.detach(node, [one for record in plan.handles.keys() - awaited for one in plan.handles[record]])
     written = _write_new_records(session, plan)
     _write_corrections(session, plan)
     retract_records(session, plan.reader, plan.retracted, absence_reason(plan.options.source or ""))
-    # Rows that stay undecided must be found again by the next import.
-    expected = {one.record for one in plan.lookalikes} | (
-        set() if plan.retracted or not plan.options.source else {*plan.gone}
-    )
-    with session.node() as node:
-        handles = [handle for record, handles in plan.handles.items() if record not in expected for handle in handles]
-        plan.notes.detach(node, handles)
+    if plan.retracted:
+        with session.node() as node:
+            plan.notes.detach(node, [handle for record in plan.retracted for handle in plan.handles[record]])
     return written
 
 

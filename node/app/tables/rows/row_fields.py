@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from decimal import Decimal
 from functools import cache
 from typing import Final
@@ -19,6 +19,8 @@ from protocol.codec import Value
 from protocol.schema import Schema, resolve, type_schema
 
 _DATE_CHARS: Final = 10  # of a date without a time
+_KNOWN_CELLS_MAX: Final = 500  # a column of drugs, units or regions has fewer different cells
+_KNOWN_CELL_CHARS_MAX: Final = 100
 _NUMBERS: Final = ("amount", "decimal")
 _COORDINATES: Final = ("latitude", "longitude")
 _NAME_FIELDS: Final = ("suspects", "names", "aliases", "persons", "owner", "officer")
@@ -46,6 +48,7 @@ class FieldPlan:
     grams: "FieldPlan | None" = None  # the column with the grams of a weight in kilograms
     is_copied: bool = False  # it is the text of one column, which the map does not change
     item_key: str = ""  # for a part of the first seized item, such as "amount"; it is set in a faster way
+    known_cells: dict[str, str] = field(default_factory=dict)  # the value of each cell so far, while they are few
 
 
 def cell_at(cells: Sequence[str], index: int) -> str:
@@ -98,11 +101,18 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
     """Return the fields in a row. Raises UsageError if a cell cannot be read."""
     fields: dict[str, Value] = {}
     first_item: dict[str, Value] = {}
+    value: Value
     for plan in plans:
         if not plan.indexes:
             value = _split(plan, plan.source.value)
         elif plan.grams is not None:
             value = _combine_weight(_field_value(plan, cells, line), _field_value(plan.grams, cells, line))
+        elif plan.is_copied and plan.column is None and not plan.is_list and plan.indexes[0] < len(cells):
+            cell = cells[plan.indexes[0]]
+            if (value := plan.known_cells.get(cell)) is None:
+                value = str(_cell_value(plan, cells, plan.indexes[0], line))
+                if len(plan.known_cells) < _KNOWN_CELLS_MAX and len(cell) <= _KNOWN_CELL_CHARS_MAX:
+                    plan.known_cells[cell] = value
         else:
             value = _field_value(plan, cells, line)
         if not value:

@@ -179,6 +179,12 @@ def test_table_that_gets_a_key_and_a_source_later_is_not_doubled(feed: Feed) -> 
     assert feed.take(table("Olimova"), options)["withdrawn"] == 1
 
 
+def test_next_weeks_list_that_differs_only_in_its_dates_is_new(feed: Feed) -> None:
+    for day in ("03.11.2025", "10.11.2025"):
+        table = SEIZURES + "".join(f"{at};{day};Хорезм;опий;{at};Мирзаев\n" for at in range(1, 6))
+        assert feed.take(table)["written"] == 5
+
+
 def test_another_table_under_the_same_name_is_new_and_a_copy_is_remarked_on(feed: Feed) -> None:
     feed.take(SEIZURES + "".join(f"{at};0{at}.12.2025;Бухара;опий;{at};Эргашев\n" for at in (1, 2, 3)))
     table = SEIZURES + "1;01.12.2025;Бухара;опий;50;Эргашев\n2;09.12.2025;Навои;героин;8;Назаров\n"
