@@ -78,8 +78,11 @@ class OpenedKey(SigningKey):
         return socket.socket(fileno=descriptors[0])
 
     def forget(self) -> None:
-        """Lock the key: the next use needs the passphrase."""
-        self._request(b"e")
+        """Lock the key, and close this connection: the next use needs the passphrase."""
+        try:
+            self._request(b"e")
+        finally:
+            self.close()
 
     def _request(self, request: bytes) -> bytes:
         """Send a request to the key agent, and return its answer. Raises KeyFileError if the agent has stopped."""

@@ -66,7 +66,7 @@ def test_plate_has_its_alert_facts_events_and_associates(units: Units, window: W
     screen = search(window, "01 a 777 bc")
     assert f"/r/{alert}/step/ack" in screen
     assert re.search(r"cobalt imt-4, oct .* white imt-4 .* oct wrote «silver»", part(screen, "facts"))
-    assert re.search(r"Ким Олег owner .* name only 2 \+998901112233 2025-03-14 1$", part(screen, "associates"))
+    assert re.search(r"Kim Oleg owner .* name only 2 \+998901112233 2025-03-14 1$", part(screen, "associates"))
     assert next(iter(caveats(screen).items())) == (alert[:7], "")
     assert (caveats(screen)[seizure[:7]], caveats(screen)[mention[:7]]) == ("", "only in the text")
     units.write("karimov", "amend", seizure, "vehicles=30K923EN")
