@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 from ledger.search.language.selectors import phone_key
 from node.api.calls.search import FindRequest, SearchMatch
-from node.api.request import send
+from node.api.request import RequestTarget, send
 from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.reader import describe_partial_match
@@ -53,19 +53,19 @@ def describe_prior_records(session: Session, about: str, value: str) -> str:
     return "; ".join(filter(None, (_("{what}: not known here").format(what=value), summary)))
 
 
-def known_as(session: Session, about: str, value: str) -> str | None:
+def known_as(session: Session, about: str, value: str, node: RequestTarget | None = None) -> str | None:
     """Summarize the records of a plate, phone or person, except those that share only one word with it.
 
     Returns None if `value` is too short to look for.
     """
-    records = _look_up(session, about, value)
+    records = _look_up(session, about, value, node)
     return None if records is None else _summarize([record for record in records if not record.match.get("weak")])
 
 
-def _look_up(session: Session, about: str, value: str) -> list[_PriorRecord] | None:
+def _look_up(session: Session, about: str, value: str, node: RequestTarget | None = None) -> list[_PriorRecord] | None:
     """Search as `find` does, but only for the records that count and that name it now.
 
-    Returns None if there is nothing to look for.
+    Returns None if there is nothing to look for. `node` is a connection to use, if one is open.
     """
     if about == "name":
         words = re.sub('[":]', " ", value) if re.search(r"\w{3}", value) else ""
@@ -74,7 +74,7 @@ def _look_up(session: Session, about: str, value: str) -> list[_PriorRecord] | N
     if not words:
         return None
     request = FindRequest(words=words, limit=_MATCHES_MAX, partly=True, is_name=about == "name", **session.purpose())
-    matches = send(session, request)["hits"]
+    matches = send(node or session, request)["hits"]
     cut_group = matches[-1].get("fits", []) if len(matches) >= _MATCHES_MAX else None
     current = [match for match in matches if is_current_match(match) and not match.get("retracted")]
     return [_PriorRecord(match, match.get("fits", []) == cut_group) for match in current]
@@ -128,7 +128,11 @@ def notify_prior_records(session: Session, records: Iterable[Mapping[str, Value]
     if session.json or not left:
         return left
     subjects = dict.fromkeys(subject for fields in records for subject in named_in(fields))
-    for about, text in islice(subjects, left):
-        if summary := known_as(session, about, text):
+    if not subjects:
+        return left
+    with session.node() as node:
+        summaries = [(text, known_as(session, about, text, node)) for about, text in islice(subjects, left)]
+    for text, summary in summaries:
+        if summary:
             notify(Notice(_("{what} is also known: {told}").format(what=text, told=summary)))
     return max(0, left - len(subjects))

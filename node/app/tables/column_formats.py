@@ -58,7 +58,7 @@ def cleaned(text: str) -> str:
 
 def is_empty(text: str) -> bool:
     """Return whether a cell is empty, or is a placeholder such as "-" or "unknown"."""
-    return not text or (len(text) <= _EMPTY_CHARS_MAX and text.casefold() in _EMPTY)
+    return not text or (len(text) <= _EMPTY_CHARS_MAX and not text[-1].isdigit() and text.casefold() in _EMPTY)
 
 
 def number_in(text: str, mark: str) -> str | None:

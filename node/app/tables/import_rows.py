@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import islice
 from typing import Final
 
@@ -45,6 +46,7 @@ __all__ = [
 ]
 
 _NOTICES_MAX: Final = 20  # about refused rows, and about those that are withheld or changed
+_BLOCK_BYTES: Final = 1 << 20
 _TITLE_ROWS_MAX: Final = 100  # rows that are not records, such as a title and the header
 _SAMPLES: Final = 3  # records that are shown before anything is signed
 _RETRACTED_SHARE_MAX: Final = 0.05  # of a source; more must be confirmed, since the file may have been cut off
@@ -204,9 +206,13 @@ def show_first(session: Session, brought: Iterable[ImportedRow], name: str, *, o
 
 
 def check_rows(sheet: Sheet) -> None:
-    """Raise UsageError if a CSV file has over ROWS_MAX rows, before any slower work is done. Cost: 2 us a row."""
-    if sheet.sheet or sheet.path.stat().st_size < 2 * ROWS_MAX:  # a workbook's extent has been checked
+    """Raise UsageError if a CSV file has over ROWS_MAX rows, before any slower work is done."""
+    if sheet.sheet:  # a workbook's extent has been checked
         return
+    with sheet.path.open("rb") as file:  # few files have that many lines, and these are counted much faster than rows
+        blocks = iter(partial(file.read, _BLOCK_BYTES), b"")
+        if sum(block.count(b"\n") + block.count(b"\r") for block in blocks) < ROWS_MAX:
+            return
     if next(islice(sheet.rows(), ROWS_MAX + _TITLE_ROWS_MAX, None), None) is not None:
         raise _too_many_rows(sheet.name)
 

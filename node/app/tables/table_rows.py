@@ -1,7 +1,7 @@
 """Turns the rows of a table into the fields of records.
 
-The table is read twice, so that it may be larger than memory: first to find its header and the format of each column,
-then to convert it row by row.
+A large table is read twice, so that it may be larger than memory: first to find its header and the format of each
+column, then to convert it row by row.
 """
 
 from collections.abc import Iterator, Sequence
@@ -26,6 +26,8 @@ from protocol.schema import type_schema
 
 _HEADER_ROWS_MAX: Final = 50  # the header is looked for among this many rows
 _GROUP_ELEMENTS_MAX: Final = 200  # in one list of a record that is made of several rows
+_KEPT_CELLS_MAX: Final = 300_000  # about 30 MB
+_KEPT_FILE_BYTES_MAX: Final = 8 << 20
 WHY: Final = "hamkor: why refused"  # columns of a table of refused rows
 FROM: Final = "hamkor: row"
 
@@ -80,18 +82,24 @@ class Table:
         self.hidden_lines = set() if found.options.get("hidden") else self.layout.hidden_lines
         self.rows = 0
         self.total = 0  # the line of a row of totals, which is skipped
+        self._kept_rows: list[Row] | None = None  # those of a small table, which then need not be read again
         self._scan()
 
     def _scan(self) -> None:
         """Read all rows once, to count them and to find repeated rows and each column's format."""
         columns = [(plan.indexes[0], plan.column) for plan in self._all_plans if plan.column is not None]
         last: Row | None = None
+        kept_rows, room = [], _KEPT_CELLS_MAX if self.sheet.path.stat().st_size <= _KEPT_FILE_BYTES_MAX else -1
         for row in self._data_rows():
             self.rows += 1
             last = row
+            room -= len(row.cells)
+            if room >= 0:
+                kept_rows.append(row)
             for index, column in columns if row.line not in self.hidden_lines else ():
                 if not is_empty(text := cell_at(row.cells, index)):
                     column.see(text)
+        self._kept_rows = kept_rows if room >= 0 else None
         if last is not None and is_total(last.cells, len(self.names)):
             self.total, self.rows = last.line, self.rows - 1
         if self.rows > COUNTED_ROWS_MAX:
@@ -189,6 +197,9 @@ class Table:
         )
 
     def _data_rows(self) -> Iterator[Row]:
+        return self._read_data_rows() if self._kept_rows is None else iter(self._kept_rows)
+
+    def _read_data_rows(self) -> Iterator[Row]:
         """Yield the rows under the header, except those that repeat it on a new page."""
         names = [same_name(name) for name in self.names]
         for row in self.sheet.rows():

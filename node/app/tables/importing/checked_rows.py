@@ -59,6 +59,7 @@ class RowChecker:
     def __init__(self, session: Session, file_name: str, options: ImportOptions) -> None:
         self._session, self._file_name, self._options = session, file_name, options
         self._agency = session.key[1].agency
+        self._quoted_agency = quoted(self._agency)
         filler = partial(record_filler, owner=session.key[1], now_ms=wall_ms(), choose=self._choose_once, typed=False)
         self._filler_of_type = cache(filler)
         self._row_id_prefix = f'["row", {quoted(file_name)},'
@@ -97,7 +98,7 @@ class RowChecker:
         return RowIdentity(self._import_id(type_name, in_source), row.before, usual_id, row.record)
 
     def _import_id(self, type_name: str, known_as: str) -> str:
-        identity = f"[{quoted(self._agency)}, {quoted(type_name)}, {quoted(known_as)}]"
+        identity = f"[{self._quoted_agency}, {quoted(type_name)}, {quoted(known_as)}]"
         return sha256(identity.encode("utf-8", "replace")).hexdigest()[:32]
 
     def _source_file(self, row: ImportedRow) -> str:

@@ -183,6 +183,9 @@ class ImportPlan:
         ]
         all_findings = find_earlier(self._session, node, self.notes, self.reader, identities)
         for (row, checked), findings in zip(batch, all_findings, strict=True):
+            if type(checked) is CheckedRow and not (findings.own or findings.alike or row.unless_known):
+                self._new.append(NewRow(checked, findings.is_second_id_free))  # as nearly all rows of a new table
+                continue
             met = [self.handles.pop(earlier.record) for earlier in findings.own if earlier.record in self.handles]
             if checked is None:
                 self._hidden += 1
@@ -192,8 +195,6 @@ class ImportPlan:
                     continue
                 self.has_unidentified_rows |= not row.key
                 self._refuse(row, checked)
-            elif not (findings.own or findings.alike or row.unless_known):
-                self._new.append(NewRow(checked, findings.is_second_id_free))
             elif not self._place_by_record(node, row, checked, findings, is_back=self.notes.has_origin and not met):
                 self._place_as_new(row, checked, findings)
 
