@@ -54,16 +54,19 @@ class CurrentStates:
         An id is skipped if its entry is not here, is not a record, is malformed, or is not indexed yet. A sealed entry
         is skipped too, unless it is gone: that much is known without its key.
         """
+        return (state for _entry, state in self.with_entries(records))
+
+    def with_entries(self, records: Iterable[bytes]) -> Iterator[tuple[Entry, RecordState]]:
+        """Yield what `of_records` does, each state with its record's creating entry, which is read only once."""
         for record in records:
             entry = entry_at(self._ledger, record)
             if entry is None or entry.kind not in ("record", "sealed"):
                 continue
             # The ledger is asked first, because the index may not have followed an erasure or a revocation yet.
             if cause := self._find_cause_of_absence(entry):
-                yield RecordState(entry.id, cause)
-                continue
-            for type_name, _entry, document in list(self._index.documents(self._ledger, [record])):
-                yield self.of_document(type_name, document)
+                yield entry, RecordState(entry.id, cause)
+            elif (stored := self._index.document_of(self._ledger, entry)) is not None:
+                yield entry, self.of_document(*stored)
 
     def of_document(self, type_name: str, document: Document) -> RecordState:
         """Return the state of a record whose document the caller has just read from the index."""

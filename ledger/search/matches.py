@@ -46,6 +46,8 @@ def find_mixed_names(ledger: Ledger, index: Index, query: Query, records: Iterab
     if not query.name_words:
         return frozenset()
     check, mixed = NameCheck(query.name_words, is_name=query.is_name), set[bytes]()
+    if not query.is_name:
+        records = [record for record, packed_names in index.several_names(records) if check.may_mix(packed_names)]
     for _type, entry, document in index.documents(ledger, records):
         fields = document.fields()
         if check.mixes_names(fields):

@@ -6,7 +6,7 @@ nothing about a "Boboyev Botir". If in doubt, the match stays.
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
-from functools import cache
+from functools import cache, lru_cache
 from itertools import takewhile
 from typing import Final
 
@@ -16,6 +16,10 @@ from protocol.codec import Value
 
 _PEOPLE_FIELDS: Final = ("suspects", "persons", "targets", "owner", "holder")  # each element is another person
 _OWN_NAME_FIELDS: Final = ("names", "aliases")  # all of these are one person's
+_NAME_FIELDS: Final = frozenset(_PEOPLE_FIELDS + _OWN_NAME_FIELDS)
+_BETWEEN_PEOPLE: Final = "\x1e"  # in `pack_names`; a name that contains it only makes its record be read in full
+_BETWEEN_TEXTS: Final = "\x1f"
+_CACHED_NAMES_MAX: Final = 4096
 _CLAUSE_END: Final = re.compile(r"[,;:()/\n]|(?<=\w\w)[.!?]")
 _CONJUNCTIONS: Final = frozenset({"va", "hamda", "bilan", "i", "s", "and", "with"})  # they part two names
 _SURNAME_ENDINGS: Final = ("ov", "ev", "ova", "eva")
@@ -34,6 +38,21 @@ class NameCheck:
         self._is_name = is_name
         self._sounds = [frozenset(sounds(word)) for word in words]
         self._find_in_word = cache(self._compare_word)
+        self._find_in_person = lru_cache(_CACHED_NAMES_MAX)(self._compare_person)
+        self._are_apart = cache(self._judge_people)
+
+    def may_mix(self, packed_names: str) -> bool:
+        """Return False if a record's names, as `pack_names` gives them, are enough to tell that it mixes none.
+
+        This does not apply to a check with `is_name`, which judges the record's other texts too.
+        """
+        return self._are_apart(frozenset(map(self._find_in_person, packed_names.split(_BETWEEN_PEOPLE))))
+
+    def _judge_people(self, in_people: frozenset[frozenset[str]]) -> bool:
+        return not self._is_harmless(frozenset[str]().union(*in_people), [*in_people])
+
+    def _compare_person(self, packed_texts: str) -> frozenset[str]:
+        return self._find_in(_words_in([*packed_texts.split(_BETWEEN_TEXTS)]))
 
     def mixes_names(self, fields: Mapping[str, Value], remarks: Iterable[Value] = ()) -> bool:
         """Return whether a record has the words only in the names of different people.
@@ -47,7 +66,7 @@ class NameCheck:
         in_names = frozenset[str]().union(*in_people)
         if not self._is_name and self._is_harmless(in_names, in_people):
             return False
-        other_values = [value for name, value in fields.items() if name not in _PEOPLE_FIELDS + _OWN_NAME_FIELDS]
+        other_values = [value for name, value in fields.items() if name not in _NAME_FIELDS]
         texts = _list_texts([*other_values, *remarks])
         clauses = [words_of(fold(clause)) for text in texts for clause in _CLAUSE_END.split(text)]
         judged = in_names.union(*map(self._find_in, clauses)) if self._is_name else in_names
@@ -87,6 +106,15 @@ class NameCheck:
             for word, word_keys in zip(self._words, self._sounds, strict=True)
             if text_word.startswith(word) or not word_keys.isdisjoint(keys)
         )
+
+
+def pack_names(fields: Mapping[str, Value]) -> str:
+    """Return the names in a record as the index keeps them, or "" if it names fewer than two people."""
+    if _NAME_FIELDS.isdisjoint(fields) or len(people := list(_list_people(fields))) < 2:
+        return ""
+    return _BETWEEN_PEOPLE.join(
+        [person if isinstance(person, str) else _BETWEEN_TEXTS.join(_list_texts(person)) for person in people]
+    )
 
 
 def _list_people(fields: Mapping[str, Value]) -> Iterator[Value]:

@@ -55,6 +55,8 @@ _SPACES: Final = re.compile(r"[\t\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000]")
 
 def safe(text: str) -> str:
     """Replace the control characters in a text, except line breaks. Spaces of every kind become plain spaces."""
+    if text.isprintable():  # of all the spaces, only the plain one counts as printable
+        return text
     letters = _SPACES.sub(" ", text)
     return "".join(letter if letter.isprintable() or letter == "\n" else "\ufffd" for letter in letters)
 

@@ -27,12 +27,13 @@ from tests.bench.stick import stick
 from tests.bench.table import Table, timed
 from tests.bench.tables import tables
 from tests.bench.thin import breaking, fleet, thin
+from tests.bench.years import years
 
 ROWS: dict[str, Callable[[Bench], None]] = {
     "append": append, "admission": admission, "audit": audit, "sync": sync, "stick": stick, "idle": idle, "many": many,
     "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth, "changes": changes,
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "page": page, "hits": hits,
-    "thin": thin, "breaking": breaking, "fleet": fleet,
+    "thin": thin, "breaking": breaking, "fleet": fleet, "years": years,
 }  # fmt: skip
 
 

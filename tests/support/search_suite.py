@@ -141,6 +141,24 @@ class SearchSuite:
         assert index.listed("case") == []
         assert [one.record for one in index.listed("case", retracted=True)] == [office.case]
 
+    def test_selects_open_work_and_shared_names_without_reading_records(
+        self, index: IndexWriter, office: Office
+    ) -> None:
+        past, place = "2001-01-01T00:00:00Z", {"point": {"latitude": "38", "longitude": "67"}, "radius_m": 9}
+        in_force = office.add(office.mia, "alert", to=["post"], targets=["Olim", "Botir"])
+        expired = office.add(office.mia, "alert", to=["post"], targets=["Olim"], valid_until=past)
+        office.add(office.mia, "operation", window={"from": past, "to": past}, area=place)
+        office.follow(index)
+        assert index.open_records("alert", START_WALL_MS, status="unacknowledged") == [in_force]
+        assert index.open_records("alert", START_WALL_MS, settled_max=5) == [in_force, expired]
+        assert (index.unended_operations(START_WALL_MS), index.count_listed("operation")) == ([], 1)
+        assert [record for record, _names in index.several_names([in_force, expired])] == [in_force]
+        entry = office.ledger.entry(office.case)
+        assert entry is not None
+        stored = index.document_of(office.ledger, entry)
+        assert stored is not None
+        assert (stored[0], stored[1].fields()) == ("case", {"title": "Denov"})
+
     def test_counts_an_event_once_when_both_agencies_say_so(self, index: IndexWriter, office: Office) -> None:
         office.follow(index)
         pair = tuple(sorted((office.first, office.same)))

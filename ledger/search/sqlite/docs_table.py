@@ -31,13 +31,16 @@ def doc_of(db: sqlite3.Connection, ledger: Ledger, record: bytes) -> Doc | None:
     write for each new record.
     """
     entry = entry_at(ledger, record)
-    if entry is None:
-        return None
+    return None if entry is None else doc_of_entry(db, entry)
+
+
+def doc_of_entry(db: sqlite3.Connection, entry: Entry) -> Doc | None:
+    """Return the row of the record that an entry created, or None if it is not indexed."""
     sql = (
         "SELECT arrival, author, type, state, counts FROM docs JOIN authors ON number = author"
         " WHERE key = ? AND seq = ? AND record = ?"
     )
-    row = db.execute(sql, (entry.key, entry.seq, record)).fetchone()
+    row = db.execute(sql, (entry.key, entry.seq, entry.id)).fetchone()
     return None if row is None else Doc(entry, *row)
 
 

@@ -14,8 +14,9 @@ from ledger.entries.rows import StoredEntry
 from ledger.records.document import LINK, Document, Operation
 from ledger.records.field_values import decimal, expiry_ms, names, time_ms
 from ledger.records.handling import handling_level
-from ledger.records.workflow import WORKFLOWS, outline, position
+from ledger.records.workflow import WORKFLOWS, area, outline, position
 from ledger.search.index_terms import SearchText, index_words, selector_tokens
+from ledger.search.one_name import pack_names
 from ledger.search.operations import operation_of
 from ledger.search.reviews import asked_ms, due_from, terms_of
 from ledger.search.sqlite.imports import import_rows
@@ -73,6 +74,8 @@ class Batch:
     # Steps without a body: (an id that the step names, its arrival, its id).
     bare: list[tuple[EntryId, int, EntryId]] = field(default_factory=list)
     expiries: list[tuple[int, int]] = field(default_factory=list)
+    windows: list[tuple[int, int]] = field(default_factory=list)
+    people: list[tuple[bytes, str]] = field(default_factory=list)
     imports: list[tuple[int]] = field(default_factory=list)
 
 
@@ -219,17 +222,25 @@ def add_doc(item: StoredEntry, content: Record, ledger: Ledger, batch: Batch, au
             seizure_plates(fields),
         )
     )
-    terms = terms_of(content.type, fields)
-    if terms is not None:
-        batch.terms.append((item.arrival, *terms))
-    if (end_ms := expiry_ms(content.type, fields)) is not None:
-        batch.expiries.append((item.arrival, end_ms))
+    add_field_rows(batch, item.arrival, item.id, content.type, fields)
     batch.items += [(item.arrival, *item_row) for item_row in items]
     if "links" in fields and counts:
         batch.links += link_rows(Document.created(operation_of(ledger, item, "", fields, said_ms=content.time_ms)))
     if place is not None:
         batch.spots.append((item.arrival, place[0], place[0], place[1], place[1]))
     return [row[1], *[item_row[1] for item_row in items]]
+
+
+def add_field_rows(batch: Batch, arrival: int, record: bytes, type_name: str, fields: Mapping[str, Value]) -> None:
+    """Add a record's rows in the tables `terms`, `expiries`, `windows` and `people`. Most records have none."""
+    if (terms := terms_of(type_name, fields)) is not None:
+        batch.terms.append((arrival, *terms))
+    if (end_ms := expiry_ms(type_name, fields)) is not None:
+        batch.expiries.append((arrival, end_ms))
+    if type_name == "operation" and (place := area(fields)) is not None:
+        batch.windows.append((arrival, place.to_ms))
+    if packed_names := pack_names(fields):
+        batch.people.append((record, packed_names))
 
 
 def seizure_plates(fields: Mapping[str, Value]) -> str | None:

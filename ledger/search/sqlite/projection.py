@@ -19,6 +19,9 @@ cannot be read is counted as malformed, and no search finds it.
 | `spots`     | record with a place  | R*Tree                                                                       |
 | `terms`     | `retention` record   | how soon an agency must review its records of a type                         |
 | `expiries`  | record that expires  | when                                                                         |
+| `windows`   | operation            | when it ends                                                                 |
+| `people`    | record that names    | their names, by which `one_name.py` knows which matches it must read         |
+|             | several people       |                                                                              |
 | `named`     | id that a step names | the step's arrival: used if that id arrives after the step                   |
 | `consulted` | record that was read | in which consultation; `consultations` holds when, by which officer, account |
 | `sealed`    | `readers`, `keys` or | its arrival, for readers of sealed entries (`sealed_rows`)                   |
@@ -57,13 +60,12 @@ from ledger.entries.ledger import Ledger
 from ledger.entries.rows import StoredEntry
 from ledger.records.document import Document, Operation
 from ledger.records.exhibits import Receivers
-from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
 from ledger.records.workflow import WORKFLOWS, outline
 from ledger.search.index import STEPS_MAX
 from ledger.search.language.folding import fold
 from ledger.search.operations import operation, step_operations, undisputed
-from ledger.search.reviews import review_ms, terms_of
+from ledger.search.reviews import review_ms
 from ledger.search.sqlite.comparison import SCHEMA as COMPARISON_SCHEMA
 from ledger.search.sqlite.comparison import CheckpointComparison
 from ledger.search.sqlite.connections import problem
@@ -74,6 +76,7 @@ from ledger.search.sqlite.index_rows import (
     Arriving,
     Batch,
     add_doc,
+    add_field_rows,
     batch_of,
     doc_row,
     link_rows,
@@ -85,7 +88,7 @@ from ledger.search.sqlite.sqlite_index import Search
 from protocol.body import parse_record
 from protocol.entry import EntryId
 
-SCHEMA_VERSION: Final = 22
+SCHEMA_VERSION: Final = 23
 _BATCH_BYTES_MAX: Final = 16 * 1024 * 1024  # of bodies that one call of `catch_up` holds in memory
 _RESERVED_BYTES: Final = 256 * 1024 * 1024  # of the disk, for everything but the index; at most an eighth of it
 _DISK_BYTES_PER_BYTE: Final = 2  # at most, for each byte of a body: once in SQLite's log, and once in its file
@@ -117,6 +120,8 @@ CREATE TABLE terms (
 ) STRICT;
 CREATE TABLE expiries (doc INTEGER PRIMARY KEY, end_ms INTEGER NOT NULL) STRICT;
 CREATE INDEX expiries_end ON expiries (end_ms);
+CREATE TABLE windows (doc INTEGER PRIMARY KEY, end_ms INTEGER NOT NULL) STRICT;
+CREATE TABLE people (record BLOB PRIMARY KEY, names TEXT NOT NULL) STRICT, WITHOUT ROWID;
 CREATE TABLE steps (
   arrival INTEGER PRIMARY KEY, id BLOB NOT NULL, author INTEGER NOT NULL, seq INTEGER NOT NULL, type TEXT NOT NULL,
   record BLOB NOT NULL, doc INTEGER
@@ -627,11 +632,7 @@ def _store(
     batch = Batch(items=[(arrival, *item_row) for item_row in items], links=link_rows(document))
     if place is not None:
         batch.spots.append((arrival, place[0], place[0], place[1], place[1]))
-    terms = terms_of(type_name, fields)
-    if terms is not None:
-        batch.terms.append((arrival, *terms))
-    if (end_ms := expiry_ms(type_name, fields)) is not None:
-        batch.expiries.append((arrival, end_ms))
+    add_field_rows(batch, arrival, document.record, type_name, fields)
     _insert(db, batch)
 
 
@@ -660,6 +661,8 @@ def _insert(db: sqlite3.Connection, batch: Batch) -> None:
     db.executemany("INSERT OR REPLACE INTO spots VALUES (?, ?, ?, ?, ?)", batch.spots)
     db.executemany("INSERT OR REPLACE INTO terms VALUES (?, ?, ?, ?)", batch.terms)
     db.executemany("INSERT OR REPLACE INTO expiries VALUES (?, ?)", batch.expiries)
+    db.executemany("INSERT OR REPLACE INTO windows VALUES (?, ?)", batch.windows)
+    db.executemany("INSERT OR REPLACE INTO people VALUES (?, ?)", batch.people)
     db.executemany("INSERT INTO named VALUES (?, ?)", batch.named)
     db.executemany("INSERT INTO sealed VALUES (?)", batch.sealed)
     db.executemany("INSERT OR IGNORE INTO imports VALUES (?)", batch.imports)
@@ -681,13 +684,17 @@ def _delete_restored_rows(db: sqlite3.Connection, batch: Batch) -> None:
             db.execute("DELETE FROM spots WHERE doc = ?", (old_arrival,))
             db.execute("DELETE FROM terms WHERE doc = ?", (old_arrival,))
             db.execute("DELETE FROM expiries WHERE doc = ?", (old_arrival,))
+            db.execute("DELETE FROM windows WHERE doc = ?", (old_arrival,))
+            db.execute("DELETE FROM people WHERE record = ?", (entry_id,))
             delete_current_words(db, old_arrival)
 
 
 def _delete_derived_rows(db: sqlite3.Connection, arrival: int, record: bytes) -> None:
-    """Delete a record's rows in the tables `items`, `links`, `spots`, `terms` and `expiries`."""
+    """Delete a record's rows in all tables that follow its current fields, except `docs` and those of words."""
     db.execute("DELETE FROM items WHERE doc = ?", (arrival,))
     db.execute("DELETE FROM links WHERE source = ?", (record,))
     db.execute("DELETE FROM spots WHERE doc = ?", (arrival,))
     db.execute("DELETE FROM terms WHERE doc = ?", (arrival,))
     db.execute("DELETE FROM expiries WHERE doc = ?", (arrival,))
+    db.execute("DELETE FROM windows WHERE doc = ?", (arrival,))
+    db.execute("DELETE FROM people WHERE record = ?", (record,))

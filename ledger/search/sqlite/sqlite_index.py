@@ -22,20 +22,21 @@ from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from ledger.search.reviews import Term, Terms
 from ledger.search.same_event import group_events, read_facts, read_links
-from ledger.search.sqlite.change_tables import ChangeTables
+from ledger.search.sqlite.board_tables import BoardTables
 from ledger.search.sqlite.conditions import Condition, find_matching_entries, seizure_conditions
-from ledger.search.sqlite.docs_table import doc_of, state_of
+from ledger.search.sqlite.docs_table import doc_of, doc_of_entry, state_of
 from ledger.search.sqlite.imports import has_imports_of_0_1, perhaps_imported
 from protocol.entry import Entry, EntryId
 
 _IDS_PER_SCAN: Final = 30_000  # SQLite takes 32,766 parameters
+_IDS_PER_LOOKUP: Final = 500
 _IMPORTED: Final = (
     "SELECT d.record, d.marked_ms > 0 FROM words JOIN docs d ON d.arrival = words.rowid"
     " WHERE words MATCH ? AND d.counts AND (? OR d.retracted = 0)"
 )
 
 
-class Search(ChangeTables):
+class Search(BoardTables):
     """An index file, for reading. Each call gets its own connection, so threads may read while one writes.
 
     `close`, or garbage collection, closes its connections. It can be used again after `close`.
@@ -73,6 +74,12 @@ class Search(ChangeTables):
         """Return a record's creating entry and its state, or None if it is missing, disputed or unreadable."""
         matches = list(self.documents(ledger, [record]))
         return matches[0][1:] if matches else None
+
+    def document_of(self, ledger: Ledger, entry: Entry) -> tuple[str, Document] | None:
+        """Return the type and state of the record that an entry created, or None if `documents` would skip it."""
+        with self.connection() as db:
+            doc = doc_of_entry(db, entry)
+        return (doc.type, doc.document(ledger)) if doc is not None and doc.counts else None
 
     def documents(self, ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[str, Entry, Document]]:
         """Yield (type, creating entry, state) for those of the records that are here, undisputed and readable."""
@@ -121,6 +128,16 @@ class Search(ChangeTables):
         with self.connection() as db:
             rows = db.execute(f"{sql} ORDER BY arrival DESC LIMIT ?", values).fetchall()
         return [Listed(arrival, EntryId(record), *rest) for arrival, record, *rest in rows]
+
+    def several_names(self, records: Iterable[bytes]) -> list[tuple[bytes, str]]:
+        """Return (record, its names from `one_name.pack_names`) for those of the records that name several people."""
+        ids, rows = list(records), list[tuple[bytes, str]]()
+        with self.connection() as db:
+            for start in range(0, len(ids), _IDS_PER_LOOKUP):
+                part = ids[start : start + _IDS_PER_LOOKUP]
+                sql = f"SELECT record, names FROM people WHERE record IN ({', '.join('?' * len(part))})"  # noqa: S608
+                rows += db.execute(sql, part)
+        return rows
 
     def steps_of(self, record: bytes, limit: int = STEPS_MAX) -> list[EntryId]:
         """Return the ids of the steps on a record, in order of arrival."""
@@ -396,23 +413,30 @@ class Search(ChangeTables):
         reports = self.seizure_reports(records, marked=marked)
         return {record: report.agency for record, report in reports.items() if not report.is_retracted}
 
-    def seizure_reports(self, records: Iterable[bytes], *, marked: bool = True) -> dict[bytes, SeizureReport]:
+    def seizure_reports(
+        self, records: Iterable[bytes], *, marked: bool = True, ledger: Ledger | None = None
+    ) -> dict[bytes, SeizureReport]:
         """Return those of the records that are valid seizures, including retracted ones.
 
-        There is no index of ids, so this reads all seizures once for every _IDS_PER_SCAN records.
+        There is no index of ids, so without `ledger` this reads all seizures once for every _IDS_PER_SCAN records.
         """
-        ids, reports = list(records), dict[bytes, SeizureReport]()
+        sql = (
+            "SELECT record, agency, retracted, counting = agency FROM docs JOIN authors ON number = author"
+            " WHERE type = 'seizure' AND counts AND agency != '' AND (? OR marked_ms = 0) AND"
+        )
+        ids, rows = list(records), list[tuple[bytes, str, int, int]]()
         with self.connection() as db:
-            for start in range(0, len(ids), _IDS_PER_SCAN):
-                part = ids[start : start + _IDS_PER_SCAN]
-                sql = (
-                    "SELECT record, agency, retracted, counting = agency FROM docs JOIN authors ON number = author"  # noqa: S608
-                    " WHERE type = 'seizure' AND counts AND agency != '' AND (? OR marked_ms = 0)"
-                    f" AND record IN ({', '.join('?' * len(part))})"
-                )
-                for record, agency, is_retracted, is_by_counting_agency in db.execute(sql, (marked, *part)):
-                    reports[record] = SeizureReport(agency, bool(is_retracted), bool(is_by_counting_agency))
-        return reports
+            if ledger is not None:
+                for doc in filter(None, (doc_of(db, ledger, record) for record in ids)):
+                    rows += db.execute(f"{sql} arrival = ?", (marked, doc.arrival))
+            else:
+                for start in range(0, len(ids), _IDS_PER_SCAN):
+                    part = ids[start : start + _IDS_PER_SCAN]
+                    rows += db.execute(f"{sql} record IN ({', '.join('?' * len(part))})", (marked, *part))
+        return {
+            record: SeizureReport(agency, bool(is_retracted), bool(is_by_counting_agency))
+            for record, agency, is_retracted, is_by_counting_agency in rows
+        }
 
     def totals(
         self,

@@ -69,6 +69,8 @@ class RfisRequest(NodeRequest[RfisAnswer]):
 
     op = "requests"
     due: bool = False  # only the unanswered ones, the most urgent first
+    limit: int | None = None  # rows at most; "total" still counts all
+    settled_max: int | None = None  # the unanswered ones first, and then only so many of the others
     only: Sequence[bytes] = ()  # if any are given, only the records with these ids
 
 
@@ -103,6 +105,7 @@ class AlertsRequest(NodeRequest[AlertsAnswer]):
     """List the alerts, newest first."""
 
     op = "alerts"
+    settled_max: int | None = None  # those that have not expired first, and then only so many of the others
 
 
 class Acknowledger(Author):
@@ -175,6 +178,7 @@ class CustodyRequest(NodeRequest[CustodyAnswer]):
     """List the exhibits. If not all fit, those with a pending handover come first."""
 
     op = "custody"
+    settled_max: int | None = None  # those that have any step first, and then only so many of the others
     by: bytes | None = None  # say which handovers this key may complete
     only: Sequence[bytes] = ()  # if any are given, only the records with these ids
 

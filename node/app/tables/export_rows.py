@@ -70,8 +70,8 @@ def read_plain(
     later_alerts: Mapping[str, list[RelatedAlert]],
 ) -> Iterator[StateRow]:
     """Yield the state of each plain record. `may_show` has the marked records whose reading was logged."""
-    for state in states.of_records(records):
-        row = state_row(ledger, index, state)
+    for entry, state in states.with_entries(records):
+        row = state_row(ledger, index, state, entry)
         if followers := later_alerts.get(row["id"]):
             row["followed_by"] = followers
             update_state(row)

@@ -82,7 +82,7 @@ def send_alert(
 def cancellable_alerts(session: Session) -> list[AlertRow]:
     """Return the alerts of the officer's agency that are in force, newest first."""
     with open_reading(session) as node:
-        alerts = send(node, AlertsRequest(**session.purpose()))["rows"]
+        alerts = send(node, AlertsRequest(settled_max=0, **session.purpose()))["rows"]
     return [alert for alert in alerts if alert["author"]["agency"] == session.key[1].agency and is_in_force(alert)]
 
 

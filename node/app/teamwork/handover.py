@@ -75,7 +75,7 @@ def standing_alerts(node: Node, unit: str) -> list[AlertRow]:
     """
     return [
         alert
-        for alert in send(node, AlertsRequest())["rows"]
+        for alert in send(node, AlertsRequest(settled_max=0))["rows"]
         if not alert["marked"]
         and unit in (*alert["to"], alert["author"]["unit"])
         and is_in_force(alert)

@@ -2,7 +2,8 @@
 
 import sys
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from typing import Final, cast
 
 from node.api.calls.news import LostStepsRow
@@ -120,8 +121,14 @@ def inject_lines(row: SearchMatch, now_ms: int) -> list[str]:
     return row_lines(row, f"{moment(row['time_ms'], now_ms)}  {row['fields'].get('synopsis', '')}", now_ms, 2)
 
 
-def other_blocks(rows: Sequence[InboxRow], now_ms: int) -> Iterator[list[str]]:
-    """Yield the lines of each row.
+def first_blocks(rows: Sequence[InboxRow], now_ms: int, count_max: int | None) -> tuple[list[list[str]], int]:
+    """Return the lines of each of the first rows, and how many rows there are. The rest are not laid out."""
+    plans = list(_plan_blocks(rows, now_ms))
+    return [lay_out() for lay_out in plans[:count_max]], len(plans)
+
+
+def _plan_blocks(rows: Sequence[InboxRow], now_ms: int) -> Iterator[Callable[[], list[str]]]:
+    """Yield, for each row, the function that lays it out.
 
     On a terminal, the rows that were imported from one file are merged into one line.
     """
@@ -138,16 +145,23 @@ def other_blocks(rows: Sequence[InboxRow], now_ms: int) -> Iterator[list[str]]:
     for row in rows:
         file = file_of(row)
         if file is None or counts[file] < _IMPORTED_MIN:
-            yield news_lines(row, now_ms)
+            yield partial(news_lines, row, now_ms)
         elif file not in listed_files:
             listed_files.add(file)
             text = _("{unit} imported {file}; records: {count}").format(unit=file[0], file=file[1], count=counts[file])
-            yield hanging_lines("  " + red(f"{file[2]} " if file[2] else ""), text, 6)
+            yield partial(hanging_lines, "  " + red(f"{file[2]} " if file[2] else ""), text, 6)
 
 
-def pressing_sections(inbox: OfficerInbox) -> list[tuple[str, list[list[str]]]]:
-    """Return each section that concerns this officer as (title, lines of each row), the most pressing first."""
+def pressing_sections(inbox: OfficerInbox, *, awaited_max: int | None = None) -> list[tuple[str, list[list[str]]]]:
+    """Return each section that concerns this officer as (title, lines of each row), the most pressing first.
+
+    Of the questions that other units must answer, only `awaited_max` are listed, and a last row counts the rest.
+    """
     now_ms = inbox.now_ms
+    omitted_ids = set[str]()
+    if awaited_max is not None:
+        omitted_ids.update([row["id"] for row in inbox.awaited if row["type"] == "rfi"][awaited_max:])
+    awaited = [awaited_lines(row, now_ms) for row in inbox.awaited if row["id"] not in omitted_ids]
     sections = [
         (_("it happens"), [inject_lines(row, now_ms) for row in inbox.happens]),
         (_("alerts to you"), [news_lines(row, now_ms, named=False) for row in inbox.alerts]),
@@ -155,7 +169,7 @@ def pressing_sections(inbox: OfficerInbox) -> list[tuple[str, list[list[str]]]]:
         (_("answers"), [news_lines(row, now_ms, named=False) for row in inbox.answers]),
         (_("questions to you"), [news_lines(row, now_ms, named=False) for row in inbox.questions]),
         (_("exhibits to take"), [exhibit_lines(row, now_ms) for row in inbox.exhibits]),
-        (_("you wait for"), [awaited_lines(row, now_ms) for row in inbox.awaited]),
+        (_("you wait for"), awaited + more_block(len(omitted_ids), "hamkor rfi due --all")),
         (_("sealed for you"), [news_lines(row, now_ms) for row in inbox.others if row.get("sealed")]),
         (_("counted twice"), [_format_same_seizures(inbox.same)] if inbox.same else []),
         (_("your steps are gone"), [_format_lost_steps(row) for row in inbox.lost]),
@@ -163,6 +177,11 @@ def pressing_sections(inbox: OfficerInbox) -> list[tuple[str, list[list[str]]]]:
         (_("what you watch"), [news_lines(row, now_ms) for _name, row in inbox.watched]),
     ]
     return [(title, blocks) for title, blocks in sections if blocks]
+
+
+def more_block(count: int, command: str) -> list[list[str]]:
+    """Return a last row that says which command lists `count` further rows, or no row if there are none."""
+    return [["  " + _("and {count} more: {command}").format(count=count, command=command)]] if count else []
 
 
 def _format_same_seizures(pairs: Sequence[Sequence[SeizureBrief]]) -> list[str]:

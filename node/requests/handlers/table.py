@@ -117,7 +117,7 @@ def _teamwork() -> _Table:
 
     return [
         calls.RfisRequest.answered_by(lambda sources, request: sources.boards.list_rfis(request)),
-        calls.AlertsRequest.answered_by(lambda sources, _: sources.boards.list_alerts()),
+        calls.AlertsRequest.answered_by(lambda sources, request: sources.boards.list_alerts(request.settled_max)),
         calls.ProceduresRequest.answered_by(lambda sources, _: sources.boards.list_procedures()),
         calls.CustodyRequest.answered_by(lambda sources, request: sources.boards.list_exhibits(request)),
         calls.MovesRequest.answered_by(lambda sources, request: sources.boards.list_moves(request)),

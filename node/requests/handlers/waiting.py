@@ -36,7 +36,11 @@ def waiting(sources: Sources, request: WaitingRequest) -> WaitingAnswer:
     incoming: list[WaitingRow] = []
     outgoing: list[WaitingRow] = []
     for type_name, status in _OPEN_STATUS.items():
-        for document in boards.documents(boards.ids(type_name, status)):
+        ids = boards.ids(type_name, status)
+        if type_name == "alert":  # nobody has to acknowledge one that has expired
+            unexpired_ids = set(sources.index.open_records(type_name, now_ms))
+            ids = [record for record in ids if record in unexpired_ids]
+        for document in boards.documents(ids):
             if document.author not in own_keys and unit not in names(document.fields().get("to")):
                 continue
             row = (boards.alert_row if type_name == "alert" else boards.request_row)(document, voices, now_ms)

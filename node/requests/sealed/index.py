@@ -130,7 +130,7 @@ class DecryptedIndex:
         self.records = DecryptedRecords()
         self.viewers = frozenset([] if me is None else [me])
         self.hidden = frozenset[EntryId]()
-        self.in_plain: Events | None = indexed(plain) if plain is not None else None
+        self.in_plain: Events | None = indexed(plain, ledger.beside) if plain is not None else None
         self._me = me
         self._plain = plain
         self.records.add(ledger.found())

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
-from ledger.records.field_values import extract_message, names
+from ledger.records.field_values import expiry_ms, extract_message, names
 from ledger.records.handling import document_mark
 from ledger.records.state import LaterAlert, RecordState
 from ledger.records.view import short_id
@@ -22,6 +22,8 @@ from node.requests.views.rows import author_row
 
 def validity(ledger: Ledger, index: Index, type_name: str, document: Document, now_ms: int) -> Validity:
     """Return the keys that say why a record is no longer in force; none while it simply is."""
+    if type_name != "alert" and document.retracted is None and expiry_ms(type_name, document.fields()) is None:
+        return {}  # nothing else can end it, and the rest of its state is costly in a long list
     return validity_of(ledger, index, CurrentStates(ledger, index, now_ms).of_document(type_name, document))
 
 

@@ -66,13 +66,19 @@ class Boards:
 
     def list_rfis(self, request: teamwork.RfisRequest) -> teamwork.RfisAnswer:
         now_ms, voices = wall_ms(), self._projection.voices(self._ledger)
-        ids = (
-            self._select("rfi", request.only) if request.only else self.ids("rfi", "unanswered" if request.due else "")
-        )
-        rows = [self.request_row(document, voices, now_ms) for document in self.documents(ids[:ROWS_MAX])]
+        if request.only:
+            ids = self._select("rfi", request.only)
+            total = len(ids)
+        elif request.due:
+            ids = self.ids("rfi", "unanswered")
+            total = len(ids)
+        else:
+            ids, total = self._open_first("rfi", "unanswered", request.settled_max, now_ms)
+        rows_max = ROWS_MAX if request.limit is None else min(max(0, request.limit), ROWS_MAX)
+        rows = [self.request_row(document, voices, now_ms) for document in self.documents(ids[:rows_max])]
         if request.due:
             rows = sorted((row for row in rows if row["open"]), key=lambda row: row["due_ms"] or 0)
-        return {"rows": rows, "total": len(ids), "not_heard": self._absent(), "now_ms": now_ms}
+        return {"rows": rows, "total": total, "not_heard": self._absent(), "now_ms": now_ms}
 
     def request_row(self, document: Document, voices: Voices, now_ms: int) -> teamwork.RfiRow:
         """Return the row of a request for information, with its state at each unit."""
@@ -106,10 +112,11 @@ class Boards:
             "late": [unit["unit"] for unit in units if unit["overdue"]],
         }
 
-    def list_alerts(self) -> teamwork.AlertsAnswer:
-        now_ms, voices, ids = wall_ms(), self._projection.voices(self._ledger), self.ids("alert")
+    def list_alerts(self, settled_max: int | None = None) -> teamwork.AlertsAnswer:
+        now_ms, voices = wall_ms(), self._projection.voices(self._ledger)
+        ids, total = self._open_first("alert", "", settled_max, now_ms)
         rows = [self.alert_row(document, voices, now_ms) for document in self.documents(ids[:ROWS_MAX])]
-        return {"rows": rows, "total": len(ids), "not_heard": self._absent()}
+        return {"rows": rows, "total": total, "not_heard": self._absent()}
 
     def alert_row(self, document: Document, voices: Voices, now_ms: int) -> teamwork.AlertRow:
         """Return the row of an alert: whether it is in force, and when each unit got, read and acknowledged it."""
@@ -165,12 +172,16 @@ class Boards:
         }
 
     def list_exhibits(self, request: teamwork.CustodyRequest) -> teamwork.CustodyAnswer:
-        ids = self._select("evidence", request.only) if request.only else self.ids("evidence")
+        if request.only:
+            ids = self._select("evidence", request.only)
+            total = len(ids)
+        else:
+            ids, total = self._open_first("evidence", "pending", request.settled_max, wall_ms())
         receivers = self.receivers()
         if len(ids) > ROWS_MAX:
             ids = list(dict.fromkeys([*self.ids("evidence", "pending"), *ids]))
         rows = [self.exhibit_row(document, receivers, request.by) for document in self.documents(ids[:ROWS_MAX])]
-        return {"rows": rows, "total": len(ids), "not_heard": self._absent()}
+        return {"rows": rows, "total": total, "not_heard": self._absent()}
 
     def receivers(self) -> Receivers:
         """Return what finds the addressees of handovers. One is enough for a whole answer."""
@@ -234,11 +245,8 @@ class Boards:
 
     def list_operations(self, request: teamwork.OperationsRequest) -> teamwork.OperationsAnswer:
         now_ms = wall_ms()
-        rows: list[teamwork.OperationRow] = []
-        for document in self.documents(self.ids("operation")):
-            place = area(document.fields())
-            if place is None or place.to_ms >= now_ms or request.all:
-                rows.append(self._operation_row(document))
+        ids = self.ids("operation") if request.all else self._projection.unended_operations(now_ms)
+        rows = [self._operation_row(document) for document in self.documents(ids)]
         _note_overlaps(rows)
         if len(rows) > ROWS_MAX:
             rows.sort(key=lambda row: not row["meets"])
@@ -306,6 +314,22 @@ class Boards:
             records = [listed for listed in records if status in listed.status.split()]
             records.sort(key=lambda listed: _NEVER_MS if listed.due_ms is None else listed.due_ms)
         return [listed.record for listed in records]
+
+    def _open_first(
+        self, type_name: str, status: str, settled_max: int | None, now_ms: int
+    ) -> tuple[list[EntryId], int]:
+        """Return the ids for a board, and how many records of the type there are.
+
+        A board with more than `settled_max` records gets only those that `Index.open_records` selects.
+        """
+        if settled_max is not None and (total := self._projection.count_listed(type_name)) > settled_max:
+            has_handovers = type_name == "evidence"  # the index does not know which of them went wrong
+            ids = self._projection.open_records(
+                type_name, now_ms, status=status, changed=has_handovers, settled_max=settled_max
+            )
+            return ids, total
+        ids = self.ids(type_name)
+        return ids, len(ids)
 
     def _select(self, type_name: str, ids: Sequence[bytes]) -> list[EntryId]:
         """Return those of these ids whose records have this type and are not retracted, without listing all others."""

@@ -4,6 +4,7 @@ Entries that nodes write themselves (receipts, checkpoints) are not news, and ne
 """
 
 import re
+from itertools import islice
 from typing import Final
 
 from keys.moved import keep_moved_members
@@ -11,6 +12,7 @@ from keys.signing import PublicKey
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
 from ledger.entries.lost_steps import find_lost_steps
+from ledger.records.document import Document
 from ledger.records.field_values import extract_message, names
 from ledger.records.handling import document_mark
 from ledger.records.view import plain, short_id, summary
@@ -29,6 +31,8 @@ from protocol.schema import happened
 NEWS_MAX: Final = 500  # records in one answer; the latest are kept
 _ENTRIES_MAX: Final = 4000  # that are looked at for one answer
 _PAGE: Final = 1000  # entries that are read at once
+_BATCH_SIZE: Final = 64  # documents that are in memory at once
+_OWN_PAGE: Final = 16  # of the node's own log; nearly always its first entry is enough
 _ID: Final = re.compile("[0-9a-f]{64}")
 
 
@@ -94,12 +98,13 @@ class News:
             new_entries.setdefault(record, []).append(entry_id)
             last_arrivals.setdefault(record, arrival)
         rows: dict[EntryId, NewsRow] = {}
-        for record, entry_ids in new_entries.items():
-            row = self._news_row(record, entry_ids, last_arrivals[record], caller, now_ms)
-            if row is not None:
-                rows[record] = row
-            if len(rows) == rows_max:
-                break
+        unread = iter(new_entries)
+        while records := [*islice(unread, min(_BATCH_SIZE, rows_max - len(rows)))]:
+            for type_name, _entry, document in [*self._projection.documents(self._ledger, records)]:
+                record = document.record
+                row = self._news_row(type_name, document, new_entries[record], last_arrivals[record], caller, now_ms)
+                if row is not None:
+                    rows[record] = row
         return rows
 
     def _count_sealed(self, arrivals: list[int], caller: bytes) -> int:
@@ -116,14 +121,10 @@ class News:
         return standing is not None and standing.rank != "node" and key != caller
 
     def _news_row(
-        self, record: EntryId, entry_ids: list[EntryId], arrival: int, caller: bytes, now_ms: int
+        self, type_name: str, document: Document, entry_ids: list[EntryId], arrival: int, caller: bytes, now_ms: int
     ) -> NewsRow | None:
         """Return a record's row, or None if none of its new entries is news. `entry_ids` has the latest first."""
-        stored = [*self._projection.documents(self._ledger, [record])]  # an unfinished query would close its connection
-        if not stored:
-            return None
-        type_name, _entry, document = stored[0]
-        authority = self._ledger.authority
+        record, authority = document.record, self._ledger.authority
         step_entries = (self._ledger.entry(entry_id) for entry_id in reversed(entry_ids) if entry_id != record)
         steps = [self._news_step(step) for step in step_entries if step and self._is_other_person(step.key, caller)]
         is_new = record in entry_ids and document.author != caller
@@ -180,9 +181,10 @@ class News:
     def _last_arrival_before(self, time_ms: int) -> int:
         """Return the arrival of this node's last own entry that is dated before a time, or -1.
 
-        Everything up to it has certainly arrived before that time. Cost: reads all entries that arrived since.
+        Everything up to it has certainly arrived before that time. Cost: reads all entries that arrived since, if there
+        is such an entry.
         """
-        stop = self._ledger.arrival()
+        stop = self._ledger.arrival() if self._has_written_before(time_ms) else 0
         while stop > 0:
             first = max(0, stop - _PAGE)
             for arrived in reversed(self._ledger.arrived(first, stop - first)[0]):
@@ -190,6 +192,16 @@ class News:
                     return arrived.arrival
             stop = first
         return -1
+
+    def _has_written_before(self, time_ms: int) -> bool:
+        """Return whether this node's log has an entry that is dated before a time. A new node's has none."""
+        if self._me is None or (own_log := self._ledger.log(self._me)) is None:
+            return False
+        return any(
+            arrived.entry.time_ms < time_ms
+            for first in range(0, own_log.held, _OWN_PAGE)
+            for arrived in self._ledger.log_entries(self._me, first, _OWN_PAGE)
+        )
 
 
 keep_moved_members(News)

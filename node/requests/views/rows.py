@@ -51,6 +51,11 @@ def entry_row(ledger: Ledger, entry: Entry) -> EntryView:
     return cast("EntryView", view.entry_view(ledger, entry))
 
 
+def header_row(ledger: Ledger, entry: Entry, type_name: str) -> EntryView:
+    """Return an `entry_row` without the content, for a caller that has that already."""
+    return cast("EntryView", view.header_view(ledger, entry) | {"type": type_name})
+
+
 def standing_row(ledger: Ledger, standing: Standing) -> KeyStanding:
     """Return a key's owner, how much of its log counts here, and its revocation if there is one."""
     return cast("KeyStanding", view.standing_view(ledger, standing))

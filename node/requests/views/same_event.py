@@ -37,13 +37,13 @@ class InPlain:
 Events = Callable[[Collection[bytes], bool], InPlain]  # takes records, and whether to include marked ones
 
 
-def indexed(search: Index) -> Events:
-    """Return a function that looks up the plain reports in this index."""
+def indexed(search: Index, ledger: Ledger | None = None) -> Events:
+    """Return a function that looks up the plain reports in this index. With its ledger, it reads no others."""
 
     def events(records: Collection[bytes], marked: bool) -> InPlain:  # noqa: FBT001  # `Events` fixes the signature
         links = search.said_same()
         linked_records = {record for pair in links for record in pair}
-        reports = search.seizure_reports({*records, *linked_records}, marked=marked)
+        reports = search.seizure_reports({*records, *linked_records}, marked=marked, ledger=ledger)
         seizures = {record: report.agency for record, report in reports.items() if not report.is_retracted}
         retracted = {record: report.agency for record, report in reports.items() if report.is_retracted}
         counted_as, groups = dict[bytes, bytes](), dict[bytes, bytes]()
@@ -60,7 +60,7 @@ def indexed(search: Index) -> Events:
 def list_same_seizures(ledger: Ledger, search: Index, request: SameRequest) -> SameAnswer:
     """Return the plain seizures that are among the request's records, or that are linked to a sealed report."""
     requested = set(request.records)
-    reports = indexed(search)(requested, bool(request.why))
+    reports = indexed(search, ledger)(requested, bool(request.why))
     listed = {**reports.seizures, **(reports.retracted if request.with_retracted else {})}
     sealed_links: dict[bytes, list[list[Any]]] = defaultdict(list)
     for pair, agencies in sorted(reports.said.items()):

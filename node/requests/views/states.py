@@ -7,19 +7,23 @@ from ledger.records.state import RecordState
 from ledger.search.index import Index
 from node.requests.views.alert_chain import validity_of
 from node.requests.views.erasures import gone_view
-from node.requests.views.rows import document_state, entry_row, plain_fields
+from node.requests.views.rows import document_state, entry_row, header_row, plain_fields
 from protocol.entry import Entry
 
 if TYPE_CHECKING:
     from node.api.calls.states import StateRow
 
 
-def state_row(ledger: Ledger, index: Index, state: RecordState) -> "StateRow":
-    """Return the row of a record's state. A marked record's row must still be logged or masked."""
-    entry = ledger.entry(state.id)
+def state_row(ledger: Ledger, index: Index, state: RecordState, entry: Entry | None = None) -> "StateRow":
+    """Return the row of a record's state. A marked record's row must still be logged or masked.
+
+    `entry` is the record's creating entry, if the caller has read it already.
+    """
+    entry = entry or ledger.entry(state.id)
     assert entry is not None, "only a stored entry has a state"
+    is_parsed = state.document is not None and entry.space is None
     row: StateRow = {
-        **entry_row(ledger, entry),
+        **(header_row(ledger, entry, state.type) if is_parsed else entry_row(ledger, entry)),
         "state": state.status,
         "cause": state.cause,
         "reason": "",

@@ -1,18 +1,22 @@
 """`hamkor alert`: alerts to units, and who has received and read each."""
 
 from keys.errors import UsageError
-from node.api.calls.teamwork import AlertsAnswer, AlertsRequest
+from node.api.calls.teamwork import AlertRow, AlertsAnswer, AlertsRequest
 from node.app.core.interaction import can_ask
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.fields import parse_fields
-from node.app.teamwork.alerts import cancellable_alerts, send_alert
+from node.app.teamwork.alerts import cancellable_alerts, is_in_force, send_alert
 from node.app.teamwork.sending import Audience
 from node.app.teamwork.steps import acknowledge
 from node.cli.commands.teamwork.boards import (
+    SHORT_ROWS_MAX,
+    ShortList,
+    add_all,
     audience_of,
     choose_id,
     first_in_sight,
+    is_shortened,
     joined_words,
     option_fields,
     print_board,
@@ -35,6 +39,7 @@ from node.cli.parsing.arguments import (
 from node.cli.terminal.output import say_lines, table
 from node.cli.terminal.row_lines import row_lines
 from node.cli.views.news_lines import row_text
+from node.requests.handlers.waiting import units_owing
 from node.system.clock import wall_ms
 from node.text.formatting import when, who_of
 from node.text.i18n import _
@@ -77,6 +82,7 @@ def declare(parser: Parser) -> None:
     add_more_fields(sub)
 
     sub = command(commands, "list", alert_list, _("by unit: delivered, read, acknowledged"), "hamkor alert list")
+    add_all(sub)
     add_why(sub)
 
 
@@ -126,9 +132,19 @@ def alert_ack(session: Session, *, id_: str | None, fields: list[str]) -> WriteR
     return acknowledge(session, id_, "alert", fields=parse_fields(fields))
 
 
-def alert_list(session: Session) -> int:
+def alert_list(session: Session, *, all_: bool = False) -> int:
     """List each alert, and how far it has come with each unit. Exit with 1 if there is none."""
-    return print_board(session, AlertsRequest(), _print_alerts)
+    if not is_shortened(session, all_=all_):
+        return print_board(session, AlertsRequest(), _print_alerts)
+    short = ShortList("hamkor alert list --all", _urgency_of)
+    return print_board(session, AlertsRequest(settled_max=SHORT_ROWS_MAX), _print_alerts, short)
+
+
+def _urgency_of(alert: AlertRow) -> int | None:
+    """Put the alerts that some unit must still acknowledge before the others that are in force."""
+    if units_owing(alert):
+        return 0
+    return 1 if is_in_force(alert) else None
 
 
 def _print_alerts(board: AlertsAnswer) -> None:

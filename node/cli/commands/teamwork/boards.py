@@ -1,8 +1,10 @@
 """What the commands for questions, alerts, exhibits and operations share: their lists, menus and arguments."""
 
 import sys
+from argparse import ArgumentParser
 from collections.abc import Callable, Sequence
-from typing import Final, TypeVar
+from dataclasses import dataclass
+from typing import Any, Final, TypeVar, cast
 
 from keys.errors import UsageError
 from node.api.calls.status import StatusRequest
@@ -30,7 +32,16 @@ from node.app.records.write import write_record
 from node.app.teamwork.sending import Audience, stated_fields
 from node.app.teamwork.steps import unauthorised_step_warnings
 from node.app.teamwork.waiting import load_duties, own_unit
-from node.cli.terminal.output import format_field_name, print_json, red, say_row, screen_height, table, terminal_width
+from node.cli.terminal.output import (
+    alarm,
+    format_field_name,
+    print_json,
+    red,
+    say_row,
+    screen_height,
+    table,
+    terminal_width,
+)
 from node.cli.views.gaps import (
     print_masked_notice,
     print_nothing_found,
@@ -39,6 +50,7 @@ from node.cli.views.gaps import (
     print_unread_notices,
 )
 from node.cli.views.news_lines import row_text
+from node.requests.views.boards import ROWS_MAX
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, step_label
@@ -47,13 +59,36 @@ from node.text.summaries import stated_by_text
 from protocol.codec import Value
 
 MENU_ROWS_MAX: Final = 12
+SHORT_ROWS_MAX: Final = 10  # of a list at a terminal
 _Board = TypeVar(
     "_Board", bound=AlertsAnswer | RfisAnswer | CustodyAnswer | OperationsAnswer | ProceduresAnswer | RecordsAnswer
 )
 _Row = TypeVar("_Row")
 
 
-def print_board(session: Session, request: NodeRequest[_Board], print_rows: Callable[[_Board], None]) -> int:
+@dataclass(frozen=True, slots=True)
+class ShortList:
+    """How a long list is cut down for a person at a terminal."""
+
+    command: str  # that prints the whole list
+    urgency_of: Callable[[Any], int | None]  # of a row; the least is the most urgent, and None needs no attention
+
+
+def add_all(parser: ArgumentParser) -> None:
+    parser.add_argument("--all", action="store_true", help=_("at a terminal, do not shorten a long list"))
+
+
+def is_shortened(session: Session, *, all_: bool) -> bool:
+    """Return whether a list is for a person who has not asked for all of it. Pipes and --json always get all."""
+    return not all_ and not session.json and sys.stdout.isatty()
+
+
+def print_board(
+    session: Session,
+    request: NodeRequest[_Board],
+    print_rows: Callable[[_Board], None],
+    short: ShortList | None = None,
+) -> int:
     """Print the answer to `request` as JSON, or with `print_rows` and the usual notices. Return 1 if it is empty."""
     with open_reading(session) as node:
         board = send(node, request.with_purpose(session.purpose()))
@@ -64,12 +99,28 @@ def print_board(session: Session, request: NodeRequest[_Board], print_rows: Call
         print_unread_notices(board)
         if not rows:
             print_nothing_found(node, missing=board["not_heard"])
+    shown_rows, open_count = choose_urgent(rows, short.urgency_of) if short else (rows, 0)
     if rows:
-        print_masked_notice(rows)
-        print_rows(board)
+        print_masked_notice(shown_rows)
+        print_rows(cast("_Board", {**board, "rows": shown_rows}))
         print_unheard_nodes(board["not_heard"])
-    print_truncation_notice(len(rows), board["total"], counted=True, more="")
+    print_truncation_notice(len(shown_rows), board["total"], counted=True, more=short.command if short else "")
+    if open_count:
+        count = f"{open_count}+" if len(rows) >= ROWS_MAX else open_count
+        alarm(_("Not shown, although they are still open: {count}").format(count=count))
     return 0 if rows else 1
+
+
+def choose_urgent(rows: Sequence[_Row], urgency_of: Callable[[_Row], int | None]) -> tuple[list[_Row], int]:
+    """Return the rows that a terminal shows, and how many of the others are still open.
+
+    A list that fits stays as it is. Of a longer one, the most urgent rows come first; equals keep their order.
+    """
+    if len(rows) <= SHORT_ROWS_MAX:
+        return [*rows], 0
+    open_rows = sorted((row for row in rows if urgency_of(row) is not None), key=lambda row: urgency_of(row) or 0)
+    settled_rows = [row for row in rows if urgency_of(row) is None]
+    return [*open_rows, *settled_rows][:SHORT_ROWS_MAX], max(0, len(open_rows) - SHORT_ROWS_MAX)
 
 
 def listing(session: Session, *, type_: str, columns: Sequence[str]) -> int:

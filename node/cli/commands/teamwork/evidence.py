@@ -4,7 +4,7 @@ import argparse
 from pathlib import Path
 from typing import Any
 
-from node.api.calls.teamwork import CustodyAnswer, CustodyMove, CustodyRequest
+from node.api.calls.teamwork import CustodyAnswer, CustodyMove, CustodyRequest, ExhibitRow
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -16,7 +16,14 @@ from node.app.teamwork.exhibits import (
     move_warnings,
     take_exhibit,
 )
-from node.cli.commands.teamwork.boards import option_fields, print_board
+from node.cli.commands.teamwork.boards import (
+    SHORT_ROWS_MAX,
+    ShortList,
+    add_all,
+    is_shortened,
+    option_fields,
+    print_board,
+)
 from node.cli.commands.teamwork.exhibit_questions import (
     NO_DEFAULTS,
     ask_condition,
@@ -30,6 +37,7 @@ from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_sign
 from node.cli.terminal.output import note, say_lines, say_row, terminal_width
 from node.cli.terminal.row_lines import warning_lines
 from node.cli.views.news_lines import seal_text
+from node.requests.handlers.waiting import pending_gives
 from node.text.formatting import fit, masked_text, when, who_of
 from node.text.i18n import _
 
@@ -64,6 +72,7 @@ def declare(parser: Parser) -> None:
     _add_condition(sub)
 
     sub = command(commands, "list", evidence_list, _("exhibits and every move"), "hamkor evidence list")
+    add_all(sub)
     add_why(sub)
 
 
@@ -127,9 +136,19 @@ def evidence_take(
     return take_exhibit(session, handover, ask_condition(seal, mass), option_fields(fields, remark=remark))
 
 
-def evidence_list(session: Session) -> int:
+def evidence_list(session: Session, *, all_: bool = False) -> int:
     """List the exhibits with all their handovers. Exit with 1 if there is none."""
-    return print_board(session, CustodyRequest(), _print_exhibits)
+    if not is_shortened(session, all_=all_):
+        return print_board(session, CustodyRequest(), _print_exhibits)
+    short = ShortList("hamkor evidence list --all", _urgency_of)
+    return print_board(session, CustodyRequest(settled_max=SHORT_ROWS_MAX), _print_exhibits, short)
+
+
+def _urgency_of(exhibit: ExhibitRow) -> int | None:
+    """Put the exhibits that wait to be taken before those with a handover that went wrong."""
+    if pending_gives(exhibit):
+        return 0
+    return 1 if any(map(move_warnings, exhibit.get("moves") or ())) else None
 
 
 def _print_exhibits(board: CustodyAnswer) -> None:

@@ -21,14 +21,22 @@ from node.cli.commands.trust.lock import lock
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say, screen_height
 from node.cli.views.gaps import print_masked_notice, print_unheard_nodes
-from node.cli.views.news_lines import exhibit_lines, news_lines, operation_lines, other_blocks, print_sections
+from node.cli.views.news_lines import (
+    exhibit_lines,
+    first_blocks,
+    more_block,
+    news_lines,
+    operation_lines,
+    print_sections,
+)
 from node.client.delivery import unsent_sentence
-from node.requests.handlers.waiting import units_owing
+from node.requests.handlers.waiting import pending_gives, units_owing
 from node.text.formatting import when
 from node.text.i18n import _
 
 _CHANGED_MAX: Final = 12  # changes that a terminal shows
 _IN_FORCE_MAX: Final = 5
+_LISTED_MAX: Final = 20  # own questions, and exhibits in hand, that a terminal shows
 _FRAME_LINES: Final = 5  # the heading, and the lines below the list
 
 
@@ -91,30 +99,38 @@ def _build_sections(summary: ShiftSummary, standing: list[AlertRow], since: str)
     alerts = [_open_row_lines(row, summary) for row in summary.alerts if row["kind"] != "cancel"]
     cancellations = [_open_row_lines(row, summary) for row in summary.alerts if row["kind"] == "cancel"]
     in_force = [news_lines(inbox_row(row), now_ms, named=False) for row in standing[:_IN_FORCE_MAX]]
-    in_force += _more_block(len(standing) - len(in_force), "hamkor alert list")
+    in_force += more_block(len(standing) - len(in_force), "hamkor alert list")
     to_take = [exhibit_lines(row, now_ms) for row in summary.to_take]
     listed_groups = summary.alerts, summary.questions, standing[:_IN_FORCE_MAX]
     listed_ids = {row["id"] for group in listed_groups for row in group}
     changed_rows = [inbox_row(row) for row in summary.changed if row["steps"] or row["id"] not in listed_ids]
-    all_changes = list(other_blocks(changed_rows, now_ms))
-    changes = all_changes[: _CHANGED_MAX if sys.stdout.isatty() else None]  # on paper there is room for all
-    news_command = f"hamkor news --since {quote(since)} --limit {len(all_changes)}"
-    changes += _more_block(len(all_changes) - len(changes) + summary.unlisted, news_command)
+    # On paper there is room for all.
+    changes, change_count = first_blocks(changed_rows, now_ms, _CHANGED_MAX if sys.stdout.isatty() else None)
+    news_command = f"hamkor news --since {quote(since)} --limit {change_count}"
+    changes += more_block(change_count - len(changes) + summary.unlisted, news_command)
+    rows_max = _LISTED_MAX if sys.stdout.isatty() else None
+    owed = [row for row in summary.questions if summary.unit in units_owing(row)]
+    awaited = [row for row in summary.questions if summary.unit not in units_owing(row)]
+    shown_ids = {row["id"] for row in (*owed, *awaited[:rows_max])}
+    questions = [_open_row_lines(row, summary) for row in summary.questions if row["id"] in shown_ids]
+    questions += more_block(len(summary.questions) - len(questions), "hamkor rfi due --all")
+    shown_exhibits = [
+        row
+        for number, row in enumerate(summary.exhibits)
+        if rows_max is None or number < rows_max or pending_gives(row)
+    ]
+    exhibits = [exhibit_lines(inbox_row(row), now_ms) for row in shown_exhibits]
+    exhibits += more_block(len(summary.exhibits) - len(exhibits), "hamkor evidence list --all")
     return [
         (_("open alerts"), alerts),
         *([(_("alerts acknowledged and still in force"), in_force)] if in_force else []),
         *([(_("cancellations not acknowledged"), cancellations)] if cancellations else []),
-        (_("open questions"), [_open_row_lines(row, summary) for row in summary.questions]),
+        (_("open questions"), questions),
         *([(_("exhibits to take"), to_take)] if to_take else []),
         (_("operations now"), [operation_lines(row, now_ms, 2) for row in summary.operations]),
-        (_("exhibits in hand"), [exhibit_lines(inbox_row(row), now_ms) for row in summary.exhibits]),
+        (_("exhibits in hand"), exhibits),
         (_("what changed since {time}").format(time=when(summary.since_ms)), changes),
     ]
-
-
-def _more_block(count: int, command: str) -> list[list[str]]:
-    """Return a last row that says which command lists `count` further rows, or no row if there are none."""
-    return [["  " + _("and {count} more: {command}").format(count=count, command=command)]] if count else []
 
 
 def _open_row_lines(row: AlertRow | RfiRow, summary: ShiftSummary) -> list[str]:

@@ -22,10 +22,11 @@ from node.cli.terminal.output import alarm, note, print_json, say, screen_height
 from node.cli.terminal.prompter import print_notices
 from node.cli.views.gaps import print_masked_notice, print_truncation_notice, print_unread_notices
 from node.cli.views.hit_lines import target_lines
-from node.cli.views.news_lines import describe_unopened, other_blocks, pressing_sections, print_sections
+from node.cli.views.news_lines import describe_unopened, first_blocks, pressing_sections, print_sections
 from node.text.formatting import when
 from node.text.i18n import _
 
+_AWAITED_MAX: Final = 10  # own unanswered questions that a terminal shows
 _SINCE: Final = re.compile(r"^(?:since|from|for|с|со|за) | ?(?:dan|дан)(?: (?:beri|buyon|бери|буён))?$", re.IGNORECASE)
 
 
@@ -71,25 +72,25 @@ def news(session: Session, *, since: str | None, limit: int, period: Sequence[st
     print_notices(list_notices)
 
     limit = max(0, limit)
-    unit_blocks = list(other_blocks(unit_rows, inbox.now_ms))
-    rest_blocks = list(other_blocks([row for row in inbox.others if not row.get("sealed")], inbox.now_ms))
+    unit_blocks, unit_count = first_blocks(unit_rows, inbox.now_ms, limit)
+    rest_blocks, rest_count = first_blocks([row for row in inbox.others if not row.get("sealed")], inbox.now_ms, limit)
     sections = [
         (_("hits"), [target_lines(row, inbox.now_ms) for row in hits]),
-        *pressing_sections(inbox),
-        (_("your unit wrote"), unit_blocks[:limit]),
-        (_("others"), rest_blocks[:limit]),
+        *pressing_sections(inbox, awaited_max=_AWAITED_MAX if is_for_person else None),
+        (_("your unit wrote"), unit_blocks),
+        (_("others"), rest_blocks),
     ]
     print_sections([(title, blocks) for title, blocks in sections if blocks], screen_height() - 3)
     if hits and not since:
         mark_seen(session, hits)
-    print_truncation_notice(len(unit_blocks[:limit]) + len(rest_blocks[:limit]), len(unit_blocks) + len(rest_blocks))
+    print_truncation_notice(len(unit_blocks) + len(rest_blocks), unit_count + rest_count)
     if inbox.unlisted:
         note(_("and {count} more: {command}").format(count=inbox.unlisted, command="hamkor find"))
     if inbox.closed:
         alarm(describe_unopened(inbox))
     if must_wait_for_node(inbox):
         print_unread_notices(inbox.answer)
-    if not since and len(rest_blocks) <= limit:
+    if not since and rest_count <= limit:
         mark_read(session, status, inbox)
     print_masked_notice([*inbox.alerts, *rows, *unit_rows])
     if warning:

@@ -3,15 +3,19 @@
 import sys
 from functools import partial
 
-from node.api.calls.teamwork import RfisAnswer, RfisRequest
+from node.api.calls.teamwork import RfiRow, RfisAnswer, RfisRequest
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.fields import parse_fields
 from node.app.teamwork.rfi import ask_units, delay, refuse, reply_to
 from node.app.teamwork.steps import acknowledge
 from node.cli.commands.teamwork.boards import (
+    SHORT_ROWS_MAX,
+    ShortList,
+    add_all,
     audience_of,
     first_in_sight,
+    is_shortened,
     joined_words,
     option_fields,
     print_board,
@@ -90,10 +94,12 @@ def declare(parser: Parser) -> None:
 
     sub = command(commands, "list", rfi_list, _("all requests"), "hamkor rfi list")
     sub.set_defaults(due_only=False)
+    add_all(sub)
     add_why(sub)
 
     sub = command(commands, "due", rfi_list, _("what is unanswered, the most urgent first"), "hamkor rfi due")
     sub.set_defaults(due_only=True)
+    add_all(sub)
     add_why(sub)
 
 
@@ -133,9 +139,21 @@ def rfi_delay(session: Session, *, id_: str, reason: list[str], until: str, fiel
     return delay(session, id_, joined_words(reason), until=until, fields=parse_fields(fields))
 
 
-def rfi_list(session: Session, *, due_only: bool) -> int:
+def rfi_list(session: Session, *, due_only: bool, all_: bool = False) -> int:
     """List all requests, or the unanswered ones, with each unit's time left. Exit with 1 if there is none."""
-    return print_board(session, RfisRequest(due=due_only), partial(_print_requests, due_only=due_only))
+    print_rows = partial(_print_requests, due_only=due_only)
+    if not is_shortened(session, all_=all_):
+        return print_board(session, RfisRequest(due=due_only), print_rows)
+    if due_only:  # all of these are open and in order already, so the number of the rest says enough
+        short = ShortList("hamkor rfi due --all", lambda _row: None)
+        return print_board(session, RfisRequest(due=True, limit=SHORT_ROWS_MAX), print_rows, short)
+    short = ShortList("hamkor rfi list --all", _urgency_of)
+    return print_board(session, RfisRequest(settled_max=SHORT_ROWS_MAX), print_rows, short)
+
+
+def _urgency_of(row: RfiRow) -> int | None:
+    """Return the earliest deadline of the units that have not answered, or None if all have."""
+    return row["due_ms"]
 
 
 def _print_requests(board: RfisAnswer, *, due_only: bool) -> None:
