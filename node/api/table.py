@@ -45,6 +45,7 @@ TABLE: Final = {
     "void": RequestSpec(subject="erasures"),
     "gone": RequestSpec(subject="erasures", index=False, answers=False),
     "find": RequestSpec("hits", subject="search", counts=True, long=True),
+    "match_table": RequestSpec("rows", subject="match_table", long=True),
     "states": RequestSpec("rows", subject="states", long=True),
     "sealed_records": RequestSpec("rows", subject="states", long=True),
     "changes": RequestSpec("rows", subject="changes", counts=True, long=True, feed=True),
@@ -113,12 +114,8 @@ TABLE: Final = {
 UNKNOWN: Final = RequestSpec(index=False)  # any other request, which the node refuses
 REQUESTS: Final = {op: row for op, row in TABLE.items() if row.subject}  # those that a ledger and its index answer
 RUNNING: Final = {op: row.rows_of for op, row in TABLE.items() if not row.subject}  # all others
-SEARCHES: Final = (
-    "find",
-    "stats",
-    "sealed_records",
-    "wanted",
-)  # with a purpose, these are logged even if nothing matches
+# With a purpose, these are logged even if nothing matches.
+SEARCHES: Final = ("find", "stats", "sealed_records", "wanted", "match_table")
 OPERATING: Final = frozenset(op for op, row in TABLE.items() if row.operating)
 # The module and function of each command that reads the store itself, and what it reveals of marked records.
 DIRECT_STORE_READERS: Final = {

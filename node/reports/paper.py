@@ -10,7 +10,7 @@ from typing import Final
 
 from node.reports.content import ReportContent, ReportTotals
 from node.reports.html import escaped, marked_words, section, table, whole_page
-from node.reports.seizures import map_figure, month_figure, record_time, warning_not_searched
+from node.reports.seizures import map_figure, month_figure, partial_months, record_time, warning_not_searched
 from node.text.double_counting import credited_lines, uncounted_notes
 from node.text.i18n import _, language
 from node.text.labels import type_label, unit_text
@@ -37,7 +37,10 @@ def render_paper(report: ReportContent) -> str:
     parts += [warning_not_searched(report, _), _figures_html(report), records if is_short else ""]
     parts += [f'<p class="note">{escaped(" ".join(_notes(report)))}</p>', _signature(report)]
     if not is_short:
-        months = section(_("Seizures by month"), month_figure(report["months"], _)) if report["months"][1:] else ""
+        partial = partial_months(report["since_ms"], report["until_ms"], report["made_ms"])
+        months = (
+            section(_("Seizures by month"), month_figure(report["months"], _, partial)) if report["months"][1:] else ""
+        )
         parts.append(f'<section class="rows"><h1>{escaped(_("Annex"))}</h1>\n{months}\n{records}</section>')
     sealed = _("SEALED, only for: {readers}").format(readers=report["readers"]) if report["sealed"] else ""
     mark = " · ".join(filter(None, (sealed, marked_words(report["marked"], sealed=False, translate=_))))

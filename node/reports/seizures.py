@@ -5,7 +5,7 @@ result lists the nodes that are not heard from, since they may know more.
 """
 
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Container, Iterable, Sequence
 from datetime import datetime
 from decimal import Decimal, InvalidOperation
 from html import escape
@@ -27,8 +27,9 @@ from node.reports.content import (
 from node.reports.html import MS_MAX, cleaned, escaped, marked_words, section, table, when_of, whole_page, zone_of
 from node.reports.map import MAP_REGIONS, Region, region_map
 from node.text.double_counting import credited_lines, uncounted_lines
-from node.text.i18n import noted
+from node.text.i18n import language, noted
 from node.text.labels import label, page_lines, type_label
+from protocol.zone import written
 
 _BARS_MAX: Final = 36
 _GAP_MONTHS_MAX: Final = 6  # a longer gap is one mark, so that a single wrong year does not push all others away
@@ -50,9 +51,10 @@ def render_report(report: ReportContent, translate: Translate, lang: str) -> str
     unheard = [_last_heard(node, _) for node in report.get("not_heard") or ()]
     parts = [_head(report, _), warning_not_searched(report, _), _unheard_warning(unheard, _), _left_out_note(report, _)]
     parts.append(_figures(report, _))
+    partial = partial_months(report.get("since_ms"), report.get("until_ms"), report.get("made_ms"))
     sections = (
         (_("Seizures by region"), map_figure(report, _)),
-        (_("Seizures by month"), month_figure(report.get("months") or (), _)),
+        (_("Seizures by month"), month_figure(report.get("months") or (), _, partial)),
         (_("Substances"), _substances(report.get("substances") or (), _)),
         (_("Agencies"), _agencies(report.get("agencies") or (), report.get("credited") or (), report.get("double"), _)),
         (_("Open conflicts"), _conflicts(report.get("conflicts") or (), _)),
@@ -169,20 +171,32 @@ def map_region(code: str, row: StatsRow | None, name: str, _: Translate) -> Regi
     return Region(name, count, mass, f"{name}: {message}, {mass_text(mass, _)} ({_exact_mass_text(mass, _)})")
 
 
-def month_figure(rows: Sequence[MonthTotals], _: Translate) -> str:
-    """Return a bar chart of seizures by month, with the count above each bar and the mass beneath; "" without rows."""
+def partial_months(since_ms: int | None, until_ms: int | None, now_ms: int | None) -> set[str]:
+    """Return the months, such as "2026-03", of which a period up to now covers only a part."""
+    end_ms = min((bound for bound in (until_ms, now_ms) if isinstance(bound, int)), default=None)
+    moments = [written(bound) for bound in (since_ms, end_ms) if isinstance(bound, int)]
+    return {moment[:7] for moment in moments if not moment.endswith("-01 00:00")}
+
+
+def month_figure(rows: Sequence[MonthTotals], _: Translate, partial: Container[str] = ()) -> str:
+    """Return a bar chart of seizures by month, with the count above each bar and the mass beneath; "" without rows.
+
+    The months in `partial` get an empty bar with a dashed outline.
+    """
     if not rows:
         return ""
     slots = _month_slots(rows)
     visible = slots[-_BARS_MAX:]
     notes = [_("Above each bar the number of seizures, beneath it their mass.")] if visible else []
+    if parts := [month for month, row in visible if row and month in partial]:
+        notes.append(_("A dashed bar is only part of its month: {months}.").format(months=", ".join(parts)))
     hidden_count = sum(bool(month and row) for month, row in slots[: len(slots) - len(visible)])
     if hidden_count:
         notes.append(_("{count} earlier months are left out").format(count=hidden_count) + ".")
     undated = sum(_count(row) for row in rows if not _is_month(row.get("month")))
     if undated:
         notes.append(_("Seizures of no known month: {count}.").format(count=undated))
-    svg = _bars(visible, _) if visible else ""
+    svg = _bars(visible, partial, _) if visible else ""
     return f"<figure>{svg}<figcaption>{escaped(' '.join(notes))}</figcaption></figure>"
 
 
@@ -207,7 +221,7 @@ def _month_slots(rows: Iterable[MonthTotals]) -> list[tuple[str, ReportTotals | 
     return slots
 
 
-def _bars(slots: Sequence[tuple[str, ReportTotals | None]], _: Translate) -> str:
+def _bars(slots: Sequence[tuple[str, ReportTotals | None]], partial: Container[str], _: Translate) -> str:
     """Return the SVG bar chart for the result of `_month_slots`."""
     slot_width = min(76, _CHART_PX // len(slots))
     upright = slot_width < 62  # too narrow for a mass in one line
@@ -229,9 +243,10 @@ def _bars(slots: Sequence[tuple[str, ReportTotals | None]], _: Translate) -> str
         tooltip = escaped(f"{month}: {count_text}, {mass_text(mass, _)} ({_exact_mass_text(mass, _)})")
         elements = [f'<text x="{middle:g}" y="{base + 15}" font-size="11" text-anchor="middle">{month[5:]}</text>']
         if count:
+            paint = 'fill="#ffffff" stroke-dasharray="4 3"' if month in partial else f'fill="{_FILL}"'
             elements.append(
                 f'<rect x="{left_x + 4}" y="{base - bar_height}" width="{slot_width - 8}"'
-                f' height="{bar_height}" fill="{_FILL}"'
+                f' height="{bar_height}" {paint}'
                 f' stroke="#4a4a4a"/><text x="{middle:g}" y="{base - bar_height - 5}" font-size="12" font-weight="600"'
                 f' text-anchor="middle">{count}</text>'
             )
@@ -448,11 +463,15 @@ def mass_text(grams: Decimal, _: Translate) -> str:
 
 
 def _rounded(number: Decimal) -> str:
-    return f"{number.quantize(Decimal('0.01')).normalize():f}"
+    return _decimal_text(number.quantize(Decimal("0.01")))
+
+
+def _decimal_text(number: Decimal) -> str:
+    return f"{number.normalize():f}".replace(".", "." if language() == "en" else ",")
 
 
 def _exact_mass_text(grams: Decimal, _: Translate) -> str:
-    return _("{mass} g").format(mass=f"{grams.normalize():f}")
+    return _("{mass} g").format(mass=_decimal_text(grams))
 
 
 def _mass_html(grams: Decimal, _: Translate) -> str:

@@ -24,7 +24,7 @@ from typing import Final
 from keys.entropy import system_entropy
 from keys.errors import FormatError, HamkorError, LocalError
 from keys.keyfile import read_owner
-from node.cli.commands.enrol.visit import Visit
+from node.app.enrolment.visit import Visit
 from node.client.enrolment import hosting
 from node.daemon.links.enrolment_host import Meeting
 from node.home.addresses import listening_host

@@ -62,9 +62,9 @@ def test_axe_finds_nothing_and_nothing_is_cut(scene: Scene, language: str, schem
     assert scene("inspect", language, scheme, width) == []
 
 
-def test_chart_of_two_hundred_is_readable(scene: Scene) -> None:
+def test_chart_of_a_hundred_is_readable(scene: Scene) -> None:
     chart = scene("chart")
-    assert chart["first"] < chart["followed"] < 200 <= chart["widened"]
+    assert chart["first"] < chart["followed"] < 100 <= chart["widened"]
     assert (chart["overlaps"], chart["sheets"]) == (0, 1)
     assert chart["letterPx"] >= 9.5
     assert 1 < chart["earliest"] < 20

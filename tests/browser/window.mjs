@@ -162,11 +162,12 @@ const SCENES = {
   },
 
   async chart() {
-    const count = () => page.locator("#chart.placed .entity:not(.later)").count();
+    const count = () => page.locator("#chart.placed .entity:not(.outside)").count();
     await search("01B204CA");
     await follow("[name=entity]");
     const first = await count();
-    await follow(".entity.Vehicle:not(:has(.ring)) use");
+    await follow(".entity.Vehicle:not(:has(.whole)) use");
+    await follow("#selected [name=entity]");
     const followed = await count();
     while (await page.locator("#widen").count()) await follow("#widen");
     const widened = await count();
@@ -174,7 +175,7 @@ const SCENES = {
     const measures = await page.evaluate(() => {
       const boxes = [...document.querySelectorAll(".entity")].map(one => one.getBoundingClientRect());
       const meet = (a, b) => a !== b && a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
-      const label = document.querySelector(".record text");
+      const label = document.querySelector(".entity text:not(.note, .warning)");
       return {
         overlaps: boxes.filter(a => boxes.some(b => meet(a, b))).length,
         letterPx: parseFloat(getComputedStyle(label).fontSize) * label.getScreenCTM().a,

@@ -203,6 +203,19 @@ def _is_current_match(hit):
     return hit["status"] == "ok" and hit.get("only_in") not in ("earlier", "proposal")
 
 
+def check_match_table(outputs):
+    """It has the records that a search has, and counts no drug of one that is masked. Void ones may be missing."""
+    hits = outputs.ask("find", words=f"type:{TYPES}", limit=1000)["hits"]
+    valid = [hit for hit in hits if hit["status"] == "ok"]
+    table = outputs.ask("match_table", words=f"type:{TYPES}", order="amount", limit=1000)
+    assert {hit["id"] for hit in valid} <= {match["id"] for match in table["matches"]} <= {hit["id"] for hit in hits}
+    assert _count_drugs(valid) <= Counter(table["counts"]["substance"]) <= _count_drugs(hits)
+
+
+def _count_drugs(hits):
+    return Counter(drug for hit in hits for drug in {item["substance"] for item in hit["fields"].get("items", ())})
+
+
 def check_stats(outputs):
     view = outputs.view
     keys = {
@@ -383,6 +396,7 @@ CHECKS = {
     **dict.fromkeys(["show", "history", "record", "erasure"], check_show),
     **dict.fromkeys(["states", "marks"], check_states),
     **dict.fromkeys(["find", "sealed_records"], check_find),
+    "match_table": check_match_table,
     "stats": check_stats,
     **dict.fromkeys(["same", "seizure_facts", "seizure_briefs", "seizure_questions"], check_seizure_comparisons),
     "conflicts": check_conflicts,

@@ -231,7 +231,7 @@ def serving(units: Units, key: Path | None = None) -> Iterator[Served]:
 
 
 @contextmanager
-def serving_home(home: Home, key: Path, folder: Path) -> Iterator[Served]:
+def serving_home(home: Home, key: Path | None, folder: Path) -> Iterator[Served]:
     """The page of any home and key, which keeps its socket in `folder`."""
     workplace = Workplace(Session(home_option=home.path, key_option=key))
     server, tickets = PageServer(workplace), Queue[str]()

@@ -176,6 +176,10 @@ class SearchSuite:
         [facts] = index.seizure_facts(parse_query("since:2026-01-05 until:2026-01-05", 0), 9, now_ms=0)
         assert (facts.record, facts.agency, facts.plates) == (office.first, "mia", ["01A777BC"])
         assert facts.amounts == [("heroin", "g", 1500), ("opium", "piece", 3)]
+        for words, mass_mg in (("type:seizure", 1_500_000), ("substance:opium", 0)):
+            query = parse_query(words, 0)
+            first = index.match_facts(index.find(query, 9, now_ms=0), query)[office.first]
+            assert (first.type, first.substances, first.mass_mg) == ("seizure", {"heroin", "opium"}, mass_mg)
         [heroin, opium] = index.totals("substance", Query(), now_ms=0)
         assert (heroin.key, heroin.count, heroin.mass_g) == ("heroin", 1, 1500)
         assert (opium.key, opium.other) == ("opium", {"piece": Decimal(3)})

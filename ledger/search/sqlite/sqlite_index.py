@@ -15,7 +15,7 @@ from ledger.authority.units import Voices
 from ledger.compartments.teams import voices
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
-from ledger.search.index import MATCHED_MAX, STEPS_MAX, Due, Hit, Imported, Listed, SeizureReport, Total
+from ledger.search.index import MATCHED_MAX, STEPS_MAX, Due, Hit, Imported, Listed, MatchFacts, SeizureReport, Total
 from ledger.search.language.folding import fold, words_of
 from ledger.search.likeness import SAME_EVENT, SeizureFacts
 from ledger.search.operations import step_operations
@@ -26,6 +26,7 @@ from ledger.search.sqlite.board_tables import BoardTables
 from ledger.search.sqlite.conditions import Condition, find_matching_entries, seizure_conditions
 from ledger.search.sqlite.docs_table import doc_of, doc_of_entry, state_of
 from ledger.search.sqlite.imports import has_imports_of_0_1, perhaps_imported
+from ledger.search.sqlite.match_facts import read_match_facts
 from protocol.entry import Entry, EntryId
 
 _IDS_PER_SCAN: Final = 30_000  # SQLite takes 32,766 parameters
@@ -69,6 +70,11 @@ class Search(BoardTables):
                         matched |= dict.fromkeys(hit.matched)
         only_earlier = [found for record, found in earlier.items() if query.earlier and record not in current]
         return [replace(hit, matched=tuple(matched)) for hit, matched in [*current.values(), *only_earlier][:limit]]
+
+    def match_facts(self, hits: Iterable[Hit], query: Query) -> dict[EntryId, MatchFacts]:
+        """Return the facts of the records that `find` returned. `Index.match_facts` has the details."""
+        with self.connection() as db:
+            return read_match_facts(db, hits, query)
 
     def document(self, ledger: Ledger, record: bytes) -> tuple[Entry, Document] | None:
         """Return a record's creating entry and its state, or None if it is missing, disputed or unreadable."""
@@ -455,6 +461,7 @@ class Search(BoardTables):
             "substance": "i.substance",
             "region": "d.region",
             "agency": "d.counting",
+            "unit": "(SELECT unit FROM authors WHERE number = d.author)",
             "credit": "d.counting || ' ' || (SELECT agency FROM authors WHERE number = d.author)",
             "month": "strftime('%Y-%m', (d.at_ms / 1000) + 18000, 'unixepoch')",
         }[by]

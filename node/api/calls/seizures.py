@@ -11,7 +11,7 @@ from protocol.codec import Value
 
 
 class StatsRow(TypedDict):
-    key: str  # the substance, region, month or agency
+    key: str  # the substance, region, month, agency or unit
     count: int
     mass_g: str  # a decimal number
     other: dict[str, str]  # amounts that have no mass, by unit
@@ -65,7 +65,7 @@ class StatsAnswer(SealedCoverage):
 
 
 def _read_grouping(raw: Value, _name: str) -> str:
-    if raw not in ("substance", "region", "month", "agency"):
+    if raw not in ("substance", "region", "month", "agency", "unit"):
         raise UsageError("statistics are by substance, region, month or agency")
     return str(raw)
 

@@ -1,7 +1,7 @@
 """Exports the current state of records to a file. `export_formats.py` lists the formats."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
 from pathlib import Path
@@ -13,6 +13,7 @@ from ledger.entries.ledger import Ledger
 from ledger.records.handling import document_mark
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
+from ledger.search.marked_records import record_marks
 from ledger.search.matches import SELECTED_MAX, select_records, select_seizures
 from ledger.search.query import Query, parse_query, with_period
 from node.api.calls.states import StateRow
@@ -57,13 +58,20 @@ class _Selection:
 
 
 def export_records(
-    session: Session, file: Path, query_text: str, format_: str, *, sealed: bool = False, released: bool = False
+    session: Session,
+    file: Path,
+    query_text: str,
+    format_: str,
+    *,
+    sealed: bool = False,
+    released: bool = False,
+    only: Sequence[EntryId] | None = None,
 ) -> TableExport:
     """Write the current state of the records that match a query, or of all records if it is empty.
 
     `format_` is a key of `FORMATS`. `sealed` includes the sealed records that can be read here. `released` leaves out
     the columns that versions 0.1 and 0.2 cannot import. Marked records have no content unless a purpose is given. With
-    one, the node first logs the reading.
+    one, the node first logs the reading. `only` names unsealed records to export in place of those that match.
     """
     check_target(file)
     export_format, now_ms, has_purpose = FORMATS[format_], wall_ms(), bool(session.purpose())
@@ -73,7 +81,13 @@ def export_records(
     # The store is closed again before the node is asked: a stopped node opens it in this process.
     with open_reader(session.home) as ledger:
         index = up_to_date(session.home, ledger)
-        selection = _select(ledger, index, query, now_ms, is_all=not words.strip(), counted=counted, sealed=sealed)
+        if only is None:
+            selection = _select(ledger, index, query, now_ms, is_all=not words.strip(), counted=counted, sealed=sealed)
+        else:
+            marks = record_marks(ledger, index, only if has_purpose else ())
+            selection = _Selection(
+                [*only], [EntryId(id_) for id_, mark in marks.items() if mark], [], 0, has_sealed_entries=False
+            )
     consult(session, selection.marked, has_searched=bool(selection.marked_searched))
     if not selection.has_sealed_entries:
         sealed_part = SealedPart({"rows": [], "marked_left_out": 0})

@@ -62,7 +62,7 @@ def tell(*, about: list[str], home: Path | None = None) -> int:
         parse([*about, "--help"])
     elif topic == "writing":
         from node.app.core.session import Session
-        from node.cli.commands.enrol.officer_key import node_place  # not above: other help needs no node
+        from node.app.enrolment.new_key import node_place  # not above: other help needs no node
 
         agency, unit = node_place(Session(home_option=home))
         text = _(_BEGINNINGS[topic]).format(agency=agency or _("AGENCY"), unit=unit or "-")

@@ -63,6 +63,13 @@ def _search() -> _Table:
     return [FindRequest.answered_by(search.find)]
 
 
+def _match_table() -> _Table:
+    from node.api.calls.match_table import MatchTableRequest
+    from node.requests.handlers.match_table import match_table
+
+    return [MatchTableRequest.answered_by(match_table)]
+
+
 def _states() -> _Table:
     from node.api.calls.states import SealedRecordsRequest, StatesRequest
     from node.requests.handlers import states
@@ -219,6 +226,7 @@ _TABLES: Final[dict[str, Callable[[], _Table]]] = {
     "search": _search,
     "states": _states,
     "changes": _changes,
+    "match_table": _match_table,
     "seizures": _seizures,
     "upkeep": _upkeep,
     "news": _news,

@@ -28,6 +28,7 @@ from protocol.ids import EntryId
 if TYPE_CHECKING:  # a command loads only the request classes that it needs
     from node.api.calls.erasures import ErasureAnswer, SealedStepRow
     from node.api.calls.logs import LogAnswer, LogRow
+    from node.api.calls.match_table import MatchTableAnswer
     from node.api.calls.news import NewsAnswer, NewsPage
     from node.api.calls.records import BackLink, FileRow, HistoryAnswer, HistoryRow, ShowAnswer, UnopenedRecord
     from node.api.calls.search import FindAnswer, SearchMatch
@@ -319,6 +320,21 @@ def _merge_sealed_records(_request: Request, plain: SealedRecordsAnswer, sealed:
     return answer
 
 
+def _merge_match_table(request: Request, plain: MatchTableAnswer, sealed: SealedResult) -> MatchTableAnswer:
+    from node.api.calls.match_table import MatchTableRequest  # imported late: only the page sends it
+    from node.requests.handlers.match_table import add_counts, first_matches
+
+    answer = _with_counts(plain, sealed)
+    decrypted: MatchTableAnswer | None = sealed.get("answer")
+    if decrypted:
+        matches = {match["id"]: match for match in (*decrypted["matches"], *plain["matches"])}
+        answer["matches"] = first_matches(matches.values(), MatchTableRequest.parse(request))
+        answer["is_cut"] = plain["is_cut"] or decrypted["is_cut"]
+        answer["counts"] = add_counts(plain["counts"], decrypted["counts"])
+        answer["rows"] = [*plain["rows"], *_flag_sealed(decrypted["rows"])]
+    return answer
+
+
 def _merge_totals(request: Request, plain: StatsAnswer, sealed: SealedResult) -> StatsAnswer:
     """Add up the statistics. Of a sealed and a plain report of one event, the index has counted only the plain one."""
     summed_keys = ("same", "possibly", "alike", "repeated", "compared", "counted", "marked_left_out")
@@ -430,6 +446,7 @@ _JOINS: Final = {  # how sealed records are merged into the answer to each reque
     "erasure": Join(_merge_erasure, _ask_erasure),
     "log": Join(_merge_log, _ask_log),
     "find": Join(_merge_hits, _ask_hits),
+    "match_table": Join(_merge_match_table),
     "states": Join(_merge_states),
     "sealed_records": Join(_merge_sealed_records),
     "news": Join(_merge_news, _ask_news),

@@ -65,12 +65,13 @@ class ChangeFeed:
 
     def follow_node(self, loop: asyncio.AbstractEventLoop) -> None:
         """Announce each entry that arrives at the node, and each start and stop. Block until the feed is closed."""
-        home, was_alive = self._workplace.home, False
+        was_alive = False
         with suppress(RuntimeError):  # the loop has ended
             while not self._closed:
                 if was_alive:
                     loop.call_soon_threadsafe(self.announce)
                 with suppress(HamkorError):  # the screens say what is wrong with the node
+                    home = self._workplace.home
                     if was_alive := is_alive(home):
                         with open_node(home) as node:
                             for _arrival in follow(node, ArrivalsRequest()):

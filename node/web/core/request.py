@@ -190,7 +190,7 @@ class PageCall:
 
     def bare(self, name: str, status: int, mark: str = "", /, **values: object) -> Response:
         """Render a template with this HTTP status, without asking the node. `mark` goes into the banner."""
-        query, exercise = self.request.url.query, self.workplace.home.exercise.replace("EXERCISE", _("EXERCISE"), 1)
+        query, exercise = self.request.url.query, self.workplace.exercise.replace("EXERCISE", _("EXERCISE"), 1)
         return HTMLResponse(
             render(
                 name,

@@ -11,6 +11,7 @@ import os
 import subprocess
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 
 from keys.errors import KeyFileError
@@ -19,14 +20,18 @@ from keys.locked_memory import seconds_since_boot
 from keys.unlocked_key import OpenedKey, find_unlocked_key
 from node.api.calls.hits import HitsAnswer
 from node.api.calls.status import StatusAnswer
+from node.app.analysis.ties import ChartChoice
 from node.app.core.key_files import no_key_error
 from node.app.core.officer_keys import SHIFT_S, officer_keys, other_officer
 from node.app.core.session import Session
+from node.app.enrolment.first_start import has_node
+from node.app.submission.table_review import DroppedTable
+from node.home import Home
 from node.system.clock import wall_ms
 from node.system.subprocesses import python
 from node.text.i18n import language
+from node.web.core.enrolment import Enrolment
 from node.web.core.key_process import open_privately
-from node.web.core.links import Entity
 from node.web.core.tokens import Tokens
 from node.web.core.unsent import UnsentInput
 
@@ -42,7 +47,9 @@ class Shift:
     ends_s: float = field(default_factory=lambda: seconds_since_boot() + SHIFT_S)  # of the private key
     ends_ms: int = 0  # when the key closes, by the wall clock; it is known once `key` has been called
     searches: Tokens[str] = field(default_factory=Tokens)
-    charts: Tokens[list[Entity]] = field(default_factory=Tokens)  # the entities that were expanded in each chart
+    charts: Tokens[ChartChoice] = field(default_factory=Tokens)
+    tables: Tokens[DroppedTable] = field(default_factory=Tokens)  # one file, with each state of the choices about it
+    last_import: str = ""  # the name of the file that was imported last
     typed: UnsentInput = field(default_factory=UnsentInput)  # see `Workplace.key`
     file_names: Tokens[str] = field(default_factory=Tokens)
     last_draft_ms: int = 0
@@ -73,22 +80,40 @@ class Workplace:
     """The home that a page serves, and the login of the officer who is using it."""
 
     def __init__(self, session: Session) -> None:
-        self.home = session.home
+        self.session = session  # of `hamkor page` itself, for what is done while nobody is logged in
+        self.enrolment = Enrolment()
+        self.greeting = ""  # for the login screen
         self.shift: Shift | None = None
         self.unsent: dict[bytes, UnsentInput] = {}  # by the officer's public key
-        self._session = session
         self._started_keeper = False
+
+    @cached_property
+    def home(self) -> Home:
+        """The home, whose files are read once. Raises HomeError before the first start has created it."""
+        return self.session.home
+
+    @property
+    def exercise(self) -> str:
+        """The name of the exercise that the home belongs to, or ""."""
+        return self.home.exercise if has_node(self.session) else ""
+
+    def is_first_start(self) -> bool:
+        """Return whether a node or a key has yet to be created, or certified, before anybody can log in."""
+        return self.enrolment.is_running or not (has_node(self.session) and self.found_officers())
 
     def officers(self) -> list[tuple[Path, KeyOwner]]:
         """Return the key files and owners of the officers who may log in. Raises HamkorError if there are none."""
-        if (path := named_key(self._session)) is not None:
+        if officers := self.found_officers():
+            return officers
+        raise no_key_error()
+
+    def found_officers(self) -> list[tuple[Path, KeyOwner]]:
+        """Return what `officers` does, or [] if there are none."""
+        if (path := named_key(self.session)) is not None:
             keys = {path: read_owner(path)}
         else:
-            keys = {file.resolve(): owner for file, owner in officer_keys(self._session, self._session.own_key())}
-        officers = [(file, owner) for file, owner in sorted(keys.items()) if owner.rank == "officer"]
-        if not officers:
-            raise no_key_error()
-        return officers
+            keys = {file.resolve(): owner for file, owner in officer_keys(self.session, self.session.own_key())}
+        return [(file, owner) for file, owner in sorted(keys.items()) if owner.rank == "officer"]
 
     def welcome(self) -> None:
         """Prepare for a new window: log the officer in if their key needs no passphrase or is unlocked already.
@@ -97,6 +122,8 @@ class Workplace:
         """
         if self.shift is not None and self.shift.shared:
             self.lock()
+        if named_key(self.session) is None and self.is_first_start():
+            return
         officers = self.officers()
         if self.shift is None:
             self.shift = next((shift for officer in officers if (shift := Shift(*officer)).key() is not None), None)
@@ -107,7 +134,7 @@ class Workplace:
     def enter(self, path: Path, owner: KeyOwner, passphrase: bytes) -> None:
         """Unlock an officer's key and log them in, in place of anybody else. Raises KeyFileError."""
         self.lock()
-        if not passphrase or other_officer(self._session, path, owner) is not None:
+        if not passphrase or other_officer(self.session, path, owner) is not None:
             self.shift = Shift(path, owner, open_privately(path, passphrase), shared=bool(passphrase))
             return
         words = ("--home", str(self.home.path), "--lang", language(), "unlock", f"--key={path}", "--passphrase-fd=0")

@@ -1,75 +1,136 @@
-"""The chart of links. The browser places its points (`static/layout.js`)."""
+"""The chart of people, vehicles and phones. The browser places its points (`static/layout.js`)."""
 
+import re
+from dataclasses import replace
 from textwrap import wrap
 from typing import Final
 
 from starlette.responses import Response
 
-from node.api.calls.search import FindRequest, SearchMatch
-from node.api.request import send
-from node.text.labels import type_label
-from node.text.record_state import event_and_writing_days, is_current_match, state_word
-from node.text.summaries import row_text
-from node.web.core.links import KINDS, POINTS_MAX, Entity, LinkGraph
-from node.web.core.request import PageCall
+from node.app.analysis.ties import KINDS, ChartChoice, TieChart, load_chart, shortest_path, subject_named
+from node.app.subjects.associates import count_associates
+from node.app.subjects.events import describe_event
+from node.app.subjects.identity import Subject
+from node.text.i18n import _
+from node.text.record_state import state_word
+from node.web.core.request import PageCall, Responder
+from node.web.screens.exports import save_export
+from node.web.screens.search import add_records_to_case
+from protocol.ids import EntryId
 
 _LABEL_CHARS: Final = 16
+_DAY: Final = re.compile("[0-9]{4}-[0-9]{2}-[0-9]{2}")
 
 
 def follow(call: PageCall) -> Response:
-    """Start a chart at the entities in the form, or add them to the chart that its field "from" names."""
-    parsed_entities = (text.partition(":") for text in call.fields("entity"))
-    entities = [Entity.named(kind, text) for kind, _colon, text in parsed_entities if kind in KINDS]
-    followed = [*dict.fromkeys([*(call.shift.charts.get(call.field("from")) or ()), *entities])][:POINTS_MAX]
-    return call.go(f"/links/{call.shift.charts.add(followed)}")
+    """Start a chart at the form's entities, search or records, or add the entities to the chart that "from" names."""
+    choice = call.shift.charts.get(call.field("from")) or ChartChoice()
+    places = [text.partition(":")[2] for text in call.fields("entity") if text.startswith("Location:")]
+    records = tuple(call.fields("record"))
+    query = "" if records else call.field("query") or " ".join(f'"{place.replace(chr(34), " ")}"' for place in places)
+    choice = replace(choice, query=query or choice.query, records=records or choice.records)
+    return call.go(f"/links/{call.shift.charts.add(_with_followed(choice, _read_subjects(call, 'entity')))}")
 
 
 def chart(call: PageCall) -> Response:
-    """Show the records of every entity that was followed, and all the entities that those records name."""
-    followed = call.shift.charts.get(call.part("token"))
-    if not followed:
+    """Show the chart, and beside it the selected point with the records in its ties."""
+    choice = call.shift.charts.get(call.part("token"))
+    if choice is None or not (choice.followed or choice.query or choice.records):
         return call.go("/")
-    graph, complete = LinkGraph(followed[0]), set()
-    for entity in followed:
-        is_name = entity.kind == "Person"
-        for hit in send(call, FindRequest(words=entity.query, limit=POINTS_MAX, links=True, is_name=is_name))["hits"]:
-            if is_current_match(hit):
-                graph.add(entity, hit)
-        if graph.left_out:
-            break
-        complete.add(entity)
-    graph.add_record_links()
-    points = [
-        _describe_entity(point, followed=point in complete)
-        if isinstance(point, Entity)
-        else _describe_record(graph.records[point])
-        for point in graph.points
-    ]
-    unfollowed = [point for point in graph.points if isinstance(point, Entity) and point not in complete]
+    graph = _load(call, choice)
+    ties, start = graph.list_ties(choice), graph.point_of(next(iter(choice.followed), None))
+    selected, path_from = graph.point_of(choice.selected) or start, graph.point_of(choice.path_from)
+    path = shortest_path(ties, path_from, selected) if path_from and selected and path_from != selected else []
+    all_ties = graph.list_ties(ChartChoice(hidden=choice.hidden, kinds=choice.kinds))
+    points = [point for point in graph.points if point.kind in choice.kinds and point not in choice.hidden]
     return call.screen(
         "chart",
         renews=False,
-        start=followed[0],
-        graph=graph,
-        points=points,
         token=call.part("token"),
-        further=[point for point in unfollowed if point.kind != "Location"],  # a border post is in hundreds of records
+        choice=choice,
+        graph=graph,
+        start=start,
+        selected=selected if selected in points else None,
+        path_from=path_from,
+        route=path,
+        points=points,
+        numbers={point: number for number, point in enumerate(points)},
+        all_ties=all_ties,
+        ties={tie.ends: tie for tie in ties},
+        days=sorted({day for day in graph.days.values() if _DAY.fullmatch(day)}),
+        alerted={point for point in points if graph.alerts & graph.points[point].keys()},
+        roles={associate.subject: associate.role for associate in count_associates(graph.records.values())},
+        label_lines=lambda point: wrap(point.name, _LABEL_CHARS, max_lines=2, placeholder="…"),
+        describe_event=describe_event,
+        state_word=state_word,
     )
 
 
-def _describe_entity(entity: Entity, *, followed: bool) -> dict[str, object]:
-    lines = wrap(entity.text, _LABEL_CHARS, max_lines=2, placeholder="…")
-    return {"kind": entity.kind, "title": entity.text, "lines": lines, "followed": followed}
+def change(call: PageCall) -> Response:
+    """Select, widen or hide points, or choose the period, the kinds or a path. The chart keeps its address."""
+    choice = call.shift.charts.get(call.part("token"))
+    if choice is None:
+        return call.go("/")
+    choice = _with_followed(choice, _read_subjects(call, "entity"))
+    hidden = {*choice.hidden, *_read_subjects(call, "hide")} - {*_read_subjects(call, "unhide")}
+    choice = replace(
+        choice, hidden=frozenset(hidden), selected=next(iter(_read_subjects(call, "select")), choice.selected)
+    )
+    if "path" in call.form:
+        choice = replace(choice, path_from=next(iter(_read_subjects(call, "path")), None))
+    if "kinds" in call.form:
+        choice = replace(choice, kinds=[kind for kind in KINDS if kind in call.fields("kinds")])
+    if "since" in call.form:
+        since, until = (call.field(name) if _DAY.fullmatch(call.field(name)) else "" for name in ("since", "until"))
+        choice = replace(choice, since=since, until=until)
+    call.shift.charts.add(choice, call.part("token"))
+    return call.go(f"/links/{call.part('token')}")
 
 
-def _describe_record(hit: SearchMatch) -> dict[str, object]:
-    name, day, state = type_label(hit["type"]), event_and_writing_days(hit)[0], state_word(hit)
-    title = f"{state} {name} {day}: {row_text(hit)}".strip()
-    return {
-        "kind": "record",
-        "id": hit["id"],
-        "title": title,
-        "lines": [state or name, day],
-        "day": day,
-        "ended": state,
+def export(call: PageCall) -> Response:
+    """Save the records in the visible ties as a table for i2."""
+    graph, ids = _load_visible(call)
+    plain_ids = [EntryId(bytes.fromhex(id_)) for id_ in ids if not graph.records[id_].get("sealed")]
+    save_export(call, "i2", "", plain_ids)
+    if count := len(ids) - len(plain_ids):
+        call.shift.notices.append((_("sealed records left out: {count}").format(count=count), False))
+    return call.go(f"/links/{call.part('token')}")
+
+
+def add_to_case(call: PageCall) -> Response:
+    """Add the records in the visible ties to the case that the officer chooses."""
+    return add_records_to_case(call, _load_visible(call)[1])
+
+
+def _load(call: PageCall, choice: ChartChoice) -> TieChart:
+    with call.reading() as node:
+        return load_chart(call.session, node, choice)
+
+
+def _load_visible(call: PageCall) -> tuple[TieChart, list[str]]:
+    """Return the chart of the address, and the ids of the records in the ties that it shows."""
+    choice = call.shift.charts.get(call.part("token")) or ChartChoice()
+    graph = _load(call, choice)
+    ids = {
+        record["id"]: None for tie in graph.list_ties(choice) for record in tie.records if record["kind"] == "record"
     }
+    return graph, [*ids]
+
+
+def _read_subjects(call: PageCall, name: str) -> list[Subject]:
+    """Return the subjects in a form field, each written as "Vehicle:01A777BC"."""
+    parts = (text.partition(":") for text in call.fields(name))
+    return [subject for kind, _colon, text in parts if (subject := subject_named(kind, text))]
+
+
+def _with_followed(choice: ChartChoice, subjects: list[Subject]) -> ChartChoice:
+    return replace(choice, followed=tuple(dict.fromkeys([*choice.followed, *subjects])))
+
+
+ADDRESSES: Final[dict[str, Responder]] = {
+    "POST /links": follow,
+    "GET /links/{token}": chart,
+    "POST /links/{token}": change,
+    "POST /links/{token}/export": export,
+    "POST /links/{token}/case": add_to_case,
+}

@@ -1,101 +1,157 @@
-"""The commander's screen: seizures and operations on a map, figures, and the report to print."""
+"""The commander's screen: the figures of a period against the period before, the map, and the report to print."""
 
+from collections.abc import Mapping
+from datetime import date, timedelta
 from decimal import Decimal
 from typing import Final, NamedTuple
 
 from markupsafe import Markup
 from starlette.responses import HTMLResponse, Response
 
+from keys.errors import UsageError
 from ledger.records.workflow import area
 from ledger.search.language.gazetteer import region_name, substance_name
-from node.api.calls.seizures import StatsAnswer, StatsRequest, StatsRow
+from node.api.calls.seizures import StatsAnswer
 from node.api.calls.teamwork import OperationsRequest
 from node.api.request import send
-from node.app.core.interaction import notify
+from node.app.analysis.figures import PeriodFigures, SeizedAmounts, change_percent, load_figures, read_amounts
+from node.app.analysis.periods import MONTHS_IN, Period, choose_period
 from node.app.reading.gaps import unheard_notices
+from node.app.reading.reader import agency_titles
 from node.app.records.report import gather_report
-from node.app.records.stats import count_seizures
+from node.app.subjects.events import describe_event
 from node.reports.map import MAP_REGIONS, region_map
 from node.reports.paper import render_paper
 from node.reports.seizures import map_region, mass_text
-from node.text.i18n import _, language, noted
-from node.text.labels import unit_text
+from node.system.clock import wall_ms
+from node.text.i18n import _, language
+from node.text.labels import amount_text
 from node.web.core.gate import framed
-from node.web.core.request import PageCall
+from node.web.core.request import PageCall, Responder
+from node.web.screens.exports import EXPORTS, save_export
+from protocol.zone import local
 
-_PERIODS: Final = {"24h": noted("24 hours"), "7d": noted("7 days"), "30d": noted("30 days"), "365d": noted("a year")}
+_DAYS_BACK: Final = {"24h": 1, "7d": 7, "30d": 30, "365d": 365}  # the values of "since" in older addresses
 _FILLS: Final = ("#ffffff", "#e9f2f3", "#c6dfe2", "#92c0c7", "#35798a", "#134f5c")
 
 
 class FigureRow(NamedTuple):
-    """A line of statistics. `share` is its mass as a percentage of the largest."""
+    """A line of statistics, with a translated name and formatted amounts."""
 
-    key: str
     name: str
-    seizures: int
     amount: str
-    share: int
 
 
 def picture(call: PageCall) -> Response:
-    """Show the map and the figures for the chosen period."""
-    since = _read_period(call)
+    """Show the figures and the map for the chosen period. By default that is this month."""
+    today = local(wall_ms()).date()
+    period = _read_period(call, today)
+    if "-" in call.request.url.query:  # the form of dates; a form can lead back only to an address without dashes
+        return call.go(f"/picture?{_parameters_of(period)}")
     with call.reading() as node:
-        outcome = count_seizures(call.session, node, f"since:{since}", by="region")
-    answers = {"region": outcome.answer}
-    answers |= {by: send(call, StatsRequest(words=f"since:{since}", by=by)) for by in ("substance", "month")}
+        shown = load_figures(call.session, node, period, today)
+        titles = agency_titles(node)
     operations = send(call, OperationsRequest())["rows"]
-    for notice in (*unheard_notices(outcome.answer["not_heard"]), *outcome.gap_notices):
-        notify(notice)
-    rows = {row["key"]: row for row in answers["region"]["rows"]}
-    regions = {code: map_region(code, rows.get(code), region_name(code, language()), _) for code in MAP_REGIONS}
     places = [area({"window": row["window"], "area": row["area"]}) for row in operations]
     pins = {number: (place.longitude, place.latitude) for number, place in enumerate(places, 1) if place}
-    months = answers["month"]["rows"]
+    stats = shown.regions
     return call.screen(
         "picture",
-        since=since,
-        periods=_PERIODS,
+        period=period,
+        today=today,
+        figures=shown,
+        counts_bars=call.part("bars") == "count",
+        regions=[(row["key"], read_amounts(row)) for row in stats.answer["rows"]],
+        map=_draw_map(shown, pins),
         operations=operations,
-        doubles=[notice.text for notice in outcome.double_count_notices],
-        map=Markup(region_map(regions, _format_mass, _, fills=_FILLS, pins=pins)),  # noqa: S704  # it escapes its texts
-        figures={by: figures(answer, by) for by, answer in answers.items()},
-        count=sum(row["count"] for row in months),
-        mass=_format_mass(sum((Decimal(row["mass_g"]) for row in months), Decimal())),
+        doubts=[notice.text for notice in (*stats.double_count_notices, *stats.gap_notices)],
+        unheard=[notice.text for notice in unheard_notices(stats.answer["not_heard"])],
+        unheard_units={node["unit"] for node in stats.answer["not_heard"]},
+        month_names=_("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec").split(),
+        title=_describe_period(period),
+        exports=EXPORTS,
+        name_of=lambda by, key: titles.get(key, key) if by == "agency" else _name_of(by, key),
+        parameters_of=_parameters_of,
+        format_mass=_format_mass,
+        format_others=_format_others,
+        change_percent=change_percent,
+        describe_event=describe_event,
     )
 
 
 def report(call: PageCall) -> Response:
-    """Return the document that `hamkor report` writes. It has its own styles and no script."""
-    page = render_paper(gather_report(call.session, f"since:{_read_period(call)}", sealed=False, full=False))
+    """Return the document that `hamkor report` writes for the same period. It has its own styles and no script."""
+    since = call.part("since")
+    words = f"since:{since}" if since in _DAYS_BACK else _read_period(call, local(wall_ms()).date()).query
+    page = render_paper(gather_report(call.session, words, sealed=False, full=False))
     return HTMLResponse(page, headers=framed("default-src 'none'; style-src 'unsafe-inline'"))
 
 
+def export(call: PageCall) -> Response:
+    """Save the seizures of the period as a file."""
+    period = _read_period(call, local(wall_ms()).date())
+    save_export(call, call.field("format"), f"type:seizure {period.query}")
+    return call.go(f"/picture?{_parameters_of(period)}")
+
+
 def figures(answer: StatsAnswer, by: str) -> list[FigureRow]:
-    """Return the rows of an answer to "stats" with translated names and formatted amounts."""
-    largest_mass = max((Decimal(row["mass_g"]) for row in answer["rows"]), default=0) or 1
+    """Return the rows of an answer to "stats". Each amount that has no mass gets a line of its own."""
+    rows = []
+    for row in answer["rows"]:
+        amounts = read_amounts(row)
+        masses = [_format_mass(amounts.mass_g)] if amounts.mass_g else []
+        rows.append(FigureRow(_name_of(by, row["key"]), "\n".join([*masses, *_format_others(amounts)])))
+    return rows
+
+
+def _read_period(call: PageCall, today: date) -> Period:
+    """Return the period that the address names. Raises UsageError."""
+    if days_back := _DAYS_BACK.get(call.part("since")):
+        return Period("dates", today - timedelta(days=days_back), today)
+    try:
+        first, last = (date.fromisoformat(call.part(name) or str(today)) for name in ("first", "last"))
+    except ValueError:
+        raise UsageError("Choose the first and the last day of the period.") from None
+    return choose_period(call.part("kind") or "month", first, last, today)
+
+
+def _parameters_of(period: Period) -> str:
+    return f"kind={period.kind}&first={period.first:%Y%m%d}&last={period.last:%Y%m%d}"
+
+
+def _describe_period(period: Period) -> str:
+    first = period.first
+    if period.kind not in MONTHS_IN:
+        return f"{first} – {period.last}"
+    months = _("January, February, March, April, May, June, July, August, September, October, November, December")
+    titles = {
+        "month": f"{months.split(', ')[first.month - 1]} {first.year}",
+        "quarter": _("Quarter {number} of {year}").format(number=first.month // 3 + 1, year=first.year),
+    }
+    return titles.get(period.kind, str(first.year))
+
+
+def _draw_map(shown: PeriodFigures, pins: Mapping[int, tuple[float, float]]) -> Markup:
+    rows = {row["key"]: row for row in shown.regions.answer["rows"]}
+    regions = {code: map_region(code, rows.get(code), region_name(code, language()), _) for code in MAP_REGIONS}
+    return Markup(region_map(regions, _format_mass, _, fills=_FILLS, pins=pins))  # noqa: S704  # it escapes its texts
+
+
+def _name_of(by: str, key: str) -> str:
     name = {"region": region_name, "substance": substance_name}.get(by)
-    return [
-        FigureRow(
-            row["key"],
-            (name(row["key"], language()) if name else row["key"]) or "?",
-            row["count"],
-            _format_amounts(row),
-            round(100 * Decimal(row["mass_g"]) / largest_mass),
-        )
-        for row in answer["rows"]
-    ]
-
-
-def _format_amounts(row: StatsRow) -> str:
-    """Return a row's mass and each amount that has no mass, one to a line."""
-    other_amounts = [f"{amount} {unit_text(unit)}" for unit, amount in row["other"].items()]
-    return "\n".join([_format_mass(grams), *other_amounts] if (grams := Decimal(row["mass_g"])) else other_amounts)
+    return (name(key, language()) if name else key) or "?"
 
 
 def _format_mass(grams: Decimal) -> str:
     return mass_text(grams, _)
 
 
-def _read_period(call: PageCall) -> str:
-    return call.part("since") if call.part("since") in _PERIODS else "30d"
+def _format_others(amounts: SeizedAmounts) -> list[str]:
+    return [amount_text(f"{amount.normalize():f}", unit) for unit, amount in amounts.other.items()]
+
+
+ADDRESSES: Final[dict[str, Responder]] = {
+    "GET /picture": picture,
+    "GET /picture/report": report,
+    "POST /picture/export": export,
+}

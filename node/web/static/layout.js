@@ -1,21 +1,19 @@
 // Places the entities of a chart: tied ones near each other, each in a cell of its own, so no label covers another.
 // The same chart always gets the same picture.
-export const CELL = { width: 112, height: 62 };
+export const CELL = { width: 116, height: 72 };
 const ROUNDS = 40;
-const CLEARANCE = 20; // between a tie and the middle of an icon that it passes
+const CLEARANCE = 24; // between a tie and the middle of an icon that it passes
 const BENDS = [0, -20, 20, -45, 45, -60, 60, -80, 80, -110, 110];
 const squared = (a, b) => (a.x - b.x) ** 2 + (a.y - b.y) ** 2;
 
-// The number of ties between every two entities, by the shortest way that leads through no hub.
-function distances(neighbours, isHub) {
+// The number of ties between every two entities, by the shortest way.
+function distances(neighbours) {
   return neighbours.map((_, start) => {
     const reached = new Map([[start, 0]]);
     for (const [at, steps] of reached) {
-      if (isHub[at] && at !== start) continue;
       for (const next of neighbours[at]) if (!reached.has(next)) reached.set(next, steps + 1);
     }
-    const slack = other => (isHub[start] || isHub[other] ? Math.sqrt(neighbours.length) / 4 : 0);
-    return neighbours.map((_, other) => (reached.get(other) ?? 4) + slack(other));
+    return neighbours.map((_, other) => reached.get(other) ?? 4);
   });
 }
 
@@ -56,16 +54,16 @@ function stretch(points, width, height) {
 }
 
 // neighbours: for each entity, the numbers of those tied to it. Gives the middle of each one's cell.
-export function layOut(neighbours, isHub) {
+export function layOut(neighbours) {
   const count = neighbours.length;
-  const columns = Math.ceil(Math.sqrt(Math.min(count * 5, count * 1.6 + 50)));
+  const columns = Math.ceil(Math.sqrt(Math.min(count * 3, count * 1.6 + 20)));
   const cells = Array.from({ length: columns ** 2 }, (_, at) => {
     const row = Math.floor(at / columns);
     return { x: ((at % columns) + (row % 2) / 2) * CELL.width, y: row * CELL.height }; // like bricks: ties pass between
   });
-  const points = stretch(relax(distances(neighbours, isHub)), (columns - 1) * CELL.width, (columns - 1) * CELL.height);
+  const points = stretch(relax(distances(neighbours)), (columns - 1) * CELL.width, (columns - 1) * CELL.height);
   const offset = at => squared(cells[at], points[at]);
-  const lengths = at => neighbours[at].reduce((sum, to) => sum + (isHub[at] || isHub[to] ? 0 : squared(cells[at], cells[to])), 0);
+  const lengths = at => neighbours[at].reduce((sum, to) => sum + squared(cells[at], cells[to]), 0);
   improve(cells, count, offset);
   improve(cells, count, at => offset(at) + (lengths(at) * count) / 150); // the fuller the sheet, the more short ties matter
   return cells.slice(0, count);
@@ -86,7 +84,7 @@ function improve(cells, count, cost) {
   }
 }
 
-// The path of a tie. It bends around other entities: a line through one would show a tie that nobody has written.
+// The path of a tie, and its middle. It bends around other entities: a line through one would show a tie that nobody has written.
 export function route(from, to, places) {
   const length = Math.sqrt(squared(from, to)) || 1;
   const ux = (to.x - from.x) / length, uy = (to.y - from.y) / length;
@@ -95,5 +93,6 @@ export function route(from, to, places) {
     .filter(({ along }) => along > 0.01 && along < 0.99);
   const room = bend => Math.min(CLEARANCE, ...between.map(({ along, aside }) => Math.abs(aside - 2 * along * (1 - along) * bend)));
   const bend = BENDS.reduce((best, next) => (room(next) > room(best) ? next : best));
-  return `M${from.x} ${from.y}Q${(from.x + to.x) / 2 - uy * bend} ${(from.y + to.y) / 2 + ux * bend} ${to.x} ${to.y}`;
+  const aside = distance => ({ x: (from.x + to.x) / 2 - uy * distance, y: (from.y + to.y) / 2 + ux * distance });
+  return { path: `M${from.x} ${from.y}Q${aside(bend).x} ${aside(bend).y} ${to.x} ${to.y}`, middle: aside(bend / 2) };
 }

@@ -16,6 +16,7 @@ import pytest
 
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
+from node.api.calls.match_table import ORDERS
 from node.api.table import DIRECT_STORE_READERS, REQUESTS
 from node.cli.toplevel.parser import build_parser
 from node.client import open_node
@@ -137,7 +138,7 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "show": [*each, *({**one, "history": True} for one in each), {"prefix": marked.early}],
         "history": [*each, {"prefix": marked.early}], "record": each,
         "find": [{"words": "type:" + ",".join(type_names()), "limit": 1000}, {"words": WORD}, {"words": "since:2000"}],
-        "stats": [{"by": by} for by in ("substance", "region", "month", "agency")],
+        "stats": [{"by": by} for by in ("substance", "region", "month", "agency", "unit")],
         "log": [{"limit": 1000}, {"key": key.hex(), "limit": 1000}, {"newest": True}], "conflicts": [{}],
         "consultations": [{}], "requests": [{}, {"due": True}], "alerts": [{}], "procedures": [{}], "custody": [{}],
         "operations": [{"all": True}], "records": [{"type": name} for name in type_names()],
@@ -153,6 +154,7 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "waiting": [{"unit": "imt-1", "by": key, "exhibits": True}, {"unit": "imt-1", "given": ["imt-1", WORD]}],
         "progress": [{"records": ids}], "imported_by_0_1": [{}],
         "imported_records": [{"ids": [f"{WORD}7"], "records": ids}],
+        "match_table": [{"words": words, "order": order} for words in (WORD, "since:2000") for order in ORDERS],
         "states": [{"records": ids}], "sealed_records": [{}, {"words": WORD}],
         "news": [{"after": -1}, {"since": "30d"}], "changes": [{}], "wanted": [{}],
     }  # fmt: skip
@@ -305,6 +307,7 @@ def test_no_screen_tells_what_marked_records_say(
         window.post("/enter", {"officer": office.cluster.officers[0].public.hex(), ":passphrase": SECRET.decode()})
         found = [window.send("/find", {"words": words}) for words in ("01A777BC", "+998901112233", "since:2000")]
         found.append(window.send("/links", {"entity": "Vehicle:01A777BC"}))
+        found.append(window.send("/links", {"query": "since:2000"}))
         choices = {
             "id": [open_case, marked.early, *(record.hex() for record in marked.ids.values())],
             "token": [address.rpartition("/")[2] for address in found],
@@ -320,6 +323,11 @@ def test_no_screen_tells_what_marked_records_say(
                 assert WORD.lower().encode() not in reply.content.lower(), (path, values)
         for path in (f"/r/{open_case}/add", f"/r/{marked.early}/case"):  # their dialogs list records
             assert WORD.lower() not in window.post(path, {"words": "since:2000"}).text.lower()
+        for address in (f"{found[2]}/export", f"{found[4]}/export", "/picture/export?kind=dates&first=20000101"):
+            window.send(address, {"format": "csv"})
+        saved = [path.read_text() for path in (tmp_path / "hamkor-saved").glob("*.csv")]
+        screens = [window.get(f"{found[2]}?order=amount"), window.get("/picture?kind=dates&first=20000101")]
+        assert [WORD.lower() in text.lower() for text in (*saved, *screens)] == [False] * 4
         assert marked.journal() == journal_before
         assert WORD in window.get(window.send("/purpose", {"why": "to see that it is there", ":back": found[0]}))
         assert marked.journal() > journal_before

@@ -103,4 +103,4 @@ def test_figures_say_that_similar_reports_count_twice(units: Units, window: Wind
         units.write(officer, "add", "seizure", *fields, "vehicles=01A777BC")
     warning = "They count twice until both sides answer"
     assert f"{warning} (hamkor same)" in on_terminal(units, "stats", "since:30d")
-    assert warning in on_page(window, "/picture")
+    assert warning in on_page(window, "/picture?since=7d")

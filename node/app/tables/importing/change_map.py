@@ -1,5 +1,6 @@
 """Lets the person correct a proposed map, one column at a time."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -11,7 +12,7 @@ from node.app.tables.propose_map import PLACE, REGION
 from node.app.tables.table_rows import Table, same_name
 from node.text.i18n import _
 
-_JOINABLE_FIELDS: Final = ("names[0].name", "suspects", "owner", "officer", "seized_at", "place", "narrative")
+JOINABLE_FIELDS: Final = ("names[0].name", "suspects", "owner", "officer", "seized_at", "place", "narrative")
 
 
 def ask_for_change(table: Table) -> Map | None:
@@ -25,34 +26,50 @@ def ask_for_change(table: Table) -> Map | None:
     name, fields = names[column_choice], list(names_by_field(table.type))
     options = Unranked([*map(field_label, fields), _("leave it out")])
     field_choice = choose(_("What is in {column}?").format(column=name), options)
-    position = f"#{indexes[column_choice] + 1}"
-    aliases = (position, same_name(name))
-    column = name if list(map(same_name, names)).count(same_name(name)) == 1 else position
+    index, field = indexes[column_choice], "".join(fields[field_choice:][:1])
+    return with_column(table.map, table.type, table.names, index, field, _ask_about_joining(table, field, index))
+
+
+def with_column(
+    column_map: Map, type_name: str, header: Sequence[str], index: int, field: str, joined: Sequence[int]
+) -> Map:
+    """Return the map with the column at `index` read as `field`, or left out if that is "".
+
+    `joined` has the indexes of all columns that the field is then read from, including this one.
+    """
+    position, name = f"#{index + 1}", header[index].strip()
+    aliases = (position, same_name(name)) if name else (position,)
     sources = {}
-    for source in table.map.sources:
+    for source in column_map.sources:
         columns = tuple(other for other in source.columns if same_name(other) not in aliases)
         if columns or not source.columns:
             grams = "" if same_name(source.grams) in aliases else source.grams
             sources[source.field] = replace(source, columns=columns, grams=grams)
-    ignored = [other for other in table.map.options.get("ignore", ()) if same_name(str(other)) not in aliases]
-    if field_choice == len(fields):
+    ignored = [other for other in column_map.options.get("ignore", ()) if same_name(str(other)) not in aliases]
+    if not field:
         ignored.append(position)
     else:
-        field = fields[field_choice]
-        sources[field] = FieldSource(field, _with_earlier_columns(table, sources.get(field), column))
+        sources[field] = FieldSource(field, tuple(_name_in_map(header, other) for other in sorted(joined)))
         if field == AMOUNT and UNIT in sources and not sources[UNIT].columns:
             del sources[UNIT]  # that unit came from the header of another column
         if field == AMOUNT and (unit := split_unit(name)[1]):
             sources.setdefault(UNIT, FieldSource(UNIT, value=unit))
-        if field == PLACE and REGION in fields:
-            sources.setdefault(REGION, FieldSource(REGION, (column,)))
-    return replace(table.map, sources=tuple(sources.values()), options={**table.map.options, "ignore": ignored})
+        if field == PLACE and REGION in names_by_field(type_name):
+            sources.setdefault(REGION, FieldSource(REGION, (_name_in_map(header, index),)))
+    return replace(column_map, sources=tuple(sources.values()), options={**column_map.options, "ignore": ignored})
 
 
-def _with_earlier_columns(table: Table, earlier: FieldSource | None, column: str) -> tuple[str, ...]:
+def _name_in_map(header: Sequence[str], index: int) -> str:
+    """Return the name of a column, or its place such as "#3" if it has none or shares it."""
+    name = header[index].strip()
+    return name if name and list(map(same_name, header)).count(same_name(name)) == 1 else f"#{index + 1}"
+
+
+def _ask_about_joining(table: Table, field: str, index: int) -> list[int]:
     """Return the columns for a field. If it has some already and can take several, ask whether those stay."""
-    if earlier is None or not earlier.columns or earlier.field not in _JOINABLE_FIELDS:
-        return (column,)
-    joined = tuple(sorted([*earlier.columns, column], key=table.index_of))
-    question = _("Which column is the field «{field}»?").format(field=field_label(earlier.field))
-    return ((column,), joined)[choose(question, Unranked([column, " + ".join(joined)]))]
+    earlier = {table.index_of(name) for source in table.map.sources if source.field == field for name in source.columns}
+    if field not in JOINABLE_FIELDS or not earlier - {index}:
+        return [index]
+    options = [index], sorted({*earlier, index})
+    labels = Unranked([" + ".join(_name_in_map(table.names, one) for one in option) for option in options])
+    return options[choose(_("Which column is the field «{field}»?").format(field=field_label(field)), labels)]

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
+from itertools import islice
 from typing import Any, Final, Literal
 
 from ledger.search.language.gazetteer import UNKNOWN_REGION, substance_codes
@@ -20,6 +21,7 @@ from node.text.notices import Notice
 from protocol.codec import Value
 
 _SAMPLES_MAX: Final = 3
+_FIRST_ROWS_MAX: Final = 5
 _CELLS_LISTED_MAX: Final = 5
 _TEXT_CHARS_MAX: Final = 200
 _OUTLIER_FACTOR_MIN: Final = 50
@@ -93,6 +95,8 @@ class ImportPreview:
     sheet: str = ""
     encoding: str = ""  # of a CSV file
     map: Map | None = None  # give it as `ImportOptions.map` to import the table exactly like this
+    header: tuple[str, ...] = ()
+    first_rows: tuple[tuple[int, Sequence[str]], ...] = ()  # the line and cells, as they are in the table
     fields: tuple[FieldPreview, ...] = ()
     guesses: tuple[Guess, ...] = ()
     unread: tuple[UnreadColumn, ...] = ()
@@ -151,6 +155,8 @@ class PreviewBuilder:
             sheet=table.sheet.sheet if table else "",
             encoding=table.sheet.encoding if table else "",
             map=table.map if table else None,
+            header=tuple(table.names) if table else (),
+            first_rows=_first_rows(table) if table and self._ranges else (),
             fields=tuple(map(self._field, table.map.sources)) if table else (),
             guesses=self._guesses,
             unread=tuple(_unread_columns(table)) if table else (),
@@ -241,6 +247,11 @@ def _sum_new_rows(plan: ImportPlan) -> tuple[tuple[DrugSum, ...], int]:
     listed = {*substance_codes(), "other"}
     sums = [DrugSum(drug, unit, amount, count, drug in listed) for (drug, unit), (amount, count) in totals.items()]
     return tuple(sorted(sums, key=lambda one: (one.unit != "g", -one.amount))), unknown_regions
+
+
+def _first_rows(table: Table) -> tuple[tuple[int, Sequence[str]], ...]:
+    rows = (row for row in table.sheet.rows() if row.line > table.header and row.line not in table.hidden_lines)
+    return tuple((row.line, [*map(str, row.cells)]) for row in islice(rows, _FIRST_ROWS_MAX))
 
 
 def _unread_columns(table: Table) -> Iterator[UnreadColumn]:

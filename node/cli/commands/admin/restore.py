@@ -23,21 +23,19 @@ from ledger.authority.evaluate import Authority, Standing
 from ledger.entries.ledger import create
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.session import Session
-from node.app.reading.store import open_reader, write_bundle_file
-from node.cli.commands.enrol.new_node import (
+from node.app.enrolment.new_home import (
     NewNodeKey,
     NodePlan,
-    add_node_options,
-    ask_unattended,
     check_agency,
     check_new_node,
-    confirm_own_node,
     create_node_key,
     home_parts,
     own_key,
     refuse_home,
     remove_parts,
 )
+from node.app.reading.store import open_reader, write_bundle_file
+from node.cli.commands.enrol.new_node import add_node_options, ask_unattended, confirm_own_node
 from node.cli.commands.enrol.setup import ask_free_name, ask_names, ask_option, say_how_to_run
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import alarm, note, print_json, say

@@ -9,7 +9,7 @@ from keys.signing import SigningKey
 from keys.translatable import translatable
 from node.app.core.passphrase import read_passphrase
 from node.app.core.session import Session
-from node.cli.commands.enrol.new_node import NO_PASSPHRASE_COST
+from node.app.enrolment.new_home import NO_PASSPHRASE_COST
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import note
 from node.home import Home

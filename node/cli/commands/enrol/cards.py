@@ -1,18 +1,14 @@
 """Creates key files and their cards, for the commands `agency` and `officer`."""
 
-from collections.abc import Iterable
 from pathlib import Path
 
-from keys.entropy import system_entropy
-from keys.errors import KeyFileError
-from keys.keyfile import COSTS, MAGIC, load_key_file, read_owner
-from keys.signing import SEED_BYTES, SigningKey
+from keys.keyfile import MAGIC, load_key_file, read_owner
 from keys.translatable import translatable
 from node.app.core.file_input import begins
-from node.app.core.files import card_path, read_card, write_key, write_new
-from node.app.core.input_errors import as_usage_error
+from node.app.core.files import card_path, read_card, write_new
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
+from node.app.enrolment.new_key import create_key, roles_of
 from node.cli.parsing.arguments import Commands, add_passphrase, command
 from node.cli.terminal.output import note, print_json, say
 from node.text.i18n import _
@@ -44,14 +40,7 @@ def make_key(
     session: Session, path: Path, rank: str, name: str, agency: str, unit: str, roles: tuple[str, ...], *, kdf: str
 ) -> Card:
     """Create a key file and its card, print where the key is, and return the card."""
-    signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
-    card = Card(rank, signer.public, name, agency, unit, roles)
-    with as_usage_error():
-        encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
-    for existing in (path, card_path(path)):
-        if existing.exists():
-            raise KeyFileError("{taken} exists already; nothing was changed: choose another name", taken=existing)
-    write_key(path, signer, session.passphrase(name, new=True), card, card_path(path), COSTS[kdf])
+    card = create_key(session, path, rank, name, agency, unit, roles, kdf=kdf)
     if not session.json:
         is_root = rank == "agency"  # it is backed up if the council could not replace it
         text = (
@@ -120,8 +109,3 @@ def _recreate_card(session: Session, path: Path) -> None:
     )
     card = Card(owner.rank, signer.public, owner.name, owner.agency, owner.unit, roles_of(owner.rank, ()))
     write_new(card_path(path), encode_card_file(card, signer))
-
-
-def roles_of(rank: str, roles: Iterable[str]) -> tuple[str, ...]:
-    """Return the requested roles together with those that the rank implies, sorted."""
-    return tuple(sorted({*{"admin": ("admin", "officer"), "officer": ("officer",)}.get(rank, ()), *roles}))

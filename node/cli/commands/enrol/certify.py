@@ -11,7 +11,8 @@ from node.app.core.files import read_card, read_cards
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
-from node.cli.commands.enrol.cards import card_text, roles_of
+from node.app.enrolment.new_key import roles_of
+from node.cli.commands.enrol.cards import card_text
 from node.cli.commands.enrol.namesakes import with_own_names
 from node.cli.parsing.arguments import Parser, add_signing, list_of, runs
 from node.cli.terminal.output import note, print_json, say

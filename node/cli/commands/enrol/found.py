@@ -30,26 +30,23 @@ from node.app.core.files import card_path, write_key
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
-from node.cli.commands.enrol.certify import certify_own_node
-from node.cli.commands.enrol.invite import invitation_of
-from node.cli.commands.enrol.new_node import (
+from node.app.enrolment.new_home import (
     NodePlan,
-    add_node_options,
-    ask_unattended,
-    confirm_own_node,
     create_node_key,
     listen_addresses,
     new_home,
     own_key,
     planned_settings,
     refuse_home,
-    say_where_it_listens,
     take_in,
 )
+from node.app.enrolment.visit import Visit
+from node.cli.commands.enrol.certify import certify_own_node
+from node.cli.commands.enrol.invite import invitation_of
+from node.cli.commands.enrol.new_node import add_node_options, ask_unattended, confirm_own_node, say_where_it_listens
 from node.cli.commands.enrol.reachability import warn_if_unreachable
 from node.cli.commands.enrol.setup import ask_names, ask_option, say_how_to_run, say_words
 from node.cli.commands.enrol.threshold import ask_threshold, is_unanimous, warn_if_unanimous
-from node.cli.commands.enrol.visit import Visit
 from node.cli.parsing.arguments import Parser, add_clock, list_of, runs
 from node.cli.terminal.output import note, print_json, say
 from node.client.enrolment import hosting

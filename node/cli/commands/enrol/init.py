@@ -4,16 +4,8 @@ from pathlib import Path
 
 from node.app.core.file_input import handed
 from node.app.core.session import Session
-from node.cli.commands.enrol.new_node import (
-    NodePlan,
-    add_proxy_option,
-    ask_unattended,
-    confirm_own_node,
-    make_node,
-    own_key,
-    refuse_home,
-    say_where_it_listens,
-)
+from node.app.enrolment.new_home import NodePlan, make_node, own_key, refuse_home
+from node.cli.commands.enrol.new_node import add_proxy_option, ask_unattended, confirm_own_node, say_where_it_listens
 from node.cli.parsing.arguments import Parser, add_passphrase, runs
 from node.cli.terminal.output import print_json, say
 from node.text.i18n import _

@@ -20,11 +20,11 @@ from node.app.core.files import read_card, rewrite, write_new
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
+from node.app.enrolment.new_home import import_invitation
 from node.app.reading.store import open_reader, write_bundle
 from node.cli.commands.enrol.cards import card_text
 from node.cli.commands.enrol.certify import certificate
 from node.cli.commands.enrol.namesakes import with_own_names
-from node.cli.commands.enrol.new_node import import_invitation
 from node.cli.commands.enrol.reachability import warn_if_unreachable
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import note, print_json, say

@@ -4,7 +4,7 @@ from pathlib import Path
 
 from node.app.core.file_input import handed
 from node.app.core.session import Session
-from node.cli.commands.enrol.new_node import take_in
+from node.app.enrolment.new_home import take_in
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
 from node.cli.views.bundles import print_admitted

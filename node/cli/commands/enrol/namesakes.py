@@ -8,19 +8,14 @@ from dataclasses import replace
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
-from ledger.authority.evaluate import Authority, Standing
+from ledger.authority.evaluate import Authority
 from ledger.compartments.people import People
 from node.app.core.interaction import agreed, can_ask
+from node.app.enrolment.new_home import node_named
 from node.cli.terminal.output import note
 from node.cli.terminal.prompt import needed
 from node.text.i18n import _, translate
 from protocol.acts import Certify, encode_act
-
-
-def node_named(authority: Authority, agency: str, name: str) -> Standing | None:
-    """Return the agency's certified node that has this name in any letter case, or None."""
-    nodes = (standing for key, standing in sorted(authority.standings.items()) if authority.is_node(key))
-    return next((node for node in nodes if node.agency == agency and node.name.casefold() == name.casefold()), None)
 
 
 def warn_of_node_namesake(authority: Authority, act: Certify) -> None:

@@ -1,74 +1,17 @@
-"""Creates a new node's home and imports its invitation: for `init`, `join`, `setup`, `found`, `restore`."""
+"""The options, questions and warnings of the commands that create a node: `init`, `setup`, `found`, `restore`."""
 
 import argparse
-import os
-import tempfile
-from collections.abc import Iterable, Iterator, Sequence
-from contextlib import closing, contextmanager, suppress
-from dataclasses import dataclass, field, replace
-from pathlib import Path
-from shutil import rmtree
-from typing import Final
 
-from keys.entropy import system_entropy
-from keys.errors import HomeError, LocalError, NetworkMismatchError, UsageError
-from keys.keyfile import COSTS, KdfCost, read_owner
-from keys.signing import SEED_BYTES, PublicKey, SigningKey
-from keys.translatable import translatable
-from ledger.authority.evaluate import Authority
-from node.api.calls.imports import ImportAnswer, ImportRequest
-from node.api.request import send
-from node.app.core.files import write_key
-from node.app.core.input_errors import as_usage_error
+from keys.errors import UsageError
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
+from node.app.enrolment.new_home import NodePlan
 from node.cli.parsing.arguments import add_passphrase
 from node.cli.terminal.output import note, say
-from node.client import open_node
-from node.home import Home, open_home
-from node.home.addresses import EVERY_INTERFACE, PORT, address_of, host_and_port
-from node.home.bundle_import import commit_bundle
-from node.home.layout import SETTINGS, Settings, create_home, dialable, peer_id, write_settings
-from node.home.lost_store import renew
-from node.system.interfaces import machine_hosts
-from node.system.proxy import parse_proxy
+from node.home import Home
+from node.home.addresses import PORT, host_and_port
 from node.system.systemd import is_service_home
 from node.text.i18n import _
-from protocol.card import Card, encode_card_file
-from protocol.charter import decode_charter_file, verify_charter
-from protocol.invitation import Invitation
-from protocol.limits import FILE_BYTES_MAX
-
-NO_PASSPHRASE_COST: Final[KdfCost] = COSTS["none"]
-
-
-@dataclass
-class NodePlan:
-    """The node to create. The command asks for each field that is None."""
-
-    name: str | None = None
-    agency: str | None = None
-    unit: str | None = None
-    listen: list[str] | None = None
-    announce: Sequence[str] = ()
-    no_passphrase: bool = False
-    kdf: str = "moderate"
-    metered: bool = False
-    proxy: str | None = field(default=None, repr=False)  # never asked for; the URL may hold a password
-
-
-@dataclass(frozen=True, slots=True, repr=False)
-class NewNodeKey:
-    """A node's key that is not on the disk yet."""
-
-    signer: SigningKey
-    card: Card
-    passphrase: bytes
-    cost: KdfCost
-
-    def save(self, home: Home) -> None:
-        """Write the key, its mark and its card into a home. Raises LocalError."""
-        write_key(home.key_path, self.signer, self.passphrase, self.card, home.card_path, self.cost)
 
 
 def add_node_options(parser: argparse.ArgumentParser) -> None:
@@ -89,25 +32,6 @@ def add_proxy_option(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--proxy", metavar="URL", help=_("dial through http://HOST:PORT or socks5://HOST:PORT"))
 
 
-def refuse_home(session: Session, *, plan: NodePlan) -> None:
-    """Raise HomeError if the new home already exists, and otherwise do what `check_new_node` does."""
-    path = session.new_home_path
-    if (path / SETTINGS).exists():
-        raise HomeError("{path} is a hamkor home already; nothing was changed", path=path)
-    check_new_node(plan)
-
-
-def check_new_node(plan: NodePlan) -> None:
-    """Raise LocalError if this Python could not run a node, and UsageError if an address in the plan is invalid."""
-    from ledger.search.sqlite.connections import check_sqlite_version  # not above: `run` and `join` import this file
-
-    check_sqlite_version()
-    parse_proxy(plan.proxy or "")
-    for address in [*(plan.listen or ()), *plan.announce]:
-        if not address.startswith("/"):
-            raise UsageError("{address} is no address; one looks like /ip4/192.0.2.7/tcp/4090", address=repr(address))
-
-
 def confirm_own_node(session: Session) -> None:
     """Warn an account that creates its own node beside the machine's, since it has probably forgotten sudo.
 
@@ -121,14 +45,6 @@ def confirm_own_node(session: Session) -> None:
         raise UsageError("nothing was made; type the command again with sudo")
 
 
-def listen_addresses(plan: NodePlan) -> tuple[str, ...]:
-    """Return where the node will listen: as planned, or else on every interface, with IPv6 if the machine has it."""
-    if plan.listen:
-        return tuple(plan.listen)
-    has_ipv6 = any(":" in host for host in machine_hosts())
-    return tuple(address_of(host, PORT) for host in EVERY_INTERFACE if has_ipv6 or ":" not in host)
-
-
 def say_where_it_listens(home: Home, plan: NodePlan) -> None:
     """Warn a user who chose no address that the port will be open on every network of the machine."""
     if not plan.listen:
@@ -140,66 +56,6 @@ def say_where_it_listens(home: Home, plan: NodePlan) -> None:
         say(text.format(port=PORT, kinds=places, path=home.settings_path))
 
 
-def make_node(session: Session, charter_file: bytes, *, plan: NodePlan) -> Home:
-    """Create a home with a key, a card and an empty ledger, as the plan describes."""
-    with new_home(session, charter_file, plan) as home:
-        return home
-
-
-@contextmanager
-def new_home(
-    session: Session,
-    charter_file: bytes,
-    plan: NodePlan,
-    *,
-    keeps_files: bool = False,
-    members: Sequence[str] = (),
-    key: NewNodeKey | None = None,
-) -> Iterator[Home]:
-    """Create a home as `make_node` does, and remove it again if the block fails.
-
-    With `keeps_files` the node fetches every attached file. `members` is the current council, if known; otherwise the
-    founders are assumed. `key` is the node's key, if it was made beforehand.
-    """
-    path = session.new_home_path
-    charter = verify_charter(decode_charter_file(charter_file))
-    check_agency(plan, members or [agency.name for agency in charter.agencies])
-    settings = planned_settings(plan, keeps_files=keeps_files)
-    key = key or create_node_key(session, plan, settings)
-    refuse_home(session, plan=plan)  # another command may have made it while this one asked
-    new_parts = [part for part in home_parts(Home(path)) if not os.path.lexists(part)]
-    try:
-        home = create_home(path, charter_file, settings)
-        key.save(home)
-        _create_store(home, charter_file)
-        yield home
-    except BaseException:
-        remove_parts(part for part in new_parts if part != path)
-        if path in new_parts:
-            with suppress(OSError):  # it was never created, or holds other files
-                path.rmdir()
-        raise
-
-
-def check_agency(plan: NodePlan, agencies: Sequence[str]) -> None:
-    """Raise LocalError unless the plan's agency is one of `agencies`."""
-    if plan.agency is None or plan.agency not in agencies:
-        raise LocalError(
-            "{agency} is not an agency of this charter; its agencies are {names}. One admitted later needs a new"
-            " invitation: hamkor setup FILE",
-            agency=plan.agency,
-            names=", ".join(agencies),
-        )
-
-
-def planned_settings(plan: NodePlan, *, keeps_files: bool = False) -> Settings:
-    """Return the settings of a new node. With `keeps_files` it fetches every attached file, unless it is metered."""
-    settings = Settings(listen_addresses(plan), tuple(plan.announce), proxy=plan.proxy or "")
-    if plan.metered:
-        return replace(settings, links=1)
-    return replace(settings, fetch_kib_max=FILE_BYTES_MAX // 1024) if keeps_files else settings
-
-
 def ask_unattended(session: Session, plan: NodePlan) -> None:
     """Ask whether the node must start without anybody typing a passphrase, unless an option has settled that."""
     if plan.no_passphrase or session.passphrase_fd is not None or session.yes or session.json or not can_ask():
@@ -209,87 +65,3 @@ def ask_unattended(session: Session, plan: NodePlan) -> None:
     else:
         note(_("A passphrase protects the node's sealed records if its disk is stolen, but is typed at every start."))
     plan.no_passphrase = agreed("  " + _("Must this node start unattended, without a passphrase?"), default=False)
-
-
-def create_node_key(session: Session, plan: NodePlan, settings: Settings) -> NewNodeKey:
-    """Make a node's key and card in memory, and ask for its passphrase if the plan wants one. Raises UsageError."""
-    signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
-    addresses = dialable(settings, signer.public)
-    card = Card("node", signer.public, plan.name or "", plan.agency or "", plan.unit or "", (), addresses)
-    with as_usage_error():
-        encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
-    if plan.no_passphrase:
-        return NewNodeKey(signer, card, b"", NO_PASSPHRASE_COST)
-    passphrase = session.passphrase(translatable("node {name}", name=plan.name), new=True, is_optional=True)
-    return NewNodeKey(signer, card, passphrase, COSTS[plan.kdf])
-
-
-def remove_parts(parts: Iterable[Path]) -> None:
-    """Delete the files and folders of a home that could not be finished, as far as that is possible."""
-    for part in parts:
-        with suppress(OSError):  # it was never created
-            if part.is_dir():
-                rmtree(part)
-            else:
-                part.unlink()
-
-
-def home_parts(home: Home) -> list[Path]:
-    """Return the paths of a new home in the order of removal. The settings go first, since they make it a home."""
-    index = [Path(f"{home.search_path}{end}") for end in ("", "-wal", "-shm")]
-    key = [home.key_path, home.mark_path, home.card_path]
-    return [home.settings_path, *key, *index, home.store_path, home.charter_path, home.path]
-
-
-def _create_store(home: Home, charter_file: bytes) -> None:
-    from ledger.entries.ledger import create
-
-    storage = home.open_store()
-    try:
-        create(storage, charter_file)
-    finally:
-        storage.close()
-
-
-def authority_in(invitation: Invitation) -> Authority:
-    """Return the council and certificates that the signed acts in an invitation establish."""
-    from ledger.entries.ledger import create
-    from ledger.storage.lmdb_store import open_lmdb
-
-    with tempfile.TemporaryDirectory() as folder, closing(open_lmdb(Path(folder, "store"))) as storage:
-        (bundle := Path(folder, "bundle")).write_bytes(invitation.bundle)
-        ledger = create(storage, invitation.charter_file)
-        ledger.apply(commit_bundle(ledger, str(bundle)))
-        return ledger.authority
-
-
-def take_in(home: Home, invitation: Invitation, also: Iterable[str] = ()) -> tuple[ImportAnswer, tuple[str, ...]]:
-    """Import an invitation, and add its addresses and `also` to the settings. Return the counts and all peers."""
-    answer = import_invitation(home, invitation)
-    settings, me = open_home(home.path).settings, peer_id(own_key(home))
-    peers = tuple(
-        sorted(address for address in {*settings.peers, *invitation.addresses, *also} if not address.endswith(me))
-    )
-    write_settings(Home(home.path, replace(settings, peers=peers)))
-    return answer, peers
-
-
-def import_invitation(home: Home, invitation: Invitation) -> ImportAnswer:
-    """Import the entries in an invitation, and return the counts. Raises NetworkMismatchError."""
-    invited_network_id = verify_charter(decode_charter_file(invitation.charter_file)).network_id
-    if invited_network_id != home.charter().network_id:
-        raise NetworkMismatchError(
-            "the invitation is to network {theirs}, this home is of {network_id}",
-            theirs=invited_network_id.hex()[:12],
-            network_id=home.charter().network_id.hex()[:12],
-        )
-    renew(home)
-    with tempfile.NamedTemporaryFile(dir=home.path, suffix=".bundle") as file, open_node(home) as node:
-        file.write(invitation.bundle)
-        file.flush()
-        return send(node, ImportRequest(path=file.name))
-
-
-def own_key(home: Home) -> PublicKey:
-    """Return the public key of the home's node."""
-    return read_owner(home.key_path).public

@@ -5,8 +5,9 @@ from pathlib import Path
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.app.core.typed_text import text_of
-from node.cli.commands.enrol.cards import add_card, new_key, roles_of
-from node.cli.commands.enrol.officer_key import ask_for_key, new_key_path, node_place, send_card, waiting_key
+from node.app.enrolment.new_key import new_key_path, node_place, roles_of
+from node.cli.commands.enrol.cards import add_card, new_key
+from node.cli.commands.enrol.officer_key import ask_for_key, send_card, waiting_key
 from node.cli.parsing.arguments import Parser, add_passphrase, command, subcommands
 from node.text.i18n import _
 

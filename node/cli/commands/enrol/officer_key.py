@@ -1,45 +1,23 @@
 """Creates an officer's key interactively, and sends its card to the agency with a code (SPEC.md 19.3)."""
 
-import re
 from contextlib import suppress
 from pathlib import Path
 
 from keys.errors import HamkorError, LocalError
-from ledger.search.language.folding import fold
-from node.api.calls.status import StatusRequest
-from node.api.request import send
-from node.app.core.files import card_path, numbered_paths, read_card
+from node.app.core.files import card_path, read_card
 from node.app.core.interaction import agreed
 from node.app.core.session import Session
 from node.app.core.typed_text import text_of
-from node.cli.commands.enrol.cards import make_key, roles_of, say_card
-from node.cli.commands.enrol.new_node import import_invitation
-from node.cli.commands.enrol.visit import Visit
+from node.app.enrolment.new_home import import_invitation
+from node.app.enrolment.new_key import new_key_path, node_place, roles_of
+from node.app.enrolment.visit import Visit
+from node.cli.commands.enrol.cards import make_key, say_card
 from node.cli.terminal.output import alarm, note, say
 from node.cli.terminal.prompt import line
 from node.client.sealed_access import fetch_people
-from node.system.accounts import account_folder
 from node.text.i18n import _, translate
 from protocol.charter import decode_charter_file, verify_charter
 from protocol.invitation import decode_invitation
-
-
-def node_place(session: Session) -> tuple[str, str]:
-    """Return the agency and unit of this machine's node, or two empty strings if it has none."""
-    with suppress(HamkorError):  # no node, or one of another account
-        card = read_card(session.home.card_path)
-        return card.agency, card.unit
-    with suppress(HamkorError):
-        if node := send(session, StatusRequest())["node"]:
-            return node["agency"], node["unit"]
-    return "", ""
-
-
-def new_key_path(name: str) -> Path:
-    """Return an unused path for an officer's key in this account's folder, where commands look for keys."""
-    stem = "-".join(re.findall("[a-z0-9]+", fold(name)))[:40] or "officer"
-    paths = numbered_paths(account_folder() / stem, ".key")
-    return next(path for path in paths if not path.exists() and not card_path(path).exists())
 
 
 def ask_for_key(

@@ -16,23 +16,12 @@ from ledger.authority.evaluate import Authority
 from node.app.core.file_input import handed
 from node.app.core.interaction import Likeliest, Unranked, agreed, can_ask, choose
 from node.app.core.session import Session
+from node.app.enrolment.new_home import NodePlan, authority_in, new_home, node_named, own_key, refuse_home, take_in
+from node.app.enrolment.visit import Visit
 from node.app.reading.store import open_reader, write_bundle
 from node.cli.commands.enrol.certify import certify_own_node
-from node.cli.commands.enrol.namesakes import node_named
-from node.cli.commands.enrol.new_node import (
-    NodePlan,
-    add_node_options,
-    ask_unattended,
-    authority_in,
-    confirm_own_node,
-    new_home,
-    own_key,
-    refuse_home,
-    say_where_it_listens,
-    take_in,
-)
+from node.cli.commands.enrol.new_node import add_node_options, ask_unattended, confirm_own_node, say_where_it_listens
 from node.cli.commands.enrol.officer_key import ask_for_key
-from node.cli.commands.enrol.visit import Visit
 from node.cli.parsing.arguments import Parser, add_clock, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say
 from node.cli.terminal.prompt import line, needed

@@ -21,9 +21,9 @@ from node.api.request import send
 from node.app.core.files import card_path, read_card, write_key
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
+from node.app.enrolment.new_home import NO_PASSPHRASE_COST
+from node.app.enrolment.new_key import roles_of
 from node.app.reading.store import open_reader
-from node.cli.commands.enrol.cards import roles_of
-from node.cli.commands.enrol.new_node import NO_PASSPHRASE_COST
 from node.cli.commands.enrol.threshold import is_unanimous
 from node.cli.parsing.arguments import Parser, add_passphrase, runs
 from node.cli.terminal.output import note, print_json, say

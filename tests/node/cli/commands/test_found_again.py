@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 from keys.errors import StorageError
+from node.app.enrolment.new_home import own_key
 from node.app.reading.store import open_reader
 from node.cli import main
 from node.cli.commands.enrol.invite import invitation_of
-from node.cli.commands.enrol.new_node import own_key
 from node.home import open_home
 
 pytestmark = pytest.mark.live
@@ -61,7 +61,7 @@ def test_a_failed_founding_can_be_repeated_and_a_finished_one_names_its_key(
 def test_a_new_node_says_where_it_listens_and_invites_to_where_it_is_now(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr("node.cli.commands.enrol.new_node.machine_hosts", lambda: ["2001:db8::1"])
+    monkeypatch.setattr("node.app.enrolment.new_home.machine_hosts", lambda: ["2001:db8::1"])
     monkeypatch.setattr("node.cli.commands.enrol.invite.machine_hosts", lambda: ["2001:db8::7"])
     assert hamkor(FOUND) == 0
     assert "port 4090 on every network of this machine (IPv4, IPv6)" in capsys.readouterr().out

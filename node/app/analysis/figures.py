@@ -1,0 +1,130 @@
+"""The seizures of a period against those of the period before. Each event counts once, as in `hamkor stats`."""
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import date
+from decimal import Decimal
+from typing import Final
+
+from keys.errors import UsageError
+from node.api.calls.match_table import MatchTableRequest
+from node.api.calls.seizures import StatsRequest, StatsRow
+from node.api.calls.states import StateRow
+from node.api.request import send
+from node.app.analysis.periods import Period, month_start
+from node.app.cases.linked import load_linked
+from node.app.core.session import Session
+from node.app.records.stats import StatsResult, count_seizures
+from node.client import Node
+from node.text.double_counting import credited_lines
+
+_MONTHS_SHOWN: Final = 12
+_LARGEST_SHOWN: Final = 5
+
+
+@dataclass(frozen=True, slots=True)
+class SeizedAmounts:
+    """A number of seizures and what was seized. Tablets and other units never join the mass."""
+
+    count: int = 0
+    mass_g: Decimal = Decimal()
+    other: Mapping[str, Decimal] = field(default_factory=dict)  # by unit
+
+
+@dataclass(frozen=True, slots=True)
+class ComparedRow:
+    key: str  # the drug, region, unit or agency
+    now: SeizedAmounts
+    before: SeizedAmounts
+
+
+@dataclass(frozen=True, slots=True)
+class MonthBar:
+    days: Period  # that were counted
+    amounts: SeizedAmounts
+    is_partial: bool  # they are not the whole month, or the last of them is not over
+
+
+@dataclass(frozen=True, slots=True)
+class PeriodFigures:
+    days: Period  # the chosen period up to today
+    compared_days: Period
+    total: ComparedRow
+    tables: Mapping[str, Sequence[ComparedRow]]  # by "substance", "unit" and "agency"; the largest mass first
+    regions: StatsResult  # it also says what the figures leave out or may count twice
+    credit_notes: Sequence[str]  # what one agency has reported in another's name
+    months: Sequence[MonthBar]  # the twelve that end with the period
+    largest: Sequence[StateRow]
+
+
+def load_figures(session: Session, node: Node, period: Period, today: date) -> PeriodFigures:
+    """Return the figures of a period that has begun. It costs ten requests, each for the days that it shows."""
+    days, compared_days = period.up_to(today), period.compared_days(today)
+    regions = count_seizures(session, node, days.query, by="region")
+    tables: dict[str, list[ComparedRow]] = {}
+    credit_notes: list[str] = []
+    largest: list[StateRow] = []
+    for by in ("substance", "agency"):
+        tables[by], notes = _compare(session, node, by, days, compared_days)
+        credit_notes += notes
+    try:
+        tables["unit"] = _compare(session, node, "unit", days, compared_days)[0]
+        largest = _load_largest(session, node, days)
+    except UsageError:  # the node has not been restarted since the upgrade that added these two
+        tables["unit"] = []
+    agencies = tables["agency"]  # a seizure has one agency, but may have several drugs
+    total = ComparedRow("", _add_up([row.now for row in agencies]), _add_up([row.before for row in agencies]))
+    months = _load_months(session, node, days, today)
+    return PeriodFigures(days, compared_days, total, tables, regions, credit_notes, months, largest)
+
+
+def change_percent(now: Decimal | int, before: Decimal | int) -> int | None:
+    """Return by how many percent a figure has grown, or None if there is nothing to compare it with."""
+    return round(100 * (Decimal(now) - before) / before) if before else None
+
+
+def read_amounts(row: StatsRow) -> SeizedAmounts:
+    other = {unit: Decimal(amount) for unit, amount in row["other"].items()}
+    return SeizedAmounts(row["count"], Decimal(row["mass_g"]), other)
+
+
+def _compare(session: Session, node: Node, by: str, *periods: Period) -> tuple[list[ComparedRow], list[str]]:
+    """Return a row for each key of either period, and the notes on credit in the first."""
+    answers = [send(node, StatsRequest(words=period.query, by=by, **session.purpose())) for period in periods]
+    now, before = (_by_key(answer["rows"]) for answer in answers)
+    rows = [ComparedRow(key, now.get(key, SeizedAmounts()), before.get(key, SeizedAmounts())) for key in now | before]
+    return rows, [*credited_lines(answers[0].get("credited", ()))]
+
+
+def _by_key(rows: Iterable[StatsRow]) -> dict[str, SeizedAmounts]:
+    return {row["key"]: read_amounts(row) for row in rows}
+
+
+def _add_up(rows: Sequence[SeizedAmounts]) -> SeizedAmounts:
+    units = Counter(unit for row in rows for unit in row.other)
+    other = {unit: sum((row.other.get(unit, Decimal()) for row in rows), Decimal()) for unit in units}
+    return SeizedAmounts(sum(row.count for row in rows), sum((row.mass_g for row in rows), Decimal()), other)
+
+
+def _load_months(session: Session, node: Node, days: Period, today: date) -> list[MonthBar]:
+    months = [Period.around("month", month_start(days.last, offset)) for offset in range(1 - _MONTHS_SHOWN, 1)]
+    words = Period("dates", months[0].first, days.last).query
+    amounts = _by_key(send(node, StatsRequest(words=words, by="month", **session.purpose()))["rows"])
+    return [
+        MonthBar(
+            month.up_to(days.last),
+            amounts.get(f"{month.first:%Y-%m}", SeizedAmounts()),
+            is_partial=month.last > days.last or month.last >= today,
+        )
+        for month in months
+    ]
+
+
+def _load_largest(session: Session, node: Node, days: Period) -> list[StateRow]:
+    """Return the seizures with the largest mass among those that the figures count."""
+    words = f"type:seizure {days.query}"
+    request = MatchTableRequest(words=words, order="amount", limit=3 * _LARGEST_SHOWN, **session.purpose())
+    ids = [match["id"] for match in send(node, request)["matches"] if match["key"] and not match["rank"]]
+    rows = [row for row in load_linked(session, node, ids) if row["status"] == "ok" and "counted_as" not in row]
+    return sorted(rows, key=lambda row: ids.index(row["id"]))[:_LARGEST_SHOWN]

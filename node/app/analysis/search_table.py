@@ -1,0 +1,144 @@
+"""A search as a table: one page of its matches in a chosen order, and the filters that would narrow it."""
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Final, cast
+
+from keys.errors import UsageError
+from ledger.search.language.gazetteer import region_name, region_of, substance_name, substance_of
+from ledger.search.query import split_query
+from node.api.calls.match_table import MatchTableRequest, SortedMatch
+from node.api.calls.rows import EntryView
+from node.api.request import send
+from node.app.cases.linked import load_linked
+from node.app.core.session import Session
+from node.app.records.find import SearchResult, search
+from node.client import Node
+from node.text.i18n import _, language
+from node.text.labels import label, type_label
+from node.text.record_state import is_alert_in_force
+
+PAGE_ROWS: Final = 25
+_CHOICES_MAX: Final = 15  # of one filter
+_LATEST_MONTHS: Final = 3
+
+
+@dataclass(frozen=True, slots=True)
+class FilterChoice:
+    """A filter, and the query that results from adding it, or from dropping it if the search has it."""
+
+    text: str
+    query: str
+    count: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class SearchTable:
+    search: SearchResult  # says what could not be searched
+    alerts: Sequence[EntryView]  # the matching alerts in force, on whichever page they are
+    rows: Sequence[EntryView]
+    page: int  # from 1
+    total: int
+    is_cut: bool  # there are more matches than `total`; the order and the counts cover those that arrived last
+    is_one_type: str  # the type of all matches; "" if they have several
+    filters: Sequence[FilterChoice]  # that the search has
+    choices: Mapping[str, Sequence[FilterChoice]]  # by the filter's title
+
+
+def load_table(session: Session, node: Node, query: str, *, order: str, ascending: bool, page: int) -> SearchTable:
+    """Return one page of the matches. A page beyond the last gives the last. Raises UsageError as `search` does."""
+    found = search(session, node, query, limit=PAGE_ROWS, total=False)
+    alerts = [match for match in (*found.matches, *found.older_alerts) if is_alert_in_force(match)]
+    filters, is_full = [*_list_filters(query)], len(found.matches) == PAGE_ROWS
+    request = MatchTableRequest(words=query, order=order, ascending=ascending, limit=page * PAGE_ROWS)
+    try:
+        answer = send(node, request.with_purpose(session.purpose())) if found.matches else None
+    except UsageError:  # the node has not been restarted since the upgrade that added this request
+        answer = None
+    if answer is None:
+        return SearchTable(found, alerts, found.matches, 1, len(found.matches), is_full, "", filters, {})
+    page = max(1, -(-len(answer["matches"]) // PAGE_ROWS))
+    rows = _load_rows(session, node, answer["matches"][(page - 1) * PAGE_ROWS :], found)
+    steps = [match for match in found.matches if match["kind"] != "record"]  # their records cannot be read here
+    total, types = answer["total"], [*answer["counts"]["type"]]
+    return SearchTable(
+        search=found,
+        alerts=alerts,
+        rows=[*rows, *steps] if page * PAGE_ROWS >= total else rows,
+        page=page,
+        total=total + len(steps),
+        is_cut=answer["is_cut"],
+        is_one_type=types[0] if len(types) == 1 and not steps else "",
+        filters=filters,
+        choices=_list_choices(query, answer["counts"], total),
+    )
+
+
+def _load_rows(session: Session, node: Node, matches: Sequence[SortedMatch], found: SearchResult) -> list[EntryView]:
+    """Return the records of one page. Those that the search has already sent are not asked for again."""
+    rows: dict[str, EntryView] = {match["id"]: match for match in found.matches}
+    ranks = {match["id"]: match["rank"] for match in matches if match["id"] not in rows}
+    for row in load_linked(session, node, ranks):
+        rank = ranks[row["id"]]
+        rows[row["id"]] = cast("EntryView", {**row, "alike": rank == 1, "only_in": "earlier" if rank == 2 else ""})
+    return [rows[match["id"]] for match in matches if match["id"] in rows]
+
+
+def _list_filters(query: str) -> Iterator[FilterChoice]:
+    titles = _filter_titles() | {"since": _("From"), "until": _("Up to the day")}
+    for name, values in split_query(query)[1]:
+        text = ", ".join(_describe_value(name, value) for value in values.split(","))
+        yield FilterChoice(f"{titles.get(name) or label(name)}: {text}", _replace_filters(query, {name: ""}))
+
+
+def _list_choices(query: str, counts: Mapping[str, dict[str, int]], total: int) -> dict[str, list[FilterChoice]]:
+    """Return the filters that would leave some of the matches, but not all."""
+    choices = {}
+    for name, title in _filter_titles().items():
+        values = _count_periods(counts[name]) if name == "month" else Counter(counts[name]).most_common(_CHOICES_MAX)
+        names = ("since", "until") if name == "month" else (name,)
+        choices[title] = [
+            FilterChoice(_describe_value(name, value), _replace_filters(query, dict.fromkeys(names, value)), count)
+            for value, count in values
+            if count < total and re.fullmatch(r"[\w.-]{1,60}", value)  # another agency may write any text there
+        ]
+    return {title: options for title, options in choices.items() if options}
+
+
+def _count_periods(months: Mapping[str, int]) -> list[tuple[str, int]]:
+    """Return the matches of each month if they lie in one year, and otherwise of the latest months and each year."""
+    years = Counter[str]()
+    for month, count in months.items():
+        years[month[:4]] += count
+    latest = sorted(months.items(), reverse=True)
+    return (
+        latest if len(years) == 1 else [*latest[:_LATEST_MONTHS], *sorted(years.items(), reverse=True)][:_CHOICES_MAX]
+    )
+
+
+def _filter_titles() -> dict[str, str]:
+    return {
+        "type": _("Type"),
+        "month": _("When"),
+        "substance": _("Drug"),
+        "region": label("region"),
+        "unit": _("Written by"),
+    }
+
+
+def _describe_value(name: str, value: str) -> str:
+    if name == "substance":
+        return substance_name(substance_of(value) or value, language())
+    if name == "region":
+        return region_name(region_of(value) or value, language())
+    return type_label(value) if name == "type" else value
+
+
+def _replace_filters(query: str, changes: Mapping[str, str]) -> str:
+    """Return the query with other values for some filters. An empty value drops the filter."""
+    words, filters = split_query(query)
+    filters = [*((name, value) for name, value in filters if name not in changes), *changes.items()]
+    parts = [f'{name}:"{value}"' if " " in value else f"{name}:{value}" for name, value in filters if value]
+    return " ".join([*(f'"{word}"' if is_phrase else word for word, is_phrase in words), *parts])

@@ -1,0 +1,193 @@
+"""The chart of people, vehicles and phones. Two are tied if a record names both, and the tie keeps those records.
+
+A tie is firm if some record names both in its fields, each person with a year of birth. It is loose if a text only
+mentions one of them, or if a person is known there by name alone. Such a name joins the person of that name who has a
+year of birth, unless the chart has several. Places are left out: a border post would tie hundreds of strangers.
+"""
+
+from collections import deque
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import combinations
+from typing import Final
+
+from ledger.search.language.selectors import phones, plates
+from node.api.calls.rows import EntryView
+from node.api.calls.search import FindRequest
+from node.api.request import send
+from node.app.cases.linked import load_linked
+from node.app.core.session import Session
+from node.app.subjects.identity import Likeness, Subject, mentions_in
+from node.client import Node
+from node.text.field_lines import lines_of
+from node.text.record_state import event_and_writing_days, is_alert_in_force, is_current_match
+
+POINTS_MAX: Final = 150
+FOLLOWED_MAX: Final = 100  # each costs one search
+_TIES_MAX: Final = 500
+_RECORDS_MAX: Final = 400
+_MATCHES_MAX: Final = 200  # of one search
+_FIELDS: Final = {"Person": "suspects", "Vehicle": "vehicles", "Phone": "phones"}
+KINDS: Final = tuple(_FIELDS)
+
+
+@dataclass(frozen=True, slots=True)
+class ChartChoice:
+    """What an analyst has put on a chart and taken off it. None of it is ever signed."""
+
+    followed: tuple[Subject, ...] = ()  # all their records are loaded
+    query: str = ""  # so are the records that match this
+    records: tuple[str, ...] = ()  # and these
+    hidden: frozenset[Subject] = frozenset()
+    kinds: Collection[str] = KINDS  # that are shown
+    since: str = ""  # ISO days of the events; "" for no limit
+    until: str = ""
+    selected: Subject | None = None
+    path_from: Subject | None = None  # the path leads from here to the selected point
+
+
+@dataclass(frozen=True, slots=True)
+class ChartTie:
+    ends: tuple[Subject, Subject]
+    records: Sequence[EntryView]  # the latest event first
+    is_firm: bool
+
+
+@dataclass(slots=True)
+class TieChart:
+    """The loaded records and what they name. Each point has its records by id, with whether they name it firmly."""
+
+    records: dict[str, EntryView] = field(default_factory=dict)
+    days: dict[str, str] = field(default_factory=dict)  # of each record's event
+    points: dict[Subject, dict[str, bool]] = field(default_factory=dict)
+    complete: set[Subject] = field(default_factory=set)  # the points of which all records are loaded
+    joined: dict[Subject, Subject] = field(default_factory=dict)  # a name alone -> the one person whom it may mean
+    alerts: set[str] = field(default_factory=set)  # the ids of those in force that the searches found
+    is_full: bool = False  # some records were left out
+
+    def point_of(self, subject: Subject | None) -> Subject | None:
+        point = self.joined.get(subject, subject) if subject else None
+        return point if point in self.points else None
+
+    def list_ties(self, choice: ChartChoice) -> list[ChartTie]:
+        """Return the ties between the points that are not hidden, with the records of the chosen period."""
+        named: dict[str, list[Subject]] = {}
+        for point, records in self.points.items():
+            if point.kind in choice.kinds and point not in choice.hidden:
+                for record in records:
+                    named.setdefault(record, []).append(point)
+        pairs: dict[tuple[Subject, Subject], list[str]] = {}
+        for record in sorted(named, key=self.days.__getitem__, reverse=True):
+            if choice.since <= self.days[record] <= (choice.until or self.days[record]):
+                for ends in combinations(named[record], 2):
+                    pairs.setdefault(ends, []).append(record)
+        return [
+            ChartTie(
+                ends, [self.records[id_] for id_ in ids], any(all(self.points[end][id_] for end in ends) for id_ in ids)
+            )
+            for ends, ids in pairs.items()
+        ]
+
+
+def subject_named(kind: str, text: str) -> Subject | None:
+    """Return the "Person", "Vehicle" or "Phone" that a text would name in a record's field."""
+    mentions = mentions_in({_FIELDS[kind]: [text]}) if kind in _FIELDS else ()
+    return next((mention.subject for mention in mentions if mention.subject.key), None)
+
+
+def load_chart(session: Session, node: Node, choice: ChartChoice) -> TieChart:
+    """Load the records that the choice asks for, as far as they fit. Retracted and masked ones tie nothing."""
+    loader = _ChartLoader(choice.followed[:1])
+    loader.add(load_linked(session, node, choice.records))
+    searches: list[tuple[Subject | None, str]] = [(None, choice.query)] if choice.query else []
+    searches += [(subject, _query_for(subject)) for subject in choice.followed[:FOLLOWED_MAX]]
+    complete = []
+    for subject, words in searches:
+        is_name = subject is not None and subject.kind == "Person"
+        request = FindRequest(words=words, limit=_MATCHES_MAX, is_name=is_name, **session.purpose())
+        matches = send(node, request)["hits"] if words.strip() else []
+        loader.add([match for match in matches if is_current_match(match)], subject)
+        loader.alerts |= {match["id"] for match in matches if is_alert_in_force(match)}
+        loader.is_full |= len(matches) >= _MATCHES_MAX
+        if loader.is_full:
+            break
+        complete += [subject] if subject else []
+    loader.is_full |= len(choice.followed) > FOLLOWED_MAX
+    return loader.build(complete)
+
+
+def shortest_path(ties: Iterable[ChartTie], start: Subject, end: Subject) -> list[Subject]:
+    """Return the points on a shortest way between two, or [] if there is none. Firm ties are tried first."""
+    neighbours: dict[Subject, list[Subject]] = {}
+    for tie in sorted(ties, key=lambda tie: (not tie.is_firm, -len(tie.records))):
+        for point, other in (tie.ends, tie.ends[::-1]):
+            neighbours.setdefault(point, []).append(other)
+    paths, queue = {start: [start]}, deque([start])
+    while queue:
+        point = queue.popleft()
+        for other in neighbours.get(point, ()):
+            if other not in paths:
+                paths[other] = [*paths[point], other]
+                queue.append(other)
+    return paths.get(end, [])
+
+
+def _query_for(subject: Subject) -> str:
+    """Return the query for a subject's records. A name or an odd number must not be read as a filter."""
+    is_number = subject.kind != "Person" and subject.key in (*plates(subject.key), *phones(subject.key))
+    return subject.query if is_number else subject.name.translate(str.maketrans(':"@', "   "))
+
+
+class _ChartLoader:
+    """Collects records with the subjects that they name, up to the chart's limits."""
+
+    def __init__(self, start: Iterable[Subject]) -> None:
+        self.is_full = False
+        self.alerts: set[str] = set()
+        self._records: dict[str, EntryView] = {}
+        self._points: dict[Subject, dict[str, bool]] = {subject: {} for subject in start}
+        self._pairs: set[frozenset[Subject]] = set()
+
+    def add(self, records: Iterable[EntryView], sought: Subject | None = None) -> None:
+        for record in records:
+            if record["status"] != "ok" or record.get("retracted") or not (named := _named_in(record, sought)):
+                continue
+            pairs = {*map(frozenset, combinations(named, 2))} if len(named) <= POINTS_MAX else set()
+            if (
+                len(self._points.keys() | named.keys()) > POINTS_MAX
+                or len(self._pairs | pairs) > _TIES_MAX
+                or len(self._records) >= _RECORDS_MAX
+            ):
+                self.is_full = True
+                continue
+            self._records[record["id"]] = record
+            self._pairs |= pairs
+            for subject, is_firm in named.items():
+                self._points.setdefault(subject, {})[record["id"]] = is_firm
+
+    def build(self, complete: Iterable[Subject]) -> TieChart:
+        days = {id_: event_and_writing_days(record)[0] for id_, record in self._records.items()}
+        chart = TieChart(self._records, days, alerts=self.alerts, is_full=self.is_full)
+        for subject, records in self._points.items():
+            dated = [
+                other for other in self._points if other.year and (other.kind, other.key) == (subject.kind, subject.key)
+            ]
+            if not subject.year and len(dated) == 1:
+                chart.joined[subject] = dated[0]
+            known = chart.points.setdefault(chart.joined.get(subject, subject), {})
+            known |= {id_: is_firm or known.get(id_, False) for id_, is_firm in records.items()}
+        chart.complete = {chart.joined.get(subject, subject) for subject in complete}
+        return chart
+
+
+def _named_in(record: EntryView, sought: Subject | None) -> Mapping[Subject, bool]:
+    """Return what a record names, each with whether firmly; nothing if it is not about the subject that was sought."""
+    text = "\n".join(line for _name, line in lines_of(record["fields"], ""))
+    named = {Subject("Vehicle", plate, name=plate): False for plate in plates(text)}
+    named |= {Subject("Phone", phone, name=phone): False for phone in phones(text)}
+    subjects = [mention.subject for mention in mentions_in(record["fields"]) if mention.subject.key]
+    named |= {subject: subject.kind != "Person" or bool(subject.year) for subject in subjects}
+    if sought is None or any(sought.compare(other) >= Likeness.NAME_ONLY for other in named):
+        return named
+    is_namesakes = any(other.key == sought.key for other in subjects)
+    return named | {sought: False} if sought.occurs_in(text) and not is_namesakes else {}

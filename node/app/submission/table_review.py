@@ -1,0 +1,150 @@
+"""An import that a person reviews on one screen: they change its columns, confirm what is doubtful, and then sign.
+
+The table stays in memory, since its records may be sealed.
+"""
+
+import os
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+from keys.errors import UsageError
+from node.app.core.session import Session
+from node.app.tables.column_maps import Map, position_of
+from node.app.tables.headers.header_names import names_by_field
+from node.app.tables.import_file import import_records, preview_import
+from node.app.tables.importing.change_map import JOINABLE_FIELDS, with_column
+from node.app.tables.importing.options import ImportOptions, ImportResult
+from node.app.tables.importing.preview import FieldPreview, ImportPreview
+from node.app.tables.importing.preview_text import guess_notice, warning_notices
+from node.app.tables.propose_map import Guess
+from node.app.tables.table_rows import same_name
+
+
+@dataclass(frozen=True, slots=True)
+class DroppedTable:
+    """A file, and what has been decided about it."""
+
+    name: str
+    content: bytes = field(repr=False)
+    options: ImportOptions = field(default_factory=ImportOptions)
+    guesses: tuple[Guess, ...] = ()  # still undecided in `options.map`, which would otherwise count as confirmed
+
+
+@dataclass(frozen=True, slots=True)
+class ReviewedColumn:
+    index: int
+    name: str
+    fields: Sequence[FieldPreview]  # that are read from it
+    is_guess: bool
+
+    @property
+    def field(self) -> str:
+        """The field that a person would say it holds; "" if it is not read. A place may also give the region."""
+        names = [preview.source.field for preview in self.fields]
+        return "place" if "place" in names else next(iter(names), "")
+
+
+@dataclass(frozen=True, slots=True)
+class TableReview:
+    preview: ImportPreview
+    guesses: tuple[Guess, ...]
+    columns: Sequence[ReviewedColumn]
+    doubts: Sequence[str]  # sentences, each of which must be confirmed before anything is signed
+
+    @property
+    def field_names(self) -> list[str]:
+        """The fields that a column can be read as."""
+        known = names_by_field(self.preview.type) if self.columns else {}
+        return [*dict.fromkeys([*known, *filter(None, (column.field for column in self.columns))])]
+
+
+def review_table(session: Session, table: DroppedTable) -> TableReview:
+    """Describe what signing would do. Raises what `preview_import` does."""
+    with _in_memory(table) as path:
+        preview = preview_import(session, path, table.name, table.options)
+    guesses = (*table.guesses, *preview.guesses)
+    header, unread = preview.header, {column.position for column in preview.unread}
+    columns = [
+        ReviewedColumn(
+            index,
+            name.strip() or f"#{index + 1}",
+            fields,
+            any(_is_among(header, index, guess.columns) for guess in guesses),
+        )
+        for index, name in enumerate(header)
+        for fields in [
+            [one for one in preview.fields if _is_among(header, index, (*one.source.columns, one.source.grams))]
+        ]
+        if fields or f"#{index + 1}" in unread
+    ]
+    other_warnings = warning_notices(replace(preview, fields=()))  # only outliers are warned of by field
+    outliers = [notice for notice in warning_notices(preview) if notice not in other_warnings]
+    return TableReview(preview, guesses, columns, [notice.text for notice in (*map(guess_notice, guesses), *outliers)])
+
+
+def change_columns(table: DroppedTable, review: TableReview, fields: Mapping[int, str]) -> DroppedTable:
+    """Return the table with these fields for its columns, by index; "" leaves a column out.
+
+    Several columns for a name or a text are joined. Otherwise a changed column takes the field from any other.
+    """
+    preview, column_map = review.preview, review.preview.map
+    wanted = {column.index: fields.get(column.index, column.field) for column in review.columns}
+    changed = [column.index for column in review.columns if wanted[column.index] != column.field]
+    if column_map is None or not changed:
+        return table
+    for index in changed:
+        if wanted[index] and wanted[index] not in review.field_names:
+            raise UsageError("{what}: not known here", what=wanted[index][:40])
+        sharing = [other for other in wanted if wanted[other] == wanted[index]]
+        joined = sharing if wanted[index] in JOINABLE_FIELDS else [index]
+        column_map = with_column(column_map, preview.type, preview.header, index, wanted[index], joined)
+    guesses = [
+        guess for guess in review.guesses if not any(_is_among(preview.header, i, guess.columns) for i in changed)
+    ]
+    return replace(table, options=replace(table.options, type=preview.type, map=column_map), guesses=tuple(guesses))
+
+
+def with_hidden_rows(table: DroppedTable) -> DroppedTable:
+    """Return the table with the rows that are hidden in its sheet."""
+    column_map = table.options.map if isinstance(table.options.map, Map) else Map(())
+    return replace(table, options=replace(table.options, map=column_map.with_options(hidden=True)))
+
+
+def sign_table(
+    session: Session,
+    table: DroppedTable,
+    review: TableReview,
+    confirmed: Collection[str],
+    readers: Sequence[str] | None,
+) -> ImportResult:
+    """Import the table as `review` shows it. Raises UsageError unless all its doubts are among `confirmed`."""
+    if unconfirmed := [doubt for doubt in review.doubts if doubt not in confirmed]:
+        raise UsageError("Confirm this first, or change the column: {doubt}", doubt=unconfirmed[0])
+    with _in_memory(table) as path:
+        return import_records(session, path, table.name, replace(_settled_options(table, review), readers=readers))
+
+
+def save_refused(session: Session, table: DroppedTable, review: TableReview, target: Path) -> None:
+    """Write the refused rows with their reasons to a table that can be fixed and imported. Nothing is signed."""
+    options = replace(_settled_options(table, review), dry_run=True, refused=target)
+    with _in_memory(table) as path:
+        import_records(session, path, table.name, options)
+
+
+def _settled_options(table: DroppedTable, review: TableReview) -> ImportOptions:
+    return replace(table.options, type=review.preview.type or None, map=review.preview.map or table.options.map)
+
+
+def _is_among(header: Sequence[str], index: int, columns: Collection[str]) -> bool:
+    """Return whether a map's columns, given by name or as "#3", include the one with this index."""
+    return any(position_of(name) == index or (name and same_name(name) == same_name(header[index])) for name in columns)
+
+
+@contextmanager
+def _in_memory(table: DroppedTable) -> Iterator[Path]:
+    with os.fdopen(os.memfd_create("table"), "wb") as file:
+        file.write(table.content)
+        file.flush()
+        yield Path(f"/proc/self/fd/{file.fileno()}")

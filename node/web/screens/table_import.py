@@ -1,0 +1,178 @@
+"""Drop a table, check how it is read, and sign its rows. Each change gets a new address, so what was seen is signed."""
+
+from dataclasses import replace
+from pathlib import PurePath
+from typing import Final
+
+from starlette.responses import Response
+
+from keys.errors import HamkorError, UsageError
+from ledger.search.language.gazetteer import substance_name
+from node.app.core.results import WriteResult
+from node.app.submission.readers import EVERY_AGENCY, confirm_readers, reader_choices
+from node.app.submission.table_review import (
+    DroppedTable,
+    TableReview,
+    change_columns,
+    review_table,
+    save_refused,
+    sign_table,
+    with_hidden_rows,
+)
+from node.app.tables.headers.header_names import known_headers
+from node.app.tables.import_file import retract_import
+from node.app.tables.importing.map_choice import TypeChoiceError
+from node.app.tables.importing.options import ImportOptions
+from node.app.tables.importing.preview import DrugSum, Extreme
+from node.app.tables.importing.preview_text import (
+    field_label,
+    problem_notice,
+    sample_notices,
+    set_aside_notice,
+    warning_notices,
+)
+from node.app.tables.read_workbook import SheetChoiceError
+from node.text.i18n import _, language
+from node.text.labels import amount_text, code_label
+from node.text.notices import Notice, notice_of
+from node.web.core.request import PageCall, Responder
+from node.web.core.tokens import Tokens
+from node.web.screens.files import new_saved_path
+
+_ROWS_LISTED_MAX: Final = 30  # of those that are refused or set aside
+
+
+def drop_screen(call: PageCall) -> Response:
+    """Show where a table is dropped, and the form that undoes an import."""
+    return call.screen("table_drop", last_name=call.shift.last_import)
+
+
+def take_table(call: PageCall) -> Response:
+    """Lead to the preview of the uploaded file, which replaces any earlier one."""
+    upload = call.shift.typed.uploads.pop(call.field(":file"), None)
+    if upload is None:
+        raise UsageError("Choose a file first.")
+    call.shift.tables = Tokens()
+    return _show(call, DroppedTable(PurePath(upload[0]).name or "table", bytes(upload[1])))
+
+
+def preview(call: PageCall) -> Response:
+    """Show how the table would be read, or ask for its sheet or the type of its records."""
+    table = call.shift.tables.get(call.part("token"))
+    if table is None:
+        return call.go("/import")
+    try:
+        review = review_table(call.session, table)
+    except HamkorError as error:
+        return call.screen(
+            "table_drop",
+            renews=False,
+            table=table,
+            problem="" if isinstance(error, SheetChoiceError | TypeChoiceError) else notice_of(error).text,
+            sheets=error.sheets if isinstance(error, SheetChoiceError) else (),
+            types=error.types if isinstance(error, TypeChoiceError) else (),
+        )
+    shown = review.preview
+    left_out = [*(problem_notice(*problem) for problem in shown.problems), *map(set_aside_notice, shown.set_aside)]
+    return call.screen(
+        "table_import",
+        renews=False,
+        review=review,
+        types=[*dict.fromkeys([*known_headers(), shown.type])] if review.columns else [],
+        warnings=[notice.text for notice in warning_notices(shown) if notice.text not in review.doubts],
+        left_out=[notice.text for notice in left_out[:_ROWS_LISTED_MAX]],
+        more_left_out=len(left_out[_ROWS_LISTED_MAX:]),
+        sample=[notice.text for row in shown.samples[:1] for notice in sample_notices(*row)],
+        reader_choices=reader_choices(call.session),
+        field_label=field_label,
+        extreme_text=_format_extreme,
+        sums=[(substance_name(total.substance, language()), _format_sum(total), total.count) for total in shown.sums],
+    )
+
+
+def decide(call: PageCall) -> Response:
+    """Apply what was changed in the preview and show it again. Only if nothing was, sign or save the refused rows."""
+    table = call.shift.tables.get(call.part("token"))
+    if table is None:
+        return call.go("/import")
+    if call.field("sheet"):
+        return _show(call, replace(table, options=ImportOptions(sheet=call.field("sheet"))))
+    if call.field("type") != call.field("shown-type"):
+        options = ImportOptions(type=call.field("type"), sheet=table.options.sheet)
+        return _show(call, replace(table, options=options, guesses=()))
+    review = review_table(call.session, table)
+    fields = {
+        column.index: call.field(name) for column in review.columns if (name := f"column-{column.index}") in call.form
+    }
+    changed = change_columns(table, review, fields)
+    if call.field("do") == "hidden":
+        return _show(call, with_hidden_rows(changed))
+    if changed is not table and call.field("do") == "sign":
+        call.shift.notices = [(_("Nothing is signed yet, because you changed a column. Check the table again."), True)]
+    elif changed is table and call.field("do") == "sign":
+        return call.run(lambda: _sign(call, table, review), lambda: "/import")
+    elif changed is table and call.field("do") == "refused":
+        return call.run(lambda: _save_refused(call, table, review), lambda: call.path)
+    return _show(call, changed)
+
+
+def undo(call: PageCall) -> Response:
+    """Retract the records that the officer's agency imported from the named file."""
+
+    def sign() -> WriteResult:
+        name = call.field("name")
+        count = len(retract_import(call.session, name, is_dry_run=False)) if name else 0
+        return WriteResult().with_notices(
+            Notice(_("{count} records from {file} are taken back").format(count=count, file=name))
+        )
+
+    return call.run(sign, lambda: "/import")
+
+
+def _format_extreme(field: str, extreme: Extreme) -> str:
+    name = field.rpartition(".")[2]
+    if extreme.unit:
+        return amount_text(extreme.value, extreme.unit)
+    if name == "substance":
+        return substance_name(extreme.value, language())
+    return code_label(name, extreme.value).removesuffix(" 00:00")
+
+
+def _format_sum(total: DrugSum) -> str:
+    amount, unit = (
+        (total.amount / 1000, "kg") if total.unit == "g" and total.amount >= 1000 else (total.amount, total.unit)
+    )
+    return amount_text(f"{amount.normalize():f}", unit)
+
+
+def _show(call: PageCall, table: DroppedTable) -> Response:
+    return call.go(f"/import/{call.shift.tables.add(table)}")
+
+
+def _sign(call: PageCall, table: DroppedTable, review: TableReview) -> WriteResult:
+    readers = [name for name in (call.field("readers"), call.field("named")) if name and name != EVERY_AGENCY]
+    if not readers and call.field("readers") != EVERY_AGENCY:
+        raise UsageError("Choose who will read it.")
+    confirm_readers(call.session, review.preview.type, {}, readers or None)
+    result = sign_table(call.session, table, review, call.fields("confirmed"), readers or None)
+    call.dialogue.take_lines()  # the preview, which the officer has just seen
+    if result.declined_map is not None:
+        raise UsageError("nothing was signed")
+    call.shift.tables, call.shift.last_import = Tokens(), table.name
+    return WriteResult().with_notices(Notice(result.summary(is_dry_run=False)), *result.notices)
+
+
+def _save_refused(call: PageCall, table: DroppedTable, review: TableReview) -> WriteResult:
+    path = new_saved_path("refused", ".xlsx")
+    save_refused(call.session, table, review, path)
+    call.dialogue.take_lines()  # the preview again
+    return WriteResult().with_notices(Notice(_("Saved as {path}").format(path=path)))
+
+
+ADDRESSES: Final[dict[str, Responder]] = {
+    "GET /import": drop_screen,
+    "POST /import": take_table,
+    "POST /import/undo": undo,
+    "GET /import/{token}": preview,
+    "POST /import/{token}": decide,
+}
