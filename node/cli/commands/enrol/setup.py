@@ -150,7 +150,8 @@ def _create_node(
     if key_path is not None:
         plan.agency = plan.agency or read_owner(key_path).agency
     plan.agency = plan.agency or _ask_agency(names, host.agency if host else "")
-    ask_free_name(authority, plan=plan)
+    if can_ask():  # a script may still reuse a name; `certify` then says how to revoke the older node
+        ask_free_name(authority, plan=plan)
     ask_names(plan=plan)
     if not plan.metered and not session.yes and not session.json and can_ask():
         plan.metered = agreed("  " + _("Is each megabyte paid for here?"), default=False)

@@ -85,9 +85,7 @@ def test_council_and_names_are_guarded_in_a_working_network(network: Network) ->
     assert WARNING in here(*proposal, secret=SECRET)[2]
 
     node = ("--agency=scc", "--unit=u", "--name=scc-hq", "--no-passphrase")
-    assert "certified node called scc-hq" in network.refused("--home", "new", "setup", "scc.invitation", *node)[1]
-    assert not (network.folder / "new").exists()
-    network.text("--home", "new", "init", "--charter=charter", *node)
+    network.text("--home", "new", "setup", "scc.invitation", *node)
     assert (
         "two nodes will be called" in here("--home=scc", "certify", "new/node.card", "--key=scc.key", secret=SECRET)[2]
     )
