@@ -12,6 +12,7 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_sta
 from tests.histories.model import HOME, NODES
 from tests.histories.officers import BOTH_HEADQUARTERS, Officers
 from tests.histories.outputs import Outputs
+from tests.histories.page import check_page
 
 # Each action with its weight. Writing is cheap and checking is not, so one step of the machine has several actions.
 ACTIONS = {
@@ -55,13 +56,16 @@ class History(RuleBasedStateMachine):
 
     @rule(number=_SEEDS)
     def work_apart_then_heal(self, number):
-        """Let officers work, end the partition, and check the exports and printed lists of one node too."""
+        """Let officers work, end the partition, and check the exports, lists and page of one node too."""
         draw = self._work(number)
         self._carry_everywhere()
         node = draw.choice(sorted(NODES))
         if draw.random() < 0.3:
             self._officers.town.ok("reindex", at=node)
-        self._check(node, has_purpose=draw.random() < 0.5).check_commands()
+        outputs = self._check(node, has_purpose=draw.random() < 0.5)
+        outputs.check_commands()
+        if not outputs.view.has_purpose:
+            check_page(outputs)
 
     def teardown(self):
         note("\n".join(self._officers.log))

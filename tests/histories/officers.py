@@ -41,6 +41,8 @@ class Officers:
     def __init__(self):
         self.town = Town()
         self.town.found()
+        for agency, home in HEADQUARTERS.items():
+            self.town.ok(f"desk --unit {home} --phone '+998 71 231 00 00' --yes", agency)
         self.town.carry("mia-hq", "scc-hq", "imt-4")
         self.known = {node: frozenset() for node in NODES}
         self.log = []  # the command lines, to show with a failure
@@ -71,7 +73,9 @@ class Officers:
         for index, item in items.items():
             words += [*_item_words(index, item), f"items[{index}].form=powder", f"items[{index}].unit=g"]
         words += [f"handling.tlp={values['handling']}"] if values["handling"] else []
-        words += [] if readers == NODES else ["--to", ",".join(sorted(readers))]
+        if readers != NODES:  # its plate is also kept as a target for `hit`
+            values["plate"] = self._new_plate()
+            words += [f"vehicles[]={values['plate']}", "--hit", "--to", ",".join(sorted(readers))]
         self._create(officer, "seizure", values, words, readers)
 
     def send_alert(self, draw, officer):

@@ -63,7 +63,7 @@ class Outputs:
         self.expect_current(Path("report.html").read_text() if Path("report.html").exists() else "", "report")
         for line in ("alert list", "op list", "evidence list", "wanted", "stats"):
             self.expect_current(self.run(line), line)
-        for line in ("handover --since 30d", "news --since 30d", "conflicts", "rfi list"):
+        for line in ("handover --since 30d", "news --since 30d", "conflicts", "rfi list", "hits"):
             self.run(line)
         check_overlaps_are_told(self)
 

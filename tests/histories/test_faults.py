@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from hypothesis.errors import Flaky
 
 from tests.histories.machine import play
 from tests.support.paths import ROOT
@@ -28,7 +29,10 @@ def test_the_fault_quotes_a_line_that_exists(file, right, wrong):
 @pytest.mark.slow
 @pytest.mark.parametrize(("file", "right", "wrong"), list(read_faults()))
 def test_a_history_finds_the_fault(file, right, wrong, monkeypatch):
-    """These are the first histories of the long run, which passes without the fault."""
+    """These are the first histories of the long run, which passes without the fault.
+
+    The keys are random, so a conflict may fall the other way when Hypothesis plays the failing history once more.
+    """
     plant(file, right, wrong, monkeypatch)
-    with pytest.raises(AssertionError):
+    with pytest.raises((AssertionError, Flaky)):
         play(2, histories=8, steps=12)

@@ -7,12 +7,14 @@ from node.app.tables.export_formats import FORMATS
 from tests.histories.machine import play
 from tests.histories.model import Event, View
 from tests.histories.outputs import CHECKS, EXPORT_CHECKS, contentless_requests
+from tests.histories.page import list_unknown_screens
 
 
 def test_every_output_is_compared() -> None:
     view = View("mia-hq", [Event("00", "create", "Karimov", "00", frozenset(), "seizure", {})])
     assert sorted([*CHECKS, *contentless_requests(view)]) == sorted(REQUESTS)
     assert EXPORT_CHECKS.keys() == FORMATS.keys()
+    assert not list_unknown_screens()
 
 
 @pytest.mark.live
