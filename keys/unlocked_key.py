@@ -23,6 +23,7 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
+from weakref import finalize
 
 from keys.errors import KeyFileError
 from keys.keyfile import KeyOwner
@@ -36,10 +37,11 @@ _WAIT_S: Final = 10.0  # for an answer
 class OpenedKey(SigningKey):
     """An officer's key that the key agent holds. It has no `seed`. A round trip costs as much as two signatures."""
 
-    __slots__ = ("_stream", "keeps", "left_s", "owner", "path", "why")
+    __slots__ = ("__weakref__", "_stream", "keeps", "left_s", "owner", "path", "why")
 
     def __init__(self, stream: socket.socket) -> None:
         self._stream = stream
+        finalize(self, stream.close)  # in a cycle of references, the socket could be collected before a `__del__` runs
         about = json.loads(self._request(b"w"))
         self.public = PublicKey(bytes.fromhex(about["public"]))
         self.owner = KeyOwner(self.public, "officer", about["name"], about["agency"], about["unit"])
@@ -48,10 +50,6 @@ class OpenedKey(SigningKey):
         self.why = tuple(map(str, about["why"]))  # the protections that this machine refused
         # whether the agent caches what it has decrypted; that of a released program does not
         self.keeps = about.get("keeps") is True
-
-    def __del__(self) -> None:
-        """Close the connection to the key agent."""
-        self._stream.close()
 
     def close(self) -> None:
         """Close this connection now. The key stays unlocked."""

@@ -17,7 +17,14 @@ CURRENT_SCREENS = ("/custody", "/cases", "/picture", "/picture/report", "/networ
 OTHER_SCREENS = ("/", "/frame", "/board", "/handover")
 RECORD_SCREENS = ("/r/{id}", "/r/{id}/correct", "/r/{id}/paper", "/r/{id}/new/{type}")
 SEARCH_SCREENS = ("/found/{token}", "/found/{token}/new/{type}", "/links/{token}")
-WITHOUT_RECORDS = ("/new/{type}", "/r/{id}/file/{token}", "/upload/{token}", "/{anything:path}")
+WITHOUT_RECORDS = (
+    "/new/{type}",
+    "/import",
+    "/import/{token}",
+    "/r/{id}/file/{token}",
+    "/upload/{token}",
+    "/{anything:path}",
+)
 _BUSIEST_COUNT = 4  # most happens to the first records, so all their screens are opened
 
 

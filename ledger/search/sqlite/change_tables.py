@@ -25,10 +25,11 @@ class ChangeTables(CheckpointTables):
     def progress(self, ledger: Ledger) -> IndexProgress:
         """Return how far the index has followed the ledger."""
         with self.connection() as db:
+            (identity,) = db.execute("SELECT number FROM identity").fetchone()
             counters = dict(db.execute("SELECT name, value FROM state"))
             cuts = dict(db.execute("SELECT key, size FROM cuts"))
         is_settled = cuts == dict(ledger.cuts) and counters.get("emptied", 0) == ledger.emptied()
-        return IndexProgress(counters["file"], counters["cursor"], counters.get("late", 0), is_settled)
+        return IndexProgress(identity, counters["cursor"], counters.get("late", 0), is_settled)
 
     def older_records(
         self, first: int, stop: int, types: Collection[str], most: int, *, unexpired_at: tuple[int, bool] | None = None

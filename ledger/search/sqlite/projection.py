@@ -29,6 +29,7 @@ cannot be read is counted as malformed, and no search finds it.
 | `bare`      | an id that a step    | the step's arrival and id: its record cannot be read from its body           |
 |             | without text names   |                                                                              |
 | `imports`   | import id            | its CRC-32, by which most new rows are known to be new; see `imports.py`     |
+| `identity`  | index                | a random number, by which a reader notices that it was built again           |
 | `authors`   | author of an entry   | its number in the other tables; the agency and unit by which they were read  |
 
 `index_rows.py` makes an entry's rows. The tables of `comparison.py` and `current_words.py` are in the same file.
@@ -88,7 +89,7 @@ from ledger.search.sqlite.sqlite_index import Search
 from protocol.body import parse_record
 from protocol.entry import EntryId
 
-SCHEMA_VERSION: Final = 23
+SCHEMA_VERSION: Final = 24
 _BATCH_BYTES_MAX: Final = 16 * 1024 * 1024  # of bodies that one call of `catch_up` holds in memory
 _RESERVED_BYTES: Final = 256 * 1024 * 1024  # of the disk, for everything but the index; at most an eighth of it
 _DISK_BYTES_PER_BYTE: Final = 2  # at most, for each byte of a body: once in SQLite's log, and once in its file
@@ -156,7 +157,9 @@ CREATE VIRTUAL TABLE words USING fts5 (
 );
 INSERT INTO words (words, rank) VALUES ('automerge', 8);
 CREATE TABLE state (name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT;
-INSERT INTO state VALUES ('cursor', 0), ('malformed', 0), ('file', random());
+INSERT INTO state VALUES ('cursor', 0), ('malformed', 0);
+CREATE TABLE identity (number INTEGER NOT NULL) STRICT;
+INSERT INTO identity VALUES (random());
 """
 
 

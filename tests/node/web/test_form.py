@@ -113,7 +113,9 @@ def test_every_field_of_every_type_has_an_input(window: Window) -> None:
     for name in type_names():
         offered = {field.partition(".")[0] for field in re.findall(r' name="([a-z_.]+)"', window.get(f"/new/{name}"))}
         fields = {field for field in type_schema(name)["properties"] if not is_bookkeeping(field)}
-        assert fields - offered - {"links"} == ({"region"} if name == "seizure" else set()), name
+        assert fields - offered - {"links", "import_key", "import_source"} == (
+            {"region"} if name == "seizure" else set()
+        ), name
 
 
 def test_rare_fields_of_a_seizure_are_set_and_corrected(units: Units, window: Window) -> None:
