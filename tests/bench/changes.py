@@ -4,6 +4,7 @@ import time
 from contextlib import closing
 
 from node.client.offline import StoppedNode, open_direct
+from node.system.clock import wall_ms
 from protocol.body import encode_step
 from tests.bench.local import Bench
 from tests.bench.table import Row
@@ -28,7 +29,7 @@ class _Reader:
 
     def __init__(self, bench: Bench, size: int) -> None:
         self._cluster = Cluster.found(bench.folder / f"changes-{size}", nodes=1, officers=AUTHORS)
-        fill(self._cluster.nodes[0], self._cluster.officers, size, time_ms=time.time_ns() // 10**6)
+        fill(self._cluster.nodes[0], self._cluster.officers, size, time_ms=wall_ms())
         self._node: StoppedNode = open_direct(self._cluster.nodes[0].home)
         self._node.answer({"op": "status"})
         self._cursor, self._records, is_full = "", [], True
@@ -41,7 +42,9 @@ class _Reader:
         """Tag a record, let the index follow, and return the seconds that the next page takes."""
         ledger, officer, record = self._node.ledger, self._cluster.officers[0], self._records.pop()
         step = encode_step(record, "tag", {"add": ["checked"]})
-        admit(ledger, [sign_run(ledger.network_id, officer, Cluster.place(ledger, officer), [("step", step)], 3)])
+        admit(
+            ledger, [sign_run(ledger.network_id, officer, Cluster.place(ledger, officer), [("step", step)], wall_ms())]
+        )
         self._node.answer({"op": "marks", "records": []})
         start = time.process_time()
         page = self._node.answer({"op": "changes", "since": self._cursor})

@@ -7,7 +7,7 @@ from tempfile import TemporaryDirectory
 
 from hypothesis import HealthCheck, Phase, note, seed, settings
 from hypothesis import strategies as st
-from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
+from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
 
 from tests.histories.model import HOME, NODES
 from tests.histories.officers import BOTH_HEADQUARTERS, Officers
@@ -46,6 +46,7 @@ class History(RuleBasedStateMachine):
             getattr(officers, action)(draw, draw.choice(sorted(HOME)))
         self._carry_everywhere()
 
+    @precondition(lambda self: self._step_count % 2 == 0)
     @rule(number=_SEEDS)
     def work_apart_then_carry(self, number):
         """Let officers work, bring one node's entries to another, and check that one."""
@@ -54,6 +55,7 @@ class History(RuleBasedStateMachine):
         self._officers.carry(source, target)
         self._check(target, has_purpose=draw.random() < 0.5)
 
+    @precondition(lambda self: self._step_count % 2 == 1)
     @rule(number=_SEEDS)
     def work_apart_then_heal(self, number):
         """Let officers work, end the partition, and check the exports, lists and page of one node too."""
@@ -62,7 +64,7 @@ class History(RuleBasedStateMachine):
         node = draw.choice(sorted(NODES))
         if draw.random() < 0.3:
             self._officers.town.ok("reindex", at=node)
-        outputs = self._check(node, has_purpose=draw.random() < 0.5)
+        outputs = self._check(node, has_purpose=self._step_count % 4 == 0)
         outputs.check_commands()
         if not outputs.view.has_purpose:
             check_page(outputs)

@@ -63,16 +63,18 @@ class Outputs:
         self.expect_current(Path("report.html").read_text() if Path("report.html").exists() else "", "report")
         for line in ("alert list", "op list", "evidence list", "wanted", "stats"):
             self.expect_current(self.run(line), line)
-        for line in ("handover --since 30d", "news --since 30d", "conflicts", "rfi list", "hits"):
+        for line in ("handover --since 30d", "news --since 30d", "conflicts", "rfi list"):
             self.run(line)
+        if officer := {"mia-hq": "Karimov", "scc-hq": "Tosheva"}.get(self.view.node):
+            self.run("hits", officer)
         check_overlaps_are_told(self)
 
     def ask(self, op, **arguments):
         return self.expect_allowed(self.node.ask(op, **(self.purpose | arguments)), op)
 
-    def run(self, line):
+    def run(self, line, officer=""):
         """Return all that a command prints. Status 1 says that a list is empty, and 8 that operations overlap."""
-        status, out, err = self.town.run(f"{line} {PURPOSE if self.view.has_purpose else ''}", at=self.view.node)
+        status, out, err = self.town.run(f"{line} {PURPOSE if self.view.has_purpose else ''}", officer, self.view.node)
         assert status in (0, 1, 8, 9), (line, status, out, err)
         return self.expect_allowed(out + err, line)
 

@@ -19,7 +19,7 @@ def test_every_output_is_compared() -> None:
 
 @pytest.mark.live
 def test_outputs_follow_a_few_histories() -> None:
-    play(1, histories=2, steps=5)
+    play(1, histories=1, steps=7)
 
 
 @pytest.mark.slow

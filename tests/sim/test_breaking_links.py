@@ -3,6 +3,7 @@
 import pytest
 
 from sim.machines.stage import MINUTE
+from sim.scenario import draw, run_case
 from tests.support.breaking_links import BreakingLink
 
 RATES = (300, 2400, 8000, 20_000, 10_000_000)  # bytes a second; the last one is cut without being slow
@@ -71,3 +72,9 @@ def test_missing_entries_are_known_at_every_moment(records: int, break_after_byt
 
     link.wait(is_over)
     assert link.breaks > 3
+
+
+@pytest.mark.sim
+def test_a_link_recovers_if_a_lost_frame_is_acknowledged_together_with_a_later_one() -> None:
+    """In this run, the frames that built on a lost one were passed over for ever."""
+    assert run_case(draw(107, 12, 20)).violations == []

@@ -1,12 +1,15 @@
 """`hamkor wanted`: list the plates, phones and names of all alerts in force."""
 
 import sys
+from collections.abc import Sequence
+from itertools import groupby
+from operator import itemgetter
 
 from node.api.calls.changes import Wanted, WantedTarget
 from node.app.core.session import Session
 from node.app.feed.following import read_wanted
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, runs
-from node.cli.terminal.output import note, print_json, say, table
+from node.cli.terminal.output import bold, hanging_lines, note, print_json, say, say_lines
 from node.cli.views.gaps import print_unheard_nodes, print_unread_notices
 from node.system.clock import wall_ms
 from node.text.formatting import when
@@ -36,10 +39,9 @@ def wanted(session: Session, *, follow: bool) -> int:
 def _print_list(listed: Wanted, *, has_time: bool) -> None:
     if has_time:
         say(when(wall_ms()))
-    if listed["targets"]:
-        headings = _("target"), _("kind"), _("alert"), _("until"), _("instruction")
-        table(headings, [_format_row(target) for target in listed["targets"]])
-    else:
+    for _alert, targets in groupby(listed["targets"], key=itemgetter("alert")):
+        _print_alert(list(targets))
+    if not listed["targets"]:
         note(_("no alert in force that can be read here has a target"))
     if count := listed["marked_left_out"]:
         note(
@@ -49,9 +51,13 @@ def _print_list(listed: Wanted, *, has_time: bool) -> None:
     print_unheard_nodes(listed["not_heard"])
 
 
-def _format_row(target: WantedTarget) -> tuple[str, ...]:
-    kinds = {"plate": _("plate"), "phone": _("phone"), "name": _("name"), "other": _("other")}
-    shown = target["written"] if target["kind"] == "name" else target["value"]
-    until = "" if target["until_ms"] is None else when(target["until_ms"])
-    instruction = " ".join(filter(None, (target["marked"] and f"[{target['marked']}]", target["instruction"])))
-    return shown, kinds[target["kind"]], target["alert"][:7], until, instruction
+def _print_alert(targets: Sequence[WantedTarget]) -> None:
+    """Print an alert's whole instruction, and its targets below it."""
+    alert = targets[0]
+    mark = f"[{alert['marked']}] " if alert["marked"] else ""
+    until = "" if alert["until_ms"] is None else " ({}: {})".format(_("until"), when(alert["until_ms"]))
+    say_lines(hanging_lines(f"{alert['alert'][:7]}  ", f"{mark}{alert['instruction']}{until}", 9))
+    kinds = {"plate": _("plate"), "phone": _("phone"), "name": _("person"), "other": _("other")}
+    for target in targets:
+        shown = target["written"] if target["kind"] == "name" else target["value"]
+        say_lines(hanging_lines(" " * 4, f"{kinds[target['kind']]}: {shown}", 9, bold))
