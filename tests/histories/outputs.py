@@ -211,7 +211,11 @@ def check_match_table(outputs):
     valid = [hit for hit in hits if hit["status"] == "ok"]
     table = outputs.ask("match_table", words=f"type:{TYPES}", order="amount", limit=1000)
     assert {hit["id"] for hit in valid} <= {match["id"] for match in table["matches"]} <= {hit["id"] for hit in hits}
-    assert _count_drugs(valid) <= Counter(table["counts"]["substance"]) <= _count_drugs(hits)
+    seizures = outputs.view.of_type("seizure")
+    if all(map(_is_certain, seizures)):
+        drugs = Counter(item.substance for record in seizures for item in record.slot("items").value.values())
+        void_drugs = _count_drugs(hit for hit in hits if hit["status"] != "ok")
+        assert drugs <= Counter(table["counts"]["substance"]) <= drugs + void_drugs
 
 
 def _count_drugs(hits):

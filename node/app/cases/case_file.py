@@ -157,7 +157,7 @@ def _add_up(seizures: Sequence[StateRow]) -> list[str]:
             key = str(drug.get("substance")), "g" if grams is not None else str(drug.get("unit"))
             totals[key] = totals.get(key, Decimal()) + (grams or decimal(drug.get("amount")) or 0)
     lines = []
-    for (substance, unit), total in totals.items():
+    for (substance, unit), total in sorted(totals.items()):
         amount, shown_unit = (total / 1000, "kg") if unit == "g" and total >= 1000 else (total, unit)
         lines.append(describe_item({"substance": substance, "amount": f"{amount.normalize():f}", "unit": shown_unit}))
     return lines
