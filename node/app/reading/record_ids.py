@@ -1,5 +1,6 @@
 """Resolve the short ways to name a record: the first digits of its id, or a plate or phone that it contains."""
 
+import re
 from typing import Final
 
 from keys.errors import UsageError
@@ -23,17 +24,21 @@ from protocol.schema import Schema, resolve, type_names, type_schema
 _OPTIONS_MAX: Final = 9
 _OPTION_CHARS_MAX: Final = 68
 _ID_DIGITS: Final = 64
+_ID_PREFIX: Final = re.compile("[0-9a-f]+")
 
 
 def resolve_plate_or_phone(session: Session, text: str) -> str:
     """Return the id of the record that has this plate or phone, and ask if several do. Other text is returned as it is.
 
     Marked records are included if a purpose was given, and sealed ones if the node or the officer's key opens them.
+    One short id in seventy, such as d0236ce, also reads as a plate. It means the record that begins with it, if any.
     """
     queries = [f"plate:{plate}" for plate in plates(text)] or [f"phone:{phone}" for phone in phones(text)]
     if len(queries) != 1:
         return text  # the caller reports an invalid id
     with open_reading(session) as node:
+        if _ID_PREFIX.fullmatch(text.strip()) and send(node, RecordRequest(prefix=text.strip())) is not None:
+            return text
         answer = send(node, FindRequest(words=queries[0], limit=_OPTIONS_MAX, **session.purpose()))
     matches = [match for match in answer["hits"] if not match.get("alike")]
     if not matches:

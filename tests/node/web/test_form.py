@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from keys.keyfile import COSTS, KeyOwner, create_key_file
+from ledger.search.language.selectors import plates
 from node.text.labels import is_bookkeeping
 from protocol.schema import type_names, type_schema
 from tests.support.cluster import seeded
@@ -199,6 +200,13 @@ def test_exhibit_form_offers_the_drugs_of_the_seizure_that_a_plate_names(window:
     window.send("/new/seizure", SEIZURE | {"vehicles": "40B404BB", "items": ["opiy 5 g kukun", "geroin 3 g kukun"]})
     reading = window.post("/new/evidence/line", {"name": "record", "text": "40 B 404 BB", "finished": "1"}).json["html"]
     assert re.findall('data-object="([^"]*)"', reading) == ["opium 5 g powder", "heroin 3 g powder"]
+
+
+def test_short_id_that_looks_like_a_plate_names_its_record(window: Window) -> None:
+    records = (window.send("/new/case", {"title": f"Trial {number}"}).removeprefix("/r/") for number in range(400))
+    prefix = next(record[:digits] for record in records for digits in (7, 8) if plates(record[:digits]))
+    reading = window.post("/new/evidence/line", {"name": "record", "text": prefix, "finished": "1"}).json["html"]
+    assert "not known here" not in reading
 
 
 def test_next_step_from_a_sealed_seizure_is_sealed_and_leaves_no_draft(units: Units, window: Window) -> None:
