@@ -21,6 +21,7 @@ ACTIONS = {
     "retract_or_undo": 3, "tag_or_untag": 2, "link": 1, "answer_same": 9, "comment": 4, "respond": 6,
     "give_exhibit": 3, "take_exhibit": 4, "tell": 3, "erase": 1, "revoke": 1,
 }  # fmt: skip
+LONG_RUN_SEEDS = range(2, 12)
 _ACTIONS_PER_STEP = 12
 _SEEDS = st.integers(0, 2**32)
 
@@ -93,7 +94,12 @@ class History(RuleBasedStateMachine):
         return outputs
 
 
-def play(number, *, histories, steps):
+def play_long_run():
+    for number in LONG_RUN_SEEDS:
+        play(number)
+
+
+def play(number, *, histories=8, steps=12):
     """Play some histories from a seed. A failure prints its commands; shrinking it would take many minutes."""
     options = settings(
         max_examples=histories,

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from hypothesis.errors import Flaky
 
-from tests.histories.machine import play
+from tests.histories.machine import play_long_run
 from tests.support.paths import ROOT
 from tests.support.planting import plant
 
@@ -29,10 +29,10 @@ def test_the_fault_quotes_a_line_that_exists(file, right, wrong):
 @pytest.mark.slow
 @pytest.mark.parametrize(("file", "right", "wrong"), list(read_faults()))
 def test_a_history_finds_the_fault(file, right, wrong, monkeypatch):
-    """These are the first histories of the long run, which passes without the fault.
+    """The long run, which passes without the fault, ends early with it: for most faults within its first seed.
 
     The keys are random, so a conflict may fall the other way when Hypothesis plays the failing history once more.
     """
     plant(file, right, wrong, monkeypatch)
     with pytest.raises((AssertionError, Flaky)):
-        play(2, histories=8, steps=12)
+        play_long_run()

@@ -4,7 +4,7 @@ import pytest
 
 from node.api.table import REQUESTS
 from node.app.tables.export_formats import FORMATS
-from tests.histories.machine import play
+from tests.histories.machine import LONG_RUN_SEEDS, play
 from tests.histories.model import Event, View
 from tests.histories.outputs import CHECKS, EXPORT_CHECKS, contentless_requests
 from tests.histories.page import list_unknown_screens
@@ -23,6 +23,6 @@ def test_outputs_follow_a_few_histories() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", range(2, 12))
+@pytest.mark.parametrize("number", LONG_RUN_SEEDS)
 def test_outputs_follow_many_histories(number: int) -> None:
-    play(number, histories=8, steps=12)
+    play(number)
