@@ -111,7 +111,7 @@ def test_two_teams_amend_one_field_apart_and_settle_it_on_one_node(office: Offic
         assert fields["items"][0]["mass_g"] == "24410"
     history = office.ok(0, "history", record)
     assert "place: Sariosiyo posti → Sariosiyo, 2-yo‘lak" in history
-    assert "place: Sariosiyo, 12-km" in history  # what it replaced was gone by then
+    assert "place: Sariosiyo posti → Sariosiyo, 12-km" in history  # each replaced what its author had seen
     assert history.count("→ Sariosiyo, 2-yo‘lak") == 2  # once more where it was settled
 
 
