@@ -58,7 +58,7 @@ def soak(seed: int, seconds: float, nodes: int, *, netem: bool) -> int:
             run.close()
     _tell(run)
     if not run.problems:
-        shutil.rmtree(folder)
+        shutil.rmtree(folder, ignore_errors=True)  # a killed node's indexer may still be removing its own files
         print("\neverything held")
         return 0
     print(f"\n{len(run.problems)} things were wrong; the homes are in {folder}")
