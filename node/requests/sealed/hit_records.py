@@ -88,7 +88,9 @@ class SourceRecords:
             for version in ([] if answer.get("retracted") is not None else [{}, *versions])
             for selector in read_record(answer["type"], {**answer["values"], **version}).selectors
         ]
-        history = read_history(answer["type"], _list_versions(thread))
+        agency_of = self._opened.ledger.authority.first_root  # another agency's steps only propose a change
+        own_entries = [arrived for arrived in thread if agency_of(arrived.entry.key) == agency_of(thread[0].entry.key)]
+        history = read_history(answer["type"], _list_versions(own_entries))
         return SourceRecord(answer["marked"], history._replace(selectors=unique_selectors(selectors)))
 
 

@@ -110,6 +110,20 @@ def test_a_correction_from_another_unit_is_followed_by_the_unit_that_keeps(net: 
     assert hit_among(net, "30B111AA", "30B112AA") == ["30B112AA"]
 
 
+def test_another_agency_s_proposals_do_not_bring_a_dropped_target_back(net: HitNetwork) -> None:
+    plates = ("35B111AA", "35B222AA")
+    seizure = ("seizure", "seized_at=2026-02-01 10:00", "region=Surxondaryo", "items=opiy 7 g kukun")
+    record = add(net, *seizure, *(f"vehicles[]={plate}" for plate in plates), "--to=scc-hq,mia")
+    assert "no longer keeps" in scc(net, "hits", "--drop", plates[0], "--yes")
+    net.settle()
+    for words in (("a mistake",), ("--undo",)):
+        status, said = net.run("mia-1", "Umarov", "retract", record, *words)
+        assert status == 0, said
+    net.settle()
+    assert "now keeps" not in scc(net, "hits")
+    assert hit_among(net, *plates) == [plates[1]]
+
+
 @pytest.mark.parametrize(("by", "plate"), [("Nazarova", "40B111AA"), ("Karimov", "40B222AA")])
 def test_the_target_of_a_marked_record_is_listed_only_with_a_logged_purpose(
     net: HitNetwork, by: str, plate: str
