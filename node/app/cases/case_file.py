@@ -19,6 +19,7 @@ from node.app.cases.membership import member_ids
 from node.app.core.session import Session
 from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
+from node.app.teamwork.exhibits import move_doubts
 from node.client import Node
 from node.requests.handlers.waiting import holder, units_owing
 from node.text.changes import describe_handover_differences
@@ -134,6 +135,7 @@ def _handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[Record
         else:
             text = _("{taker} took {exhibit} over from {giver}").format(**names)
             differences = describe_handover_differences(give, take)
+        differences += move_doubts(move)
         last = take or give
         details = " · ".join(filter(None, (last["author"]["name"], value_text(last.get("remark") or ""))))
         text = "; ".join([text, *differences])

@@ -156,9 +156,13 @@ def move_warnings(move: CustodyMove) -> list[str]:
     """Say what is wrong with a handover: it is pending or in doubt, its sides differ, or others have signed for it."""
     take = move["take"]
     warnings = [_("pending: not taken yet")] if take is None else describe_handover_differences(move["give"], take)
-    if doubt := move.get("doubt"):
-        warnings.append(caveat_text(doubt))
-    return warnings + [
+    return warnings + move_doubts(move)
+
+
+def move_doubts(move: CustodyMove) -> list[str]:
+    """Say why a handover is in doubt, and who signed for it without being its receiver."""
+    doubts = [caveat_text(doubt)] if (doubt := move.get("doubt")) else []
+    return doubts + [
         f"{step['short']}  {_('taken')}  {who_of(step)}: {caveat_text('completes_nothing')}"
         for step in move.get("others", ())
     ]

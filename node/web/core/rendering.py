@@ -15,6 +15,7 @@ from node.app.core.interaction import notify
 from node.app.forms.prompts import code_explained
 from node.app.records.duplicates import seizure_text
 from node.app.records.history import history_sentences, missing_entry_sentences
+from node.app.teamwork.exhibits import move_doubts
 from node.app.teamwork.inbox import clock_of, describe_lost_steps, describe_owing_units
 from node.app.teamwork.operations import operation_text
 from node.reports.html import cleaned
@@ -132,6 +133,7 @@ def _environment() -> Environment:
         language,
         moment,
         describe_handover_differences,
+        move_doubts,
         operation_text,
         describe_owing_units,
         page_lines,

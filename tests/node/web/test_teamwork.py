@@ -43,6 +43,17 @@ def test_exhibit_waits_on_now_until_it_is_taken(units: Units, window: Window) ->
     assert exhibit[:7] not in waiting_ids(window.get("/"))
 
 
+def test_exhibit_that_is_given_twice_warns_on_its_seizure_and_case(units: Units, window: Window) -> None:
+    seizure = units.write("karimov", "add", "seizure", "seized_at=now", "region=UZ-SU", "items=opiy 5 g kukun")
+    exhibit = units.write("karimov", "add", "evidence", "exhibit_no=E-21", "object=bag", f"record={seizure}")
+    case = units.write("karimov", "add", "case", "title=Two receivers")
+    units.write("karimov", "link", seizure, case, "--relation=part_of")
+    for receiver in ("lab", "court"):
+        units.write("karimov", "evidence", "give", exhibit, f"--to={receiver}", "--seal=A1", "--mass=5")
+    assert "GIVEN TWICE" in window.get(f"/r/{seizure}").partition('id="exhibits"')[2]
+    assert "GIVEN TWICE" in window.get(f"/r/{case}").partition('id="story"')[2].partition("</section>")[0]
+
+
 def test_exhibit_given_to_another_unit_is_not_offered_for_taking(units: Units, window: Window) -> None:
     exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=E-18", "object=bag")
     assert f"/r/{exhibit}/step/give" in window.get("/custody")
