@@ -50,8 +50,8 @@ def keep_record_targets(session: Session, node: Node, type_name: str, records: S
     for record in records:
         if is_explicit or (can_ask() and never_plain(record.fields) != "RED"):
             named = read_record(type_name, record.fields)
-            why, phone = reason_for_mark(handling_level(record.fields.get("handling"))), callback_phone(session)
             if named.selectors:
+                why, phone = reason_for_mark(handling_level(record.fields.get("handling"))), callback_phone(session)
                 targets_by_readers[record.readers] += pack_targets(named.selectors, mode, why, phone, record.id)
             selector_texts += [selector.text for selector in named.selectors]
             unread += named.unread

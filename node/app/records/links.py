@@ -69,7 +69,7 @@ def _draft_withdrawal(
     """Return the step that removes the agency's own link from `source` to `target`; none if it has no such link."""
     request, agency = ShowRequest(prefix=source.record.hex()), session.key[1].agency
     if source.mine is not None:
-        record = request.answer_from(source.mine.desk.look_up({"op": request.op, **request.fields()}))
+        record = request.answer_from(source.mine.desk.look_up(request.as_map()))
     elif source.marked and not reads_marked:
         return []
     else:

@@ -138,12 +138,14 @@ def _select(
         records = select_records(ledger, index, None if is_all else query, now_ms)
         marked_searched = index.marked() if query.asks_content else 0
     marked, alerts = [], []
-    for type_name, entry, document in index.documents(ledger, records if query.marked or sealed else ()):
+    has_sealed_entries = bool(index.sealed(0, 1))
+    needs_documents = query.marked or (sealed and has_sealed_entries)
+    for type_name, entry, document in index.documents(ledger, records if needs_documents else ()):
         if query.marked and document_mark(document):
             marked.append(entry.id)
         if type_name == "alert":
             alerts.append(entry.id)
-    return _Selection(records, marked, alerts, marked_searched, bool(index.sealed(0, 1)))
+    return _Selection(records, marked, alerts, marked_searched, has_sealed_entries)
 
 
 def _drop_gone(states: Iterable[StateRow], gone: Counter[str], *, keeps_unreviewed: bool) -> Iterator[StateRow]:

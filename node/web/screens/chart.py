@@ -41,7 +41,7 @@ def chart(call: PageCall) -> Response:
     ties, start = graph.list_ties(choice), graph.point_of(next(iter(choice.followed), None))
     selected, path_from = graph.point_of(choice.selected) or start, graph.point_of(choice.path_from)
     path = shortest_path(ties, path_from, selected) if path_from and selected and path_from != selected else []
-    all_ties = graph.list_ties(ChartChoice(hidden=choice.hidden, kinds=choice.kinds))
+    all_ties = graph.list_ties(replace(choice, since="", until="")) if choice.since or choice.until else ties
     points = [point for point in graph.points if point.kind in choice.kinds and point not in choice.hidden]
     return call.screen(
         "chart",
