@@ -19,7 +19,10 @@ def warn_of_unknown_arguments(op: str, names: Collection[str]) -> None:
     """Warn of each name that no request class for `op` declares. The node itself refuses an unknown `op`."""
     if not _find_unknown(op, names):
         return
-    _load_all_request_classes()  # a caller of `ask` may not have imported the class
+    try:
+        _load_all_request_classes()  # a caller of `ask` may not have imported the class
+    except (ImportError, PermissionError):  # it has changed to an account that cannot read the program's files
+        return
     if op in ARGUMENT_NAMES and (unknown := _find_unknown(op, names)):
         text = f"the request {op!r} has no argument {', '.join(map(repr, unknown))}, so it is ignored"
         known = ", ".join(sorted(ARGUMENT_NAMES[op]))
