@@ -20,7 +20,7 @@ from node.client import changes, open_node, wanted
 from node.home import open_home
 from tests.histories.model import HOME, words_in
 from tests.histories.officers import LIST_FIELD, PURPOSE, TEXT_FIELD
-from tests.histories.watcher import Watcher
+from tests.support.watcher import Watcher
 
 _WORD = re.compile(r"zu(?:[bdlmnrst][aiu]){2}r|01z\d{3}zz")
 TYPES = ",".join(TEXT_FIELD)

@@ -37,6 +37,7 @@ class MatchStream:
         self._unchecked: set[bytes] = set()  # watched records that may have changed
         self._basis = self._read_basis()
         self._cursor = self._sealed_cursor = 0  # the first arrivals that have not been searched yet
+        self._sent_early: set[str] = set()  # the entries that the last search may have found beyond its own cursor
         self._announced: set[int] = set()  # the arrivals that the watcher was told to open with its own key
 
     async def run(self) -> None:
@@ -65,6 +66,7 @@ class MatchStream:
             # The indexer has restarted, so every sealed record looks new to it.
             answer["hits"] = [match for match in answer["hits"] if "sealed" not in match]
         self._watched.add_matches(reversed(answer["hits"]))
+        answer["hits"] = self._drop_repeats(answer)
         has_new_basis = basis != self._basis and answer["cursor"] >= arrived
         if has_new_basis:
             self._basis, self._unchecked = basis, self._watched.all_ids()
@@ -82,6 +84,17 @@ class MatchStream:
         has_advanced = answer["cursor"] > self._cursor
         self._cursor, self._sealed_cursor = max(self._cursor, answer["cursor"]), sealed_cursor
         return has_advanced
+
+    def _drop_repeats(self, answer: FindAnswer) -> list[SearchMatch]:
+        """Return the matches of a search, without those that the search before it has already reported.
+
+        A search reads the index's cursor first, so it may find entries beyond it, which the next search finds again.
+        """
+        matches = answer["hits"]
+        sent_early, self._sent_early = self._sent_early, set()
+        if self._node.desk.index.cursor() > answer["cursor"]:
+            self._sent_early = {entry for match in matches for entry in (match["id"], *match["matched"])}
+        return [match for match in matches if "change" in match or not sent_early >= {match["id"], *match["matched"]}]
 
     async def _find_changes(self) -> list[SearchMatch]:
         """Return the changes to the unchecked records. They stay unchecked while an index is being rebuilt."""

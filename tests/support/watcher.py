@@ -1,4 +1,4 @@
-"""Runs the daemon's `watch` against a stopped node, so that a history needs no processes."""
+"""Runs the daemon's `watch` against a stopped node, so that a test needs no processes."""
 
 from contextlib import closing, suppress
 from pathlib import Path
