@@ -19,7 +19,8 @@ from pathlib import Path
 
 import trio
 
-from tests.support.cluster import free_ports, seeded
+from tests.support.cluster import seeded
+from tests.support.ports import free_ports
 
 _QUEUE_BYTES = 2 * 1024 * 1024  # that wait at the sender
 _MESSAGE_BYTES = 300

@@ -20,9 +20,10 @@ import pytest
 from keys.errors import AdmissionError, BusyError, HomeInUseError
 from node.home import Home
 from protocol.version import THIS
-from tests.support.cluster import HANGS_S, Cluster, Node, free_ports, seeded, until
+from tests.support.cluster import HANGS_S, Cluster, Node, seeded, until
 from tests.support.erasures import chunks
 from tests.support.file_replicas import keep_files
+from tests.support.ports import free_ports
 from tests.support.released import RELEASES, ROOT, released_program
 
 pytestmark = [pytest.mark.live, pytest.mark.slow]

@@ -7,9 +7,10 @@ import pytest
 
 from keys.errors import BusyError
 from node.client.connection import request
-from tests.support.cluster import HANGS_S, free_ports, until
+from tests.support.cluster import HANGS_S, until
 from tests.support.doc_examples import Example, first_missing_line, open_shell, read_examples
 from tests.support.paths import ROOT
+from tests.support.ports import free_ports
 
 # Each page continues with the nodes and records of those before it.
 PAGES = ("setup", "operations", "networking", "keys", "officer", "sealing", "tables", "auditing", "api", "recovery")

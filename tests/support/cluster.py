@@ -1,9 +1,7 @@
 """Real nodes for tests and benchmarks: homes made through the library, each run by its own process."""
 
-import contextlib
 import os
 import signal
-import socket
 import subprocess
 import sys
 import time
@@ -29,6 +27,7 @@ from protocol.entry import NetworkId, Place, open_row
 from protocol.frame import Run
 from protocol.frame import sign_run as sign_drafts
 from tests.support.forked import Forked
+from tests.support.ports import free_ports
 
 CHEAP = KdfCost(1, 8192)
 HANGS_S = 120.0  # whoever has not done it by then never will, on the slowest machine too
@@ -41,15 +40,6 @@ def seeded(*words: object) -> SigningKey:
     from hashlib import sha256
 
     return SigningKey.from_seed(sha256(repr(words).encode()).digest())
-
-
-def free_ports(count: int) -> list[int]:
-    """Ports that nobody uses now."""
-    with contextlib.ExitStack() as stack:
-        sockets = [stack.enter_context(socket.socket()) for _ in range(count)]
-        for listener in sockets:
-            listener.bind(("127.0.0.1", 0))
-        return [listener.getsockname()[1] for listener in sockets]
 
 
 def charter_file(name: str = "test") -> bytes:

@@ -15,7 +15,8 @@ from node.cli import main
 from node.home.layout import Settings, create_home, peer_id
 from protocol.acts import Certify, encode_act
 from protocol.desk import DeskBody, encode_desk
-from tests.support.cluster import Cluster, Node, charter_file, free_ports, seeded, until
+from tests.support.cluster import Cluster, Node, charter_file, seeded, until
+from tests.support.ports import free_ports
 
 NODES = {"relay": ("sss", "sss-hq"), "mia-1": ("mia", "mia-hq"), "mia-2": ("mia", "mia-hq"), "scc-hq": ("scc", "")}
 OFFICERS = {

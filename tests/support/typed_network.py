@@ -8,7 +8,8 @@ import pytest
 
 from keys.keyfile import COSTS
 from tests.support.cluster import CHEAP
-from tests.support.shell import SECRET, Shell, free_port
+from tests.support.ports import free_port
+from tests.support.shell import SECRET, Shell
 
 AGENCIES = ("mia", "scc", "sss")
 

@@ -19,7 +19,8 @@ from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.cli import main
 from node.home.bundle_import import commit_bundle
-from tests.support.shell import SECRET, Shell, free_port
+from tests.support.ports import free_port
+from tests.support.shell import SECRET, Shell
 
 pytestmark = pytest.mark.live
 

@@ -21,9 +21,10 @@ from node.home import open_home
 from node.home.health import has_passphrase
 from node.system.accounts import machine_home
 from protocol.card import Card, encode_card_file
-from tests.support.cluster import HANGS_S, free_ports, until
+from tests.support.cluster import HANGS_S, until
 from tests.support.office import Office
 from tests.support.paths import ROOT
+from tests.support.ports import free_ports
 
 pytestmark = pytest.mark.live
 CODE = re.compile(r"^  hamkor (?:found|setup) \S+ (\S+)\r?$", re.M)

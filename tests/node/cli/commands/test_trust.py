@@ -22,7 +22,8 @@ from node.home import open_home
 from protocol.body import encode_record
 from protocol.entry import EntryId, Place
 from tests.support.paths import ROOT
-from tests.support.shell import SECRET, free_port
+from tests.support.ports import free_port
+from tests.support.shell import SECRET
 from tests.support.typed_network import (
     Network,
     network,  # noqa: F401
