@@ -37,4 +37,5 @@ def _format_mark(words: Container[Value]) -> str:
 
 def document_mark(document: Document) -> str:
     """Return a record's current handling mark. If its `handling` field is in conflict, all values are combined."""
-    return handling_level(*(slot_value.value for slot_value in document.slots.get(f"{FIELD}handling", {}).values()))
+    values = document.slots.get(f"{FIELD}handling")
+    return handling_level(*(slot_value.value for slot_value in values.values())) if values else ""

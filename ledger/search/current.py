@@ -8,18 +8,22 @@ Sealed records have an in-memory ledger and index of their own, and go through t
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import cached_property
+from itertools import islice
+from typing import Final
 
 from ledger.entries.ledger import Ledger
-from ledger.records.document import Document
+from ledger.records.document import LINK, Document
 from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
 from ledger.records.state import RecordState, cause_of_end
 from ledger.search.alert_chain import find_later_alerts, relation_of
 from ledger.search.index import Index
-from ledger.search.operations import entry_at
+from ledger.search.likeness import SAME_EVENT
 from ledger.search.reviews import Terms, review_ms
 from ledger.search.same_event import find_counted_reports
 from protocol.entry import Entry, EntryId
+
+_BATCH_RECORDS: Final = 200  # that are read from the store and the index at once
 
 
 class CurrentStates:
@@ -58,18 +62,25 @@ class CurrentStates:
 
     def with_entries(self, records: Iterable[bytes]) -> Iterator[tuple[Entry, RecordState]]:
         """Yield what `of_records` does, each state with its record's creating entry, which is read only once."""
-        for record in records:
-            entry = entry_at(self._ledger, record)
-            if entry is None or entry.kind not in ("record", "sealed"):
-                continue
+        remaining = iter(records)
+        while batch := list(islice(remaining, _BATCH_RECORDS)):
+            entries = [entry for entry in self._ledger.entries_of(batch) if entry.kind in ("record", "sealed")]
             # The ledger is asked first, because the index may not have followed an erasure or a revocation yet.
-            if cause := self._find_cause_of_absence(entry):
-                yield entry, RecordState(entry.id, cause)
-            elif (stored := self._index.document_of(self._ledger, entry)) is not None:
-                yield entry, self.of_document(*stored)
+            causes = {entry.id: cause for entry in entries if (cause := self._find_cause_of_absence(entry))}
+            documents = self._index.documents_of(self._ledger, [entry for entry in entries if entry.id not in causes])
+            seizures = [record for record, (type_name, _document) in documents.items() if type_name == "seizure"]
+            link_targets = self._index.link_targets(seizures, SAME_EVENT) if seizures else set()
+            for entry in entries:
+                if entry.id in causes:
+                    yield entry, RecordState(entry.id, causes[entry.id])
+                elif entry.id in documents:
+                    yield entry, self.of_document(*documents[entry.id], may_be_linked_to=entry.id in link_targets)
 
-    def of_document(self, type_name: str, document: Document) -> RecordState:
-        """Return the state of a record whose document the caller has just read from the index."""
+    def of_document(self, type_name: str, document: Document, *, may_be_linked_to: bool = True) -> RecordState:
+        """Return the state of a record whose document the caller has just read from the index.
+
+        `may_be_linked_to` is False if the caller knows that no other report names it as the same event.
+        """
         fields = document.fields()
         expires_ms = expiry_ms(type_name, fields)
         has_expired = expires_ms is not None and expires_ms <= self._now_ms
@@ -90,7 +101,9 @@ class CurrentStates:
             expired_ms=expires_ms if has_expired else None,
             until_ms=until_ms,
             later_alerts=tuple(later_alerts),
-            counted_as=self._find_counted_report(document) if type_name == "seizure" else None,
+            counted_as=self._find_counted_report(document, may_be_linked_to=may_be_linked_to)
+            if type_name == "seizure"
+            else None,
         )
 
     def _find_cause_of_absence(self, entry: Entry) -> str:
@@ -107,15 +120,15 @@ class CurrentStates:
         due_ms = self._terms.due_ms(stated_ms, document.agency, type_name)
         return self._terms.closes_ms(due_ms, document.agency, type_name)
 
-    def _find_counted_report(self, seizure: Document) -> EntryId | None:
+    def _find_counted_report(self, seizure: Document, *, may_be_linked_to: bool) -> EntryId | None:
         """Return the other report that statistics count in place of this one, or None (SPEC.md 10.2)."""
         if seizure.retracted is not None:
             return None
         counted = self._elsewhere.get(seizure.record) or self._counted.get(seizure.record)
-        if counted is None:
+        if counted is None and (may_be_linked_to or seizure.members(LINK)):
             self._counted |= find_counted_reports(self._ledger, self._index, seizure, marked=self._with_marked)
             counted = self._counted.get(seizure.record, seizure.record)
-        return None if counted == seizure.record else EntryId(counted)
+        return None if counted is None or counted == seizure.record else EntryId(counted)
 
     @cached_property
     def _terms(self) -> Terms:

@@ -17,7 +17,7 @@ SELECTED_MAX: Final = 1_000_000
 def select_records(ledger: Ledger, index: Index, query: Query | None, now_ms: int) -> list[EntryId]:
     """Return the ids of up to SELECTED_MAX records that match, newest first; without a query, of all records."""
     if query is None:
-        return [listing.record for listing in index.listed(limit=SELECTED_MAX, retracted=True)]
+        return index.newest_ids(SELECTED_MAX)
     authors = wanted_authors(query, ledger.authority)
     ids = [hit.id for hit in index.find(replace(query, earlier=False), SELECTED_MAX, now_ms=now_ms, authors=authors)]
     mixed = find_mixed_names(ledger, index, query, ids)

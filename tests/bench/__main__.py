@@ -25,14 +25,14 @@ from tests.bench.page import page
 from tests.bench.sealed import elsewhere, sealed
 from tests.bench.stick import stick
 from tests.bench.table import Table, timed
-from tests.bench.tables import tables
+from tests.bench.tables import export, tables
 from tests.bench.thin import breaking, fleet, thin
 from tests.bench.years import years
 
 ROWS: dict[str, Callable[[Bench], None]] = {
     "append": append, "admission": admission, "audit": audit, "sync": sync, "stick": stick, "idle": idle, "many": many,
     "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth, "changes": changes,
-    "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "page": page, "hits": hits,
+    "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "export": export, "page": page, "hits": hits,
     "thin": thin, "breaking": breaking, "fleet": fleet, "years": years,
 }  # fmt: skip
 

@@ -1,9 +1,10 @@
-"""What a row of an imported table costs the command, the node and its indexer, beside the release 3799082."""
+"""What a row of a table costs: to import, beside the release 3799082, and to export, beside XlsxWriter."""
 
 import csv
 import os
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
 from contextlib import suppress
 from itertools import count
@@ -11,6 +12,8 @@ from pathlib import Path
 from random import Random
 
 import pytest
+import xlsxwriter
+from python_calamine import CalamineWorkbook
 
 from keys.keyfile import KeyOwner, create_key_file
 from tests.bench.local import Bench
@@ -18,7 +21,7 @@ from tests.bench.pair import WAIT_S, number
 from tests.bench.table import Row, rounds
 from tests.bench.wire import processor_s
 from tests.bench.work import plate
-from tests.support.cluster import CHEAP, Cluster, until
+from tests.support.cluster import CHEAP, Cluster, Node, until
 from tests.support.released import released_program
 
 _RELEASE = "3799082"
@@ -62,9 +65,7 @@ def _spaced(key: str) -> str:
 def tables(bench: Bench) -> None:
     """`import-csv` at a running node, until all is searchable; processor time, so that other work changes little."""
     size, at, released = min(bench.size, _ROWS_MAX), count(), None
-    with (bench.folder / "table.csv").open("w", encoding="utf-8", newline="") as file:
-        csv.writer(file, delimiter=";").writerows(table_rows(size))
-    (bench.folder / "map.toml").write_text(MAP, encoding="utf-8")
+    _write_table(bench.folder, size)
     works = {"ours": lambda: _import_s(bench.folder, next(at), None)}
     with suppress(pytest.skip.Exception):  # without the history there is nothing to compare with
         released = released_program(bench.folder, _RELEASE)
@@ -77,25 +78,79 @@ def tables(bench: Bench) -> None:
     ))  # fmt: skip
 
 
+def export(bench: Bench) -> None:
+    """`export --format xlsx` of an imported table, beside XlsxWriter alone writing the same cells; processor time."""
+    size, folder = min(bench.size, _ROWS_MAX), bench.folder / "export"
+    _write_table(bench.folder, size)
+    cluster, workbook = Cluster.found(folder, nodes=1), folder / "records.xlsx"
+    node = cluster.nodes[0]
+
+    def export_s() -> float:
+        workbook.unlink(missing_ok=True)
+        return _command_s(node, ["export", str(workbook), "--format", "xlsx"])
+
+    try:
+        cluster.start(linked=False)
+        _command_s(node, _import_arguments(cluster, bench.folder))
+        seconds = rounds(bench.rounds, ours=export_s, library=lambda: _library_s(workbook, folder / "library.xlsx"))
+    finally:
+        cluster.stop()
+    ours, library = (1e6 * seconds[name] / size for name in ("ours", "library"))
+    bench.table.add(Row(
+        "export", f"export of {size:,} rows to xlsx: command and node", ours, "us a row", library, "XlsxWriter alone",
+        goal="within 1.5 x", met=ours <= 1.5 * library,
+    ))  # fmt: skip
+
+
+def _library_s(source: Path, target: Path) -> float:
+    """Return the processor time in which XlsxWriter writes the cells of a workbook, which are in memory, again."""
+    rows = CalamineWorkbook.from_path(source).get_sheet_by_index(0).to_python()
+    cells = [(line, column, cell) for line, row in enumerate(rows) for column, cell in enumerate(row) if cell != ""]
+    start_s = time.process_time()
+    with xlsxwriter.Workbook(target, {"constant_memory": True, "default_date_format": "yyyy-mm-dd hh:mm"}) as book:
+        sheet = book.add_worksheet()
+        writers = {str: sheet.write_string, float: sheet.write_number}
+        for line, column, cell in cells:
+            writers.get(type(cell), sheet.write_datetime)(line, column, cell)
+    return time.process_time() - start_s
+
+
+def _write_table(folder: Path, size: int) -> None:
+    with (folder / "table.csv").open("w", encoding="utf-8", newline="") as file:
+        csv.writer(file, delimiter=";").writerows(table_rows(size))
+    (folder / "map.toml").write_text(MAP, encoding="utf-8")
+
+
 def _import_s(folder: Path, turn: int, program: Path | None) -> float:
     cluster = Cluster.found(folder / f"tables-{turn}", nodes=1)
-    (node,), (officer,), key_path = cluster.nodes, cluster.officers, cluster.folder / "officer.key"
+    cluster.nodes[0].program = program
+    arguments = _import_arguments(cluster, folder)
+    try:
+        cluster.start(linked=False)
+        return _command_s(cluster.nodes[0], arguments)
+    finally:
+        cluster.stop()
+
+
+def _import_arguments(cluster: Cluster, folder: Path) -> list[str]:
+    """Create the key file of the cluster's officer, and return the arguments that import the table in `folder`."""
+    (officer,), key_path = cluster.officers, cluster.folder / "officer.key"
     create_key_file(key_path, officer, b"words", KeyOwner(officer.public, "officer", "o", "mia", "unit-0"), cost=CHEAP)
-    node.program = program
-    command = [
-        sys.executable, "-m", "node.cli", "--home", str(node.home.path), "import-csv", str(folder / "table.csv"),
-        "--type", "seizure", "--map", str(folder / "map.toml"), "--key", str(key_path), "--passphrase-fd", "0",
+    return [
+        "import-csv", str(folder / "table.csv"), "--type", "seizure", "--map", str(folder / "map.toml"),
+        "--key", str(key_path), "--passphrase-fd", "0",
     ]  # fmt: skip
+
+
+def _command_s(node: Node, arguments: list[str]) -> float:
+    """Run a command of the node's program. Return the processor time of both, until the index has caught up."""
 
     def spent_s() -> float:
         until(lambda: number(node, "projected") >= number(node, "entries"), WAIT_S, "the index", poll_s=0.3)
         assert node.process is not None
         return processor_s(node.process.pid) + os.times().children_user + os.times().children_system
 
-    try:
-        cluster.start(linked=False)
-        before_s = spent_s()
-        subprocess.run(command, input=b"words\n", cwd=program, check=True, capture_output=True)
-        return spent_s() - before_s
-    finally:
-        cluster.stop()
+    before_s = spent_s()
+    command = [sys.executable, "-m", "node.cli", "--home", str(node.home.path), *arguments]
+    subprocess.run(command, input=b"words\n", cwd=node.program, check=True, capture_output=True)
+    return spent_s() - before_s

@@ -32,7 +32,7 @@ LAYERS: dict[str, set[str]] = {  # the longest prefix that fits decides; the sta
     "node/engine": BELOW_NODE | {"node.engine"},
     "node": BELOW_NODE | {"node", "trio", "base58"},
     "node/app/tables/read_workbook.py": BELOW_NODE | {"node", "python_calamine"},
-    "node/app/tables/cells.py": BELOW_NODE | {"node", "xlsxwriter"},
+    "node/app/tables/workbooks/writer.py": BELOW_NODE | {"node", "xlsxwriter"},
     "node/app/tables/text_encoding.py": BELOW_NODE | {"node", "charset_normalizer"},
     "node/app/tables/workbooks/trial_load.py": {"python_calamine"},
     "node/app/forms/countries.py": BELOW_NODE | {"node", "pycountry"},

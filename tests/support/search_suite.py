@@ -83,6 +83,7 @@ class SearchSuite:
     def test_answers_do_not_depend_on_how_it_followed(self, index: IndexWriter, office: Office) -> None:
         def answers() -> list[object]:
             every = index.listed(retracted=True)
+            assert index.newest_ids(len(every) + 1) == [listed.record for listed in every]
             said = [index.document(office.ledger, one.record) for one in every]
             return [
                 every, [one[1].to_bytes() for one in said if one], index.counts(), index.cursor(),
@@ -155,8 +156,7 @@ class SearchSuite:
         assert [record for record, _names in index.several_names([in_force, expired])] == [in_force]
         entry = office.ledger.entry(office.case)
         assert entry is not None
-        stored = index.document_of(office.ledger, entry)
-        assert stored is not None
+        stored = index.documents_of(office.ledger, [entry])[entry.id]
         assert (stored[0], stored[1].fields()) == ("case", {"title": "Denov"})
 
     def test_counts_an_event_once_when_both_agencies_say_so(self, index: IndexWriter, office: Office) -> None:
@@ -164,6 +164,8 @@ class SearchSuite:
         pair = tuple(sorted((office.first, office.same)))
         assert index.same_events() == ([], [pair])
         assert index.said_same() == {pair: {"mia"}}
+        assert index.link_targets([*pair, office.case], "same_event") == {office.same}
+        assert index.link_targets(pair, "part_of") == set()
         assert index.seizures([office.first, office.case]) == {office.first: "mia"}
         assert index.seizure_reports([office.first, office.case]) == {office.first: ("mia", False, True)}
         office.link(office.scc, office.same, office.first)

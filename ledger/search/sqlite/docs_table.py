@@ -1,12 +1,19 @@
 """Reads a record's row and the counters of the index, which all its parts need."""
 
 import sqlite3
-from typing import NamedTuple
+from collections import defaultdict
+from collections.abc import Collection
+from typing import Final, NamedTuple
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.search.operations import created, entry_at
 from protocol.entry import Entry
+
+_SELECT: Final = (
+    "SELECT record, arrival, author, type, state, counts FROM authors CROSS JOIN docs INDEXED BY docs_author"
+    " ON number = author WHERE key = ?"
+)
 
 
 class Doc(NamedTuple):
@@ -31,17 +38,24 @@ def doc_of(db: sqlite3.Connection, ledger: Ledger, record: bytes) -> Doc | None:
     write for each new record.
     """
     entry = entry_at(ledger, record)
-    return None if entry is None else doc_of_entry(db, entry)
+    if entry is None:
+        return None
+    row = db.execute(f"{_SELECT} AND seq = ? AND record = ?", (entry.key, entry.seq, entry.id)).fetchone()
+    return None if row is None else Doc(entry, *row[1:])
 
 
-def doc_of_entry(db: sqlite3.Connection, entry: Entry) -> Doc | None:
-    """Return the row of the record that an entry created, or None if it is not indexed."""
-    sql = (
-        "SELECT arrival, author, type, state, counts FROM docs JOIN authors ON number = author"
-        " WHERE key = ? AND seq = ? AND record = ?"
-    )
-    row = db.execute(sql, (entry.key, entry.seq, entry.id)).fetchone()
-    return None if row is None else Doc(entry, *row)
+def docs_of_entries(db: sqlite3.Connection, entries: Collection[Entry]) -> list[Doc]:
+    """Return the rows of the records that these entries created, if they are indexed. Cost: a query for each author."""
+    by_id = {entry.id: entry for entry in entries}
+    seqs_by_key: defaultdict[bytes, list[int]] = defaultdict(list)
+    for entry in entries:
+        seqs_by_key[entry.key].append(entry.seq)
+    return [
+        Doc(by_id[record], *row)
+        for key, seqs in seqs_by_key.items()
+        for record, *row in db.execute(f"{_SELECT} AND seq IN ({', '.join('?' * len(seqs))})", (key, *seqs))
+        if record in by_id  # another branch of a forked log may be at the same position
+    ]
 
 
 def state_of(db: sqlite3.Connection, name: str) -> int:

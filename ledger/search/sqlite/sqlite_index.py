@@ -24,7 +24,7 @@ from ledger.search.reviews import Term, Terms
 from ledger.search.same_event import group_events, read_facts, read_links
 from ledger.search.sqlite.board_tables import BoardTables
 from ledger.search.sqlite.conditions import Condition, find_matching_entries, seizure_conditions
-from ledger.search.sqlite.docs_table import doc_of, doc_of_entry, state_of
+from ledger.search.sqlite.docs_table import doc_of, docs_of_entries, state_of
 from ledger.search.sqlite.imports import has_imports_of_0_1, perhaps_imported
 from ledger.search.sqlite.match_facts import read_match_facts
 from protocol.entry import Entry, EntryId
@@ -81,11 +81,11 @@ class Search(BoardTables):
         matches = list(self.documents(ledger, [record]))
         return matches[0][1:] if matches else None
 
-    def document_of(self, ledger: Ledger, entry: Entry) -> tuple[str, Document] | None:
-        """Return the type and state of the record that an entry created, or None if `documents` would skip it."""
+    def documents_of(self, ledger: Ledger, entries: Collection[Entry]) -> dict[EntryId, tuple[str, Document]]:
+        """Return the type and state of the record of each of up to 500 entries, unless `documents` would skip it."""
         with self.connection() as db:
-            doc = doc_of_entry(db, entry)
-        return (doc.type, doc.document(ledger)) if doc is not None and doc.counts else None
+            docs = docs_of_entries(db, entries)
+        return {doc.entry.id: (doc.type, doc.document(ledger)) for doc in docs if doc.counts}
 
     def documents(self, ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[str, Entry, Document]]:
         """Yield (type, creating entry, state) for those of the records that are here, undisputed and readable."""
@@ -197,11 +197,23 @@ class Search(BoardTables):
         with self.connection() as db:
             return int(db.execute(sql, (after, except_author)).fetchone()[0])
 
+    def newest_ids(self, limit: int) -> list[EntryId]:
+        """Return the ids of the records that `listed` would with the retracted ones, in a fifth of the memory."""
+        sql = "SELECT record FROM docs WHERE counts ORDER BY arrival DESC LIMIT ?"
+        with self.connection() as db:
+            return [record for (record,) in db.execute(sql, (limit,))]
+
     def links_to(self, record: bytes) -> list[tuple[EntryId, str]]:
         """Return (source record, relation) of the links that point to a record."""
         sql = "SELECT DISTINCT source, relation FROM links WHERE target = ? ORDER BY source, relation LIMIT 1000"
         with self.connection() as db:
             return [(EntryId(source), str(relation)) for source, relation in db.execute(sql, (record,))]
+
+    def link_targets(self, records: Collection[bytes], relation: str) -> set[bytes]:
+        """Return those of up to 500 records to which a link with this relation points."""
+        sql = f"SELECT target FROM links WHERE target IN ({', '.join('?' * len(records))}) AND relation = ?"  # noqa: S608
+        with self.connection() as db:
+            return {target for (target,) in db.execute(sql, (*records, relation))}
 
     def authors_of(self, types: Collection[str], since_ms: int) -> frozenset[PublicKey]:
         """Return the authors of the records of these types that are dated `since_ms` or later."""

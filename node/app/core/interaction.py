@@ -4,16 +4,18 @@ Actions call the functions of this module, which go to the current `Prompter`. `
 before a question or during a wait. Anything that describes the outcome belongs in the action's result instead.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
-from typing import Final, Protocol, TypeAlias
+from typing import Final, Protocol, TypeAlias, TypeVar
 
 from keys.errors import UsageError
 from node.text.i18n import _
 from node.text.notices import Notice
 
 Choose: TypeAlias = Callable[[str, Sequence[str]], int]  # takes a question and its options, returns an index
+_Item = TypeVar("_Item")
+_ITEMS_PER_COUNT: Final = 500
 
 
 class InputEndedError(EOFError):
@@ -164,6 +166,15 @@ def confirmed(*, yes: bool) -> bool:
 def progress(unit: str = "", *, is_shown: bool = True) -> AbstractContextManager[ProgressDisplay]:
     """Return a display of progress that lasts for a `with` block. `unit` names what is counted."""
     return (current_prompter() if is_shown else _NOBODY).progress(unit)
+
+
+def count_on(bar: ProgressDisplay, items: Iterable[_Item], total: int) -> Iterator[_Item]:
+    """Yield the items, and show on `bar` how many of `total` are done. For a few items, nothing is shown."""
+    for done, item in enumerate(items, 1):
+        yield item
+        if done % _ITEMS_PER_COUNT == 0:
+            bar.count(done, max(done, total))
+    bar.clear()
 
 
 def _cannot_ask(question: str) -> UsageError:

@@ -12,9 +12,10 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Final, NamedTuple
 
-from node.app.core.interaction import notify
+from node.app.core.interaction import count_on, notify, progress
 from node.app.records.entity import Entity
-from node.app.tables.cells import cell_text, open_workbook_writer, split_long, would_change
+from node.app.tables.cells import cell_text, split_long, would_change
+from node.app.tables.workbooks.writer import open_workbook_writer
 from node.app.tables.write_workbook import Rows, mark_cell, text_into
 from node.text.entities import entities_in
 from node.text.formatting import bytes_as_hex
@@ -106,9 +107,10 @@ def _append_rows(
                 chart.add_record(row)
         buffer.seek(0)
         append((*_COLUMNS, *_STATE_COLUMNS)[:width])
-        for line in buffer:
-            for cells in chart.link_rows(json.loads(line)):
-                append(cells[:width])
+        with progress(_("rows")) as bar:
+            for line in count_on(bar, buffer, count):
+                for cells in chart.link_rows(json.loads(line)):
+                    append(cells[:width])
     return count, retracted
 
 

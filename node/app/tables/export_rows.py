@@ -2,14 +2,17 @@
 
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Final, cast
+from functools import cache, partial
+from typing import TYPE_CHECKING, Any, Final, NotRequired, TypedDict, cast
 
 from keys.errors import UsageError
 from ledger.entries.ledger import Ledger
+from ledger.records.document import TAG, Document
+from ledger.records.state import RecordState
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from node.api.arguments import LIMIT_MAX
-from node.api.calls.rows import RelatedAlert
+from node.api.calls.rows import Author, Fields, FieldVersion, LinkRow, RelatedAlert, SealedAccess
 from node.api.calls.states import SealedRecordsAnswer, SealedRecordsRequest, StateRow, StatesRequest
 from node.api.masking import hide
 from node.api.request import Purpose, send
@@ -17,6 +20,7 @@ from node.api.row_state import update_state
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.client import Node
+from node.requests.views.rows import author_row, conflict_rows, link_rows, plain_fields
 from node.requests.views.states import state_row
 
 if TYPE_CHECKING:
@@ -24,6 +28,26 @@ if TYPE_CHECKING:
 
 # These keys of a row are the last columns of a table. Exports of versions 0.1 and 0.2 do not have them.
 STATE_COLUMNS: Final = ("record_state", "state_cause", "counted_as", "sealed")
+
+
+class ExportedState(TypedDict):
+    """The keys of a `StateRow` that an export reads."""
+
+    id: str
+    type: str
+    time_ms: int
+    author: Author
+    state: str
+    cause: str
+    marked: str
+    fields: Fields
+    conflicts: dict[str, list[FieldVersion]]
+    tags: list[str]
+    links: list[LinkRow]
+    retracted: NotRequired[str | None]
+    counted_as: NotRequired[str]
+    sealed: NotRequired[bool | SealedAccess | None]
+    masked: NotRequired[bool]
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,19 +92,44 @@ def read_plain(
     records: Iterable[bytes],
     may_show: Container[bytes],
     later_alerts: Mapping[str, list[RelatedAlert]],
-) -> Iterator[StateRow]:
+) -> Iterator[ExportedState]:
     """Yield the state of each plain record. `may_show` has the marked records whose reading was logged."""
+    author_of = cache(partial(author_row, ledger.authority))
     for entry, state in states.with_entries(records):
+        followers = later_alerts.get(entry.id.hex())
+        is_hidden = bool(state.mark) and state.id not in may_show
+        if state.document is not None and not followers and not is_hidden:
+            yield _exported_state(ledger, state, state.document, author_of(entry.key))
+            continue
         row = state_row(ledger, index, state, entry)
-        if followers := later_alerts.get(row["id"]):
+        if followers:
             row["followed_by"] = followers
             update_state(row)
-        if state.mark and state.id not in may_show:
+        if is_hidden:
             hide(cast("dict[str, Value]", row))
         yield row
 
 
-def export_row(state: StateRow, exercise: str) -> dict[str, Any]:
+def _exported_state(ledger: Ledger, state: RecordState, document: Document, author: Author) -> ExportedState:
+    """Return only those keys of `state_row` that an export needs, which takes a fifth of the time."""
+    return {
+        "id": state.id.hex(),
+        "type": state.type,
+        "time_ms": document.time_ms,
+        "author": author,
+        "state": state.status,
+        "cause": state.cause,
+        "marked": state.mark,
+        "fields": plain_fields(state.fields),
+        "conflicts": conflict_rows(ledger, document),
+        "tags": list(document.members(TAG)),
+        "links": link_rows(document),
+        "retracted": document.retracted,
+        "counted_as": (state.counted_as or b"").hex(),
+    }
+
+
+def export_row(state: ExportedState, exercise: str) -> dict[str, Any]:
     """Return a record as a line of the format "jsonl" has it. `exercise` is the charter's, or ""."""
     author = state["author"]
     row: dict[str, Any] = {

@@ -18,12 +18,13 @@ from ledger.search.matches import SELECTED_MAX, select_records, select_seizures
 from ledger.search.query import Query, parse_query, with_period
 from node.api.calls.states import StateRow
 from node.app.core.files import check_target
+from node.app.core.interaction import count_on, progress
 from node.app.core.session import Session
 from node.app.reading.gaps import left_out_notices, unread_notices
 from node.app.reading.purpose import consult
 from node.app.reading.store import damage_notices, open_reader
 from node.app.tables.export_formats import FORMATS, ExportOptions, WrittenTable
-from node.app.tables.export_rows import SealedPart, count_sealed, export_row, read_plain, read_sealed
+from node.app.tables.export_rows import ExportedState, SealedPart, count_sealed, export_row, read_plain, read_sealed
 from node.app.tables.write_workbook import Rows
 from node.client.offline import up_to_date
 from node.system.clock import wall_ms
@@ -111,9 +112,11 @@ def export_records(
             substances=query.substances,
             look_up=lambda ids: read_rows(map(bytes.fromhex, ids), (), Counter()),
         )
+        mode = 0o600 if selection.marked or sealed_part.rows else 0o666
         try:
-            with written_file(file, mode=0o600 if selection.marked or sealed_part.rows else 0o666) as stream:
-                table = export_format.write(read_rows(selection.records, sealed_part.rows, gone), stream, options)
+            with written_file(file, mode=mode) as stream, progress(_("records")) as bar:
+                records = count_on(bar, selection.records, len(selection.records))
+                table = export_format.write(read_rows(records, sealed_part.rows, gone), stream, options)
         except OSError as error:
             raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
     sealed_left_out = 0 if sealed else len(sealed_part.listing["rows"])
@@ -148,7 +151,9 @@ def _select(
     return _Selection(records, marked, alerts, marked_searched, has_sealed_entries)
 
 
-def _drop_gone(states: Iterable[StateRow], gone: Counter[str], *, keeps_unreviewed: bool) -> Iterator[StateRow]:
+def _drop_gone(
+    states: Iterable[ExportedState], gone: Counter[str], *, keeps_unreviewed: bool
+) -> Iterator[ExportedState]:
     """Yield the records that are not gone, and count the others by their cause.
 
     A record that is closed to searches still counts in statistics (SPEC.md 10.3), hence `keeps_unreviewed`.

@@ -12,7 +12,8 @@ from typing import IO, Any, Final
 from ledger.search.language.gazetteer import region_name, substance_name
 from ledger.search.sqlite.index_rows import doc_row
 from node.app.forms.countries import english_country, iso_region_name
-from node.app.tables.cells import cell_text, open_workbook_writer
+from node.app.tables.cells import cell_text
+from node.app.tables.workbooks.writer import open_workbook_writer
 from node.app.tables.write_workbook import Rows, mark_cell, text_into
 from protocol.zone import written
 

@@ -5,25 +5,28 @@ reads CSV by the rules of its language, so for Uzbek and Russian it has decimal 
 """
 
 import csv
-import json
+import marshal
 import re
-import tempfile
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from datetime import datetime
 from decimal import Decimal
 from functools import cache
 from io import TextIOWrapper
+from operator import itemgetter
 from pathlib import Path
+from tempfile import TemporaryFile
 from typing import IO, Any, Final, TextIO
 
 from keys.moved import keep_moved_names
 from ledger.records.field_values import decimal, time_ms
-from node.app.tables.cells import Cell, cell_text, guard_cell, open_workbook_writer, split_long
+from node.app.core.interaction import count_on, progress
+from node.app.tables.cells import UNSPLIT_CHARS_MAX, Cell, cell_text, guard_cell, split_long
 from node.app.tables.column_maps import schema_of
 from node.app.tables.export_rows import STATE_COLUMNS
+from node.app.tables.workbooks.writer import open_workbook_writer
 from node.text.field_lines import lines_of
-from node.text.i18n import language
+from node.text.i18n import _, language
 from protocol.charter import exercise_name
 from protocol.schema import resolve, type_names
 from protocol.zone import local as local_time
@@ -34,6 +37,8 @@ HEAD: Final = ("id", "type", "time_ms", "agency", "unit", "author", "retracted",
 _NUMBERS: Final = ("amount", "decimal", "count")
 _DIGITS_MAX: Final = 15  # of a number that a spreadsheet keeps exactly
 _COLUMNS_MAX: Final = 10_000  # a sheet has 16,384; further fields share one column, and long texts need more
+_SIZE_BYTES: Final = 8  # before each buffered row
+_plain_head_cells: Final = itemgetter(*HEAD[:7])
 _PLAIN: Final = re.compile(r"-?[0-9]+(\.[0-9]+)?")
 
 
@@ -46,23 +51,30 @@ def columned(rows: Rows, folder: Path, put: Callable[[list[str], Waiting], None]
     columns: dict[str, None] = {}
     state_cells: dict[str, str] = {}
     count = 0
-    with tempfile.TemporaryFile("w+", encoding="utf-8", dir=folder) as buffer:
+    with TemporaryFile(dir=folder) as buffer:
         for row in rows:
             # No field of a record may pass for its state.
             fields = {
                 f"fields.{name}" if name in STATE_COLUMNS else name: text for name, text in lines_of(row["fields"], "")
             }
             state_cells = {name: str(row[name] or "") for name in STATE_COLUMNS if name in row}
-            joined_cells = [" ".join(row["conflicts"]), " ".join(row["tags"]), row["marked"]]
-            head = [row[name] for name in HEAD[:7]] + joined_cells
+            head = [*_plain_head_cells(row), " ".join(row["conflicts"]), " ".join(row["tags"]), row["marked"]]
             if sheet:
                 head, fields = _within_limits(head, fields, columns)
-            columns.update(dict.fromkeys(fields))
-            buffer.write(json.dumps([head, fields | state_cells]) + "\n")
+            if not fields.keys() <= columns.keys():
+                columns.update(dict.fromkeys(fields))
+            packed = marshal.dumps((head, fields | state_cells))
+            buffer.write(len(packed).to_bytes(_SIZE_BYTES) + packed)
             count += 1
-        buffer.seek(0)
-        put([*HEAD, *columns, *state_cells], (tuple(json.loads(line)) for line in buffer))
+        with progress(_("rows")) as bar:
+            put([*HEAD, *columns, *state_cells], count_on(bar, _read_buffered(buffer), count))
     return count
+
+
+def _read_buffered(buffer: IO[bytes]) -> Waiting:
+    buffer.seek(0)
+    while size := int.from_bytes(buffer.read(_SIZE_BYTES)):
+        yield marshal.loads(buffer.read(size))  # noqa: S302  # `columned` wrote it, and the file has no name
 
 
 def _within_limits(
@@ -72,14 +84,17 @@ def _within_limits(
 
     `columns` has the columns of the earlier rows.
     """
+    texts = ["" if cell is None else str(cell) for cell in head]
+    if fields.keys() <= columns.keys() and max(map(len, (*texts, *fields.values()))) <= UNSPLIT_CHARS_MAX:
+        return texts, fields  # as nearly all rows
     new_columns = [name for name in fields if name not in columns]
     if overflow := [
         name for index, name in enumerate(new_columns, len(columns)) if index >= _COLUMNS_MAX or len(name) > 255
     ]:
         fields["other fields"] = "\n".join(f"{name}: {fields.pop(name)}" for name in overflow)
     cells: dict[str, str] = {}
-    for name, cell in zip(HEAD, head, strict=True):
-        cells |= split_long(name, "" if cell is None else str(cell))
+    for name, text in zip(HEAD, texts, strict=True):
+        cells |= split_long(name, text)
     head_cells = [cells.pop(name) for name in HEAD]
     for name, text in fields.items():
         cells |= split_long(name, text)
@@ -108,22 +123,27 @@ def field_kind(name: str) -> str:
 def _typed_cell(name: str, text: str) -> Cell:
     """Return a field's text as a time in the display zone or as a number, if nothing is lost; otherwise as text."""
     kind = field_kind(name)
-    if kind == "date" and (at_ms := time_ms(text)) is not None and at_ms == local_time(at_ms).timestamp() * 1000:
-        return local_time(at_ms).replace(tzinfo=None)
+    if kind == "date" and (at_ms := time_ms(text)) is not None:
+        moment = local_time(at_ms)
+        return moment.replace(tzinfo=None) if moment.timestamp() * 1000 == at_ms else text
     number = decimal(text) if kind == "number" and _PLAIN.fullmatch(text) else None
     return text if number is None or sum(map(str.isdigit, text)) > _DIGITS_MAX else number
 
 
 def write_xlsx(rows: Rows, out: IO[bytes], folder: Path) -> tuple[int, int]:
-    """Write a workbook with one sheet. Return the rows written and left out. Memory: the compressed file."""
+    """Write a workbook with one sheet. Return the rows written and left out."""
     with open_workbook_writer(out, folder) as append:
 
         def write_rows(columns: list[str], buffered_rows: Waiting) -> None:
             append(columns)
+            field_names = columns[len(HEAD) :]
+            empty_cells: dict[str, Cell] = dict.fromkeys(field_names, "")
+            typed_names = {name for name in field_names if field_kind(name) != "text"}
             for head, fields in buffered_rows:
-                append(
-                    head + [_typed_cell(name, fields[name]) if name in fields else "" for name in columns[len(HEAD) :]]
-                )
+                cells = empty_cells | fields
+                for name in typed_names.intersection(fields):
+                    cells[name] = _typed_cell(name, fields[name])
+                append([*head, *cells.values()])
 
         return columned(rows, folder, write_rows, sheet=True), 0
 

@@ -66,6 +66,16 @@ def document_state(ledger: Ledger, document: Document) -> DocumentState:
     return cast("DocumentState", view.document_view(ledger, document))
 
 
+def conflict_rows(ledger: Ledger, document: Document) -> dict[str, list[FieldVersion]]:
+    """Return the "conflicts" of `document_state`."""
+    return cast("dict[str, list[FieldVersion]]", view.conflicts_view(ledger, document))
+
+
+def link_rows(document: Document) -> list[LinkRow]:
+    """Return the "links" of `document_state`."""
+    return cast("list[LinkRow]", view.links_view(document))
+
+
 def plain_fields(fields: Mapping[str, Value]) -> Fields:
     """Return a record's fields with byte strings as hexadecimal text."""
     return view.plain_map(dict(fields))

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from node.app.tables.cells import open_workbook_writer
+from node.app.tables.workbooks.writer import open_workbook_writer
 from tests.support.page_world import Units, Window, running_units, serving
 
 pytestmark = pytest.mark.live

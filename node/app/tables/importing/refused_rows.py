@@ -11,8 +11,9 @@ from typing import NamedTuple, TextIO
 from keys.errors import LocalError
 from keys.files import written_file
 from node.app.core.files import check_target
-from node.app.tables.cells import guard_cell, open_workbook_writer, unguard_cell
+from node.app.tables.cells import guard_cell, unguard_cell
 from node.app.tables.table_rows import FROM, WHY
+from node.app.tables.workbooks.writer import open_workbook_writer
 from node.app.tables.write_workbook import text_into
 
 

@@ -197,7 +197,8 @@ def test_i2_has_one_entity_for_each_person_and_no_loose_link(office: Office, tmp
 def test_a_workbook_that_does_not_fit_leaves_nothing_on_the_disk(office: Office, small: Path) -> None:  # noqa: F811
     office.write(0, "add", "person", "names[]=Secretov Ali", by=MIA)
     free = os.statvfs(small)
-    (small / "filler").write_bytes(bytes(free.f_bavail * free.f_frsize - 16 * 1024))
+    room_bytes = 8 * 1024  # enough for the temporary files, but not for the workbook as well
+    (small / "filler").write_bytes(bytes(free.f_bavail * free.f_frsize - room_bytes))
     status, _out, err = office.run(0, "export", small / "all.xlsx", "Secretov", "--format", "xlsx")
     assert (status != 0, "cannot be written" in err) == (True, True)
     assert [path.name for path in small.iterdir()] == ["filler"]
