@@ -124,7 +124,7 @@ class Answerer:
             for question_id, candidate in self._open_questions.items()
             if self._get_own_replies(question_id).progress < Progress.DONE
         }
-        if not set_aside and not self._open_questions:
+        if not set_aside and all(question.agency != agency for question in self._open_questions.values()):
             return
         quota = self._compute_remaining_quota(agency, day)
         last_day, last_quota = self._set_aside_under.get(agency, (day, quota))

@@ -9,8 +9,8 @@ from typing import Final
 from protocol.codec import Value
 
 DIGEST_BYTES: Final = 16
-# These say where a record came from or are changed by steps of their own, so a row is compared without them.
-_NOT_CONTENT: Final = frozenset({"import_id", "import_file", "import_key", "import_source", "links", "tags"})
+IMPORT_FIELDS: Final = frozenset({"import_id", "import_file", "import_key", "import_source"})  # a record's origin
+_NOT_CONTENT: Final = IMPORT_FIELDS | {"links", "tags"}  # these two are changed by steps of their own
 _AUTOMATIC_REASON: Final = re.compile(r"import of .* undone|no longer in the source .*", re.DOTALL)
 
 

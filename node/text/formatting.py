@@ -1,7 +1,7 @@
 """Turn times, authors and users' text into short strings that are safe to display."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from keys.translatable import deserialize_message
@@ -42,6 +42,12 @@ def moment(time_ms: "Value", now_ms: int) -> str:
 def shorten_ids(text: str) -> str:
     """Shorten each whole id in a text to its first seven digits."""
     return re.sub(r"\b([0-9a-f]{7})[0-9a-f]{57}\b", r"\1", text)
+
+
+def abbreviate_list(texts: Sequence[str], count_max: int = 3, separator: str = ", ") -> str:
+    """Join the first few texts, and say how many more there are."""
+    listing, omitted_count = separator.join(texts[:count_max]), len(texts) - count_max
+    return listing + " " + _("and {count} more").format(count=omitted_count) if omitted_count > 0 else listing
 
 
 def fit(text: str, width: int) -> str:

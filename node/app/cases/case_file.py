@@ -5,10 +5,8 @@ The terminal, the page and the printed file all show this. Nothing of it is stor
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from decimal import Decimal
 from typing import Final
 
-from ledger.records.field_values import decimal
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.states import StateRow
 from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
@@ -17,6 +15,7 @@ from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
 from node.app.cases.linked import load_linked
 from node.app.cases.membership import member_ids
 from node.app.core.session import Session
+from node.app.records.drug_totals import add_up_drugs
 from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
 from node.app.teamwork.exhibits import move_doubts
@@ -85,7 +84,7 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         case=case,
         records=records,
         events=sorted(events, key=lambda event: event.at_ms),
-        seized=_add_up(counted),
+        seized=_describe_totals(counted),
         associates=count_associates(standing),
         exhibits=exhibits,
         open_questions=open_questions,
@@ -150,18 +149,12 @@ def _count_once(seizures: Sequence[StateRow]) -> list[StateRow]:
     return [*{row.get("counted_as", row["id"]): row for row in reports}.values()]
 
 
-def _add_up(seizures: Sequence[StateRow]) -> list[str]:
-    """Return the total of each drug. Amounts without a mass, such as tablets, are added up apart."""
-    totals: dict[tuple[str, str], Decimal] = {}
-    for items in (seizure["fields"].get("items") for seizure in seizures):
-        for drug in (drug for drug in items if isinstance(drug, dict)) if isinstance(items, list) else ():
-            grams = decimal(drug.get("mass_g"))
-            key = str(drug.get("substance")), "g" if grams is not None else str(drug.get("unit"))
-            totals[key] = totals.get(key, Decimal()) + (grams or decimal(drug.get("amount")) or 0)
+def _describe_totals(seizures: Sequence[StateRow]) -> list[str]:
+    """Return the total of each drug as text."""
     lines = []
-    for (substance, unit), total in sorted(totals.items()):
-        amount, shown_unit = (total / 1000, "kg") if unit == "g" and total >= 1000 else (total, unit)
-        lines.append(describe_item({"substance": substance, "amount": f"{amount.normalize():f}", "unit": shown_unit}))
+    for total in sorted(add_up_drugs(seizure["fields"].get("items") for seizure in seizures)):
+        amount, unit = total.for_reader()
+        lines.append(describe_item({"substance": total.substance, "amount": amount, "unit": unit}))
     return lines
 
 

@@ -6,8 +6,8 @@ from typing import Final
 from node.api.calls.search import FindRequest
 from node.api.calls.teamwork import CustodyRequest, ExhibitRow
 from node.api.request import send
+from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
-from node.app.records.custody import own_public_key
 from node.client import Node
 
 _EXHIBITS_MAX: Final = 200  # of one seizure
@@ -25,6 +25,8 @@ def load_exhibits(session: Session, node: Node, exhibit_ids: Iterable[str]) -> S
     ids = [*dict.fromkeys(exhibit_ids)]
     if not ids:
         return []
-    request = CustodyRequest(only=[*map(bytes.fromhex, ids)], by=own_public_key(session), **session.purpose())
+    request = CustodyRequest(
+        only=[*map(bytes.fromhex, ids)], by=public_key_of(officer_of(session)), **session.purpose()
+    )
     rows = {row["id"]: row for row in send(node, request)["rows"]}
     return [rows[exhibit_id] for exhibit_id in ids if exhibit_id in rows]

@@ -30,6 +30,11 @@ def officer_of(session: Session) -> tuple[Path, KeyOwner] | None:
     return None
 
 
+def public_key_of(officer: tuple[Path, KeyOwner] | None) -> bytes | None:
+    """Return the public key of the officer that `officer_of` has found, or None if it has found none."""
+    return officer[1].public if officer else None
+
+
 def own_file(session: Session, what: str) -> Path:
     """Return the path of the officer's file with the suffix `what`, or of the account's if no officer is known."""
     officer = officer_of(session)

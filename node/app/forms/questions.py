@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from keys.errors import UsageError
+from ledger.records.imported import IMPORT_FIELDS
 from ledger.records.lookalikes import LOOKALIKES
 from ledger.search.language.folding import fold
 from node.app.core.interaction import choose
@@ -29,10 +30,7 @@ _NEVER_ASKED: Final = frozenset(
         "handling",
         "links",
         "tags",
-        "import_id",
-        "import_file",
-        "import_key",
-        "import_source",
+        *IMPORT_FIELDS,
         "position",
         "counting_agency",
         "participating_agencies",

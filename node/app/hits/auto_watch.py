@@ -14,9 +14,9 @@ from node.app.core.plain_text_rules import never_plain
 from node.app.core.session import Session
 from node.app.hits.news import callback_phone
 from node.app.hits.queries import load_desks, pack_targets, write_targets
-from node.app.hits.summaries import abbreviate_list
 from node.client import Node
 from node.client.sealed_access import fetch
+from node.text.formatting import abbreviate_list
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 from protocol.codec import Value

@@ -17,9 +17,9 @@ from node.app.core.results import DECLINED, WriteResult
 from node.app.core.session import Session
 from node.app.hits.keeping import describe_changes
 from node.app.hits.queries import open_targets, read_hits, write_approvals, write_changes_of_targets
-from node.app.hits.summaries import abbreviate_list
 from node.app.reading.gaps import left_out_notices
 from node.client import Node
+from node.text.formatting import abbreviate_list
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.hit import Selector

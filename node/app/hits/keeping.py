@@ -14,9 +14,9 @@ from node.app.core.interaction import can_ask
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.app.hits.queries import open_targets, write_changes_of_targets
-from node.app.hits.summaries import abbreviate_list
 from node.client import Node
 from node.system.clock import wall_ms
+from node.text.formatting import abbreviate_list
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 from protocol.entry import EntryId

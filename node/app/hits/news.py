@@ -12,7 +12,7 @@ from keys.errors import BusyError, UsageError
 from node.api.calls.hits import HitAskerRow, HitsAnswer, HitsRequest, HitTargetRow
 from node.api.request import send
 from node.app.core.interaction import can_ask
-from node.app.core.officer_files import officer_of, own_file, read_own, write_own
+from node.app.core.officer_files import officer_of, own_file, public_key_of, read_own, write_own
 from node.app.core.session import Session
 from node.app.hits.summaries import approval_notice, has_call, is_answered
 from node.client import Node
@@ -41,8 +41,7 @@ def read_hit_news(
     """
     state, officer = read_own(own_file(session, "hits")), officer_of(session)
     awaited = _read_digests(state, "awaited")
-    key = officer[1].public if officer else None
-    request = HitsRequest(key=key, news=True, ids=[*map(bytes.fromhex, awaited)], review=True)
+    request = HitsRequest(key=public_key_of(officer), news=True, ids=[*map(bytes.fromhex, awaited)], review=True)
     try:
         answer = send(node, request)
     except (UsageError, BusyError):  # the node runs an older program, or cannot open sealed entries now

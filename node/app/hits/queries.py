@@ -27,7 +27,7 @@ from node.api.calls.hits import DesksRequest, HitsAnswer, HitsRequest, HitTarget
 from node.api.calls.writing import PrepareRequest
 from node.api.request import as_value, send
 from node.app.core.input_errors import as_usage_error
-from node.app.core.officer_files import officer_of
+from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.sealed import help_newcomers, note_reading, sign_drafts
 from node.client import Node
@@ -128,8 +128,7 @@ def read_hits(
     marked records are included, and their reading is logged. Raises BusyError if the node stays busy.
     """
     officer, deadline_s = officer_of(session), _monotonic_s() + _BUSY_WAIT_S_MAX
-    key = officer[1].public if officer else None
-    request = HitsRequest(key=key, settle=True, ids=ids, words=words, limit=limit, review=review)
+    request = HitsRequest(key=public_key_of(officer), settle=True, ids=ids, words=words, limit=limit, review=review)
     while (answer := send(node, request)).get("busy"):
         if _monotonic_s() > deadline_s:
             raise BusyError("the node is still opening what is sealed; ask again in a while")

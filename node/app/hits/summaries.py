@@ -4,11 +4,10 @@ from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 from node.api.calls.hits import HitAskerRow, HitsAnswer, HitTargetRow
-from node.text.formatting import moment, when
+from node.text.formatting import abbreviate_list, moment, when
 from node.text.i18n import _
 from node.text.notices import Notice
 
-_LISTED_MAX: Final = 3
 _PROGRESS_ORDER: Final = ("none", "waits", "partly", "done")
 _APPROVE_COMMAND: Final = "hamkor hits --agree"
 
@@ -55,13 +54,6 @@ def has_call(row: HitTargetRow) -> bool:
 def is_kept_by_colleague(row: HitTargetRow) -> bool:
     """Return whether another officer of the same unit keeps some of a target."""
     return any(keeper["author"]["key"] != row["author"]["key"] for keeper in row.get("kept_here", ()))
-
-
-def abbreviate_list(texts: Sequence[str]) -> str:
-    """Join the first few texts, and say how many more there are."""
-    first = ", ".join(texts[:_LISTED_MAX])
-    omitted_count = len(texts) - _LISTED_MAX
-    return first + " " + _("and {count} more").format(count=omitted_count) if omitted_count > 0 else first
 
 
 def approval_notice() -> Notice:

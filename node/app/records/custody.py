@@ -10,7 +10,7 @@ from node.api.calls.rows import Author
 from node.api.calls.teamwork import MoveRow, MovesRequest
 from node.api.errors import not_understood
 from node.api.request import send
-from node.app.core.officer_files import officer_of
+from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
 from node.app.records.write import Target
@@ -19,17 +19,11 @@ from node.requests.handlers.waiting import holders
 
 def load_moves(session: Session, target: Target) -> list[MoveRow]:
     """Return the handovers of an exhibit, oldest first. For a marked one, this is logged as a reading."""
-    request = MovesRequest(record=target.record, by=own_public_key(session))
+    request = MovesRequest(record=target.record, by=public_key_of(officer_of(session)))
     if target.mine is not None:
         return request.answer_from(target.mine.desk.look_up(request.as_map()))
     with session.node() as node:
         return send_signed(session, node, request.with_purpose(to_write(session)))
-
-
-def own_public_key(session: Session) -> bytes | None:
-    """Return the officer's public key, or None if no officer is known."""
-    officer = officer_of(session)
-    return officer[1].public if officer else None
 
 
 def is_holder(owner: KeyOwner, current_holders: Sequence[Author]) -> bool:

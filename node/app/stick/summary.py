@@ -1,12 +1,12 @@
 """Says in sentences what an exchange with a USB drive took in, what it left, and what went wrong."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 from node.app.reading.store import damage_notices
 from node.app.stick.sync import ExchangeReport
 from node.system.clock import wall_ms
-from node.text.formatting import moment
+from node.text.formatting import abbreviate_list, moment
 from node.text.i18n import _, translate
 
 _NAMES_MAX: Final = 6
@@ -18,7 +18,9 @@ def describe_imported(report: ExchangeReport) -> str:
     text = _amount_text(report.entries, report.files) or _("nothing new")
     if report.heard_ms:
         time = moment(max(report.heard_ms.values()), wall_ms())
-        text += "; " + _("from {nodes}, as of {time}").format(nodes=_names_text(sorted(report.heard_ms)), time=time)
+        text += "; " + _("from {nodes}, as of {time}").format(
+            nodes=abbreviate_list(sorted(report.heard_ms), _NAMES_MAX), time=time
+        )
     return text
 
 
@@ -32,7 +34,7 @@ def describe_written(report: ExchangeReport) -> str:
     """Describe the new file: what it holds, for which nodes, and its size."""
     amount, size_kib = _amount_text(report.load.entries, report.load.files), report.size_bytes >> 10
     if amount:
-        text = _("{amount}; for {nodes}").format(amount=amount, nodes=_names_text(report.lacking))
+        text = _("{amount}; for {nodes}").format(amount=amount, nodes=abbreviate_list(report.lacking, _NAMES_MAX))
     else:
         text = _("only a note of what this node holds")
     size = _("{count} KB").format(count=size_kib) if size_kib < 10_240 else _("{count} MB").format(count=size_kib >> 10)
@@ -46,10 +48,10 @@ def exchange_notes(report: ExchangeReport) -> Iterator[str]:
         yield text.format(count=report.load.files_elsewhere)
     if report.older:
         text = _("{nodes}: an older hamkor runs there, which cannot read this. Hand over a bundle: {command}")
-        yield text.format(nodes=_names_text(report.older), command=_EXPORT_FOR_0_1)
+        yield text.format(nodes=abbreviate_list(report.older, _NAMES_MAX), command=_EXPORT_FOR_0_1)
     if report.unheard:
         text = _("{nodes}: not heard yet. An older hamkor cannot read this, and needs a bundle: {command}")
-        yield text.format(nodes=_names_text(report.unheard), command=_EXPORT_FOR_0_1)
+        yield text.format(nodes=abbreviate_list(report.unheard, _NAMES_MAX), command=_EXPORT_FOR_0_1)
 
 
 def exchange_warnings(report: ExchangeReport) -> Iterator[str]:
@@ -83,9 +85,3 @@ def _amount_text(entries: int, files: int) -> str:
     """Return "entries: N, files: M", without any count that is 0."""
     counts = ((_("entries: {count}"), entries), (_("files: {count}"), files))
     return ", ".join(text.format(count=count) for text, count in counts if count)
-
-
-def _names_text(names: Sequence[str]) -> str:
-    """Join the first few names, and say how many more there are."""
-    first, rest = ", ".join(names[:_NAMES_MAX]), len(names) - _NAMES_MAX
-    return f"{first} {_('and {count} more').format(count=rest)}" if rest > 0 else first

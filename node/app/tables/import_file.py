@@ -4,6 +4,7 @@ Unless the person gives a column map, one is proposed from the header. They see 
 and confirm or change the map, which is remembered for the next table with the same header.
 """
 
+from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
@@ -15,7 +16,7 @@ from keys.translatable import translatable
 from ledger.records.imported import undo_reason
 from node.api.calls.imports import ImportedRequest
 from node.api.request import send
-from node.app.core.interaction import Unranked, agreed, can_ask, choose, notify
+from node.app.core.interaction import Prompter, Unranked, agreed, can_ask, choose, count_on, notify, progress, prompting
 from node.app.core.session import Session
 from node.app.forms.fields import read_json
 from node.app.reading.purpose import to_write
@@ -277,13 +278,19 @@ def _preview_and_ask(
     answered = complete_map(session, answered, is_users_map=choice.is_users_map)
     if answered.regions is not None and not (choice.is_users_map or session.yes):
         if answered is not table:  # other columns may have other places
-            _plan_table(session, answered, (), options, may_ask=False)
+            _look_for_unclear_places(answered)
         answered = answered.with_map(ask_about_places(answered.map, answered.regions.unclear))
     if answered is table and not preview.has_questions:
         return table, plan, replace(preview, guesses=guesses)
     plan, preview = _plan_table(session, answered, guesses, options, may_ask=True)
     show_preview(preview)
     return answered, plan, preview
+
+
+def _look_for_unclear_places(table: Table) -> None:
+    """Convert every row without asking anything, which leaves the unclear places in `table.regions`."""
+    with progress(_("rows")) as bar, prompting(Prompter()):
+        deque(count_on(bar, table, table.rows), maxlen=0)
 
 
 def _confirm(session: Session, preview: ImportPreview, options: ImportOptions) -> bool:

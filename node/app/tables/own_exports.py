@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Any, Final
 
 from keys.errors import UsageError
+from ledger.records.imported import IMPORT_FIELDS
 from node.app.forms.fields import put_field
 from node.app.tables.cells import join_long
 from node.app.tables.column_formats import cleaned
@@ -16,7 +17,6 @@ from node.text.i18n import _, translate
 from protocol.codec import Value
 
 _METADATA_KEYS: Final = frozenset({*HEAD, *STATE_COLUMNS, "links", "masked"})
-_IMPORT_FIELDS: Final = ("import_id", "import_file", "import_key", "import_source")  # of the earlier import
 _FALSE_TEXTS: Final = frozenset({"", "none", "false", "ложь"})
 
 
@@ -111,7 +111,7 @@ def _exported_row(
 ) -> ImportedRow:
     """Return the row to import for an exported record. `head` has its metadata; its earlier import id is dropped."""
     problem = _refusal_reason(head, fields, problem)
-    own_fields = {name: value for name, value in fields.items() if name not in _IMPORT_FIELDS}
+    own_fields = {name: value for name, value in fields.items() if name not in IMPORT_FIELDS}
     return ImportedRow(
         line,
         cells,

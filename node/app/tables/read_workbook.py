@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from datetime import date, datetime, timedelta
 from decimal import Decimal
-from functools import lru_cache, reduce
+from functools import lru_cache
 from io import BytesIO
 from mmap import ACCESS_READ, MADV_DONTNEED, mmap
 from pathlib import Path
@@ -25,7 +25,7 @@ from typing import TYPE_CHECKING, Any, Final
 from keys.errors import UsageError
 from keys.translatable import translatable
 from node.app.tables.limits import COLUMNS_MAX
-from node.app.tables.workbooks.layout import SheetLayout
+from node.app.tables.workbooks.layout import SheetLayout, column_index
 from node.app.tables.workbooks.scan import WorkbookScan
 from node.app.tables.workbooks.xlsx import sheet_members
 from node.system.subprocesses import python
@@ -257,7 +257,7 @@ class LargeBook:
         width, line = first.total_width, 0
         for part in self._parts(member):
             if not line and (dimension := _WIDTH.search(part)) is not None:  # further down there may be more columns
-                width = max(width, reduce(lambda column, letter: column * 26 + letter - 64, dimension[1], 0))
+                width = max(width, column_index(dimension[1].decode()) + 1)
                 width = min(width, COLUMNS_MAX)
             for sheet in self._load_part(member, part):
                 rows_above, first_column = sheet.start or (0, 0)

@@ -93,6 +93,10 @@ class Table:
         for row in self._data_rows():
             self.rows += 1
             last = row
+            if self.rows > COUNTED_ROWS_MAX:
+                self._ids.note(row.cells)
+                if self._ids_0_1 is not None:
+                    self._ids_0_1.note(row.cells)
             room -= len(row.cells)
             if room >= 0:
                 kept_rows.append(row)
@@ -102,10 +106,6 @@ class Table:
         self._kept_rows = kept_rows if room >= 0 else None
         if last is not None and is_total(last.cells, len(self.names)):
             self.total, self.rows = last.line, self.rows - 1
-        if self.rows > COUNTED_ROWS_MAX:
-            self._ids.find_repeats(row.cells for row in self._data_rows())
-            if self._ids_0_1 is not None:
-                self._ids_0_1.find_repeats(row.cells for row in self._data_rows())
 
     # -- shape ------------------------------------------------------------------------------------
 

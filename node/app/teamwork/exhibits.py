@@ -12,11 +12,12 @@ from keys.errors import UsageError
 from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
 from node.api.request import send
 from node.app.core.interaction import agreed, can_ask, notify
+from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.normalize import fill_step
 from node.app.reading.reader import open_reading
-from node.app.records.custody import check_holder, is_holder, load_moves, not_addressee_error, own_public_key
+from node.app.records.custody import check_holder, is_holder, load_moves, not_addressee_error
 from node.app.records.write import Target, target_of, warn_of_plain_step, write_step
 from node.app.teamwork.sending import NO_FIELDS, declined, stated_fields
 from node.requests.handlers.waiting import holders
@@ -129,7 +130,7 @@ def take_exhibit(
 def list_exhibits(session: Session, seizure: Target | None = None) -> list[ExhibitRow]:
     """Return all exhibits, or those of one seizure, newest first."""
     with open_reading(session) as node:
-        exhibits = send(node, CustodyRequest(by=own_public_key(session), **session.purpose()))["rows"]
+        exhibits = send(node, CustodyRequest(by=public_key_of(officer_of(session)), **session.purpose()))["rows"]
         if seizure is None:
             return exhibits
         records = send(node, RecordsRequest(type="evidence", **session.purpose()))["rows"]

@@ -33,6 +33,7 @@ from node.app.core.officer_files import (
     last_look,
     looked,
     officer_of,
+    public_key_of,
     saved_searches,
     unopened_at_last_look,
 )
@@ -129,7 +130,7 @@ def load_inbox(
     `limit` bounds the rows that do not concern the officer.
     """
     officer, unit = officer_of(session), own_unit(session, status)
-    officer_key = officer[1].public if officer else None
+    officer_key = public_key_of(officer)
     inbox, news_rows = _load_news(session, node, status, since, limit)
     request = WaitingRequest(unit=unit, by=officer_key, given=receiver_names(session, unit), **session.purpose())
     cursor = last_look(session, cursor_name(status))[0]
@@ -238,7 +239,7 @@ def _load_news(
     locked, or because the keys of their compartment had not arrived.
     """
     officer, purpose, name = officer_of(session), session.purpose(), cursor_name(status)
-    officer_key = officer[1].public if officer else None
+    officer_key = public_key_of(officer)
     cursor, since_ms = last_look(session, name)
     own_cursor = min(cursor, last_look(session, name + _OWN_SUFFIX)[0])
     unopened = unopened_at_last_look(session, name)

@@ -35,6 +35,7 @@ from node.text.i18n import _
 
 LOOPBACK: Final = "127.0.0.1"
 TICKET_S: Final = 60.0
+PRINTABLE_POLICY: Final = "default-src 'none'; style-src 'unsafe-inline'"  # it may have its own styles, but no script
 _ESTABLISHED: Final = "01"  # a socket that its process has closed is listed as root's
 _HEADERS: Final = {
     "cache-control": "no-store",

@@ -90,6 +90,12 @@ class PageCall:
         """Return the last value of a form field, or an empty string."""
         return "".join(self.fields(name)[-1:])
 
+    def required(self, name: str, title: str) -> str:
+        """Return `field(name)`. Raises UsageError, which calls the field `title`, if it is empty."""
+        if not (text := self.field(name)):
+            raise UsageError("{field}: this is needed", field=title)
+        return text
+
     def number(self, name: str) -> int:
         """Return a form field as a number, or 0 if it is not one."""
         return int(text) if re.fullmatch("[0-9]{1,18}", text := self.field(name)) else 0

@@ -4,7 +4,6 @@ from typing import NamedTuple
 
 from starlette.responses import Response
 
-from keys.errors import UsageError
 from ledger.hits.forms import read_selectors
 from node.app.core.results import WriteResult
 from node.app.hits.ask import HitReport, ask_agencies, describe_compared, find_latest_report, read_typed_target
@@ -39,9 +38,7 @@ def ask(call: PageCall) -> Response:
         return call.go("/")
 
     def sign() -> WriteResult:
-        call.session.why = call.field("why")
-        if not call.session.why:
-            raise UsageError("{field}: this is needed", field=_("Why do you ask?"))
+        call.session.why = call.required("why", _("Why do you ask?"))
         ask_agencies(call.session, read_typed_target(words), phone=call.field("phone"))
         return WriteResult()  # the search screen shows what was asked
 

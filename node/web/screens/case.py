@@ -1,5 +1,6 @@
 """What the screen of a case has beyond that of any record, and the actions on a case."""
 
+from collections.abc import Sequence
 from typing import Final
 
 from starlette.responses import HTMLResponse, Response
@@ -9,6 +10,7 @@ from node.api.calls.records import ShowAnswer
 from node.app.cases.case_file import load_case_file
 from node.app.cases.choice import choose_case, choose_record
 from node.app.cases.closing import close_case
+from node.app.cases.gathering import add_all_to_case
 from node.app.cases.listing import case_status
 from node.app.cases.membership import add_to_case
 from node.app.cases.paper import render_case_file
@@ -17,7 +19,7 @@ from node.app.reading.gaps import unheard_notices
 from node.app.records.show import load_entry
 from node.system.clock import wall_ms
 from node.text.i18n import _
-from node.web.core.gate import framed
+from node.web.core.gate import PRINTABLE_POLICY, framed
 from node.web.core.request import PageCall, Responder
 
 
@@ -39,14 +41,14 @@ def paper(call: PageCall) -> Response:
     caveats += [] if call.session.why else [_("No purpose was given, so marked records are left out.")]
     network, name = call.status["network"], call.shift.owner.name
     page = render_case_file(case_file, printed_by=name, network=network, caveats=caveats, now_ms=wall_ms())
-    return HTMLResponse(page, headers=framed("default-src 'none'; style-src 'unsafe-inline'"))
+    return HTMLResponse(page, headers=framed(PRINTABLE_POLICY))
 
 
 def add_record(call: PageCall) -> Response:
     """Add the record that the typed words name to this case."""
 
     def sign() -> WriteResult:
-        record_id = choose_record(call.session, _require(call, "words", _("Plate, phone, name or id")))
+        record_id = choose_record(call.session, call.required("words", _("Plate, phone, name or id")))
         return add_to_case(call.session, record_id, call.part("id"))
 
     return call.run(sign, lambda: f"/r/{call.part('id')}")
@@ -62,16 +64,25 @@ def put_into_case(call: PageCall) -> Response:
     return call.run(sign, lambda: call.back(f"/r/{call.part('id')}"))
 
 
+def add_records_to_case(call: PageCall, ids: Sequence[str], question: str = "") -> Response:
+    """Ask for a case, add these records to it, and lead to it. `question` has a place for their {count}."""
+    case_id = ""
+
+    def sign() -> WriteResult:
+        nonlocal case_id
+        if not ids:
+            raise UsageError("Select some records first.")
+        text = question or _("Add these records ({count}) to which case?")
+        case_id = choose_case(call.session, text.format(count=len(ids)))
+        return add_all_to_case(call.session, ids, case_id)
+
+    return call.run(sign, lambda: f"/r/{case_id[:20]}")
+
+
 def close(call: PageCall) -> Response:
     """Close the case with the typed outcome."""
     id_ = call.part("id")
-    return call.run(lambda: close_case(call.session, id_, _require(call, "outcome", _("Outcome"))), lambda: f"/r/{id_}")
-
-
-def _require(call: PageCall, name: str, title: str) -> str:
-    if not call.field(name):
-        raise UsageError("{field}: this is needed", field=title)
-    return call.field(name)
+    return call.run(lambda: close_case(call.session, id_, call.required("outcome", _("Outcome"))), lambda: f"/r/{id_}")
 
 
 ADDRESSES: Final[dict[str, Responder]] = {

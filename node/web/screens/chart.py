@@ -14,8 +14,8 @@ from node.app.subjects.identity import Subject
 from node.text.i18n import _
 from node.text.record_state import state_word
 from node.web.core.request import PageCall, Responder
+from node.web.screens.case import add_records_to_case
 from node.web.screens.exports import save_export
-from node.web.screens.search import add_records_to_case
 from protocol.ids import EntryId
 
 _LABEL_CHARS: Final = 16

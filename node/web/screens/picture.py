@@ -26,7 +26,7 @@ from node.reports.seizures import map_region, mass_text
 from node.system.clock import wall_ms
 from node.text.i18n import _, language
 from node.text.labels import amount_text
-from node.web.core.gate import framed
+from node.web.core.gate import PRINTABLE_POLICY, framed
 from node.web.core.request import PageCall, Responder
 from node.web.screens.exports import EXPORTS, save_export
 from protocol.zone import local
@@ -84,7 +84,7 @@ def report(call: PageCall) -> Response:
     since = call.part("since")
     words = f"since:{since}" if since in _DAYS_BACK else _read_period(call, local(wall_ms()).date()).query
     page = render_paper(gather_report(call.session, words, sealed=False, full=False))
-    return HTMLResponse(page, headers=framed("default-src 'none'; style-src 'unsafe-inline'"))
+    return HTMLResponse(page, headers=framed(PRINTABLE_POLICY))
 
 
 def export(call: PageCall) -> Response:

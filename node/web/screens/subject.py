@@ -7,9 +7,7 @@ from starlette.responses import Response
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.teamwork import ProgressRequest
 from node.api.request import send
-from node.app.cases.choice import choose_case
-from node.app.cases.membership import add_to_case, load_cases_of
-from node.app.core.results import WriteResult
+from node.app.cases.membership import load_cases_of
 from node.app.reading.freshness import check_freshness
 from node.app.reading.gaps import cut_sentence, unheard_notices, unread_notices
 from node.app.subjects.dossier import Dossier, load_dossier
@@ -19,6 +17,7 @@ from node.app.teamwork.steps import available_steps
 from node.text.i18n import _
 from node.web.core.request import PageCall, Responder
 from node.web.screens.asking import hit_line
+from node.web.screens.case import add_records_to_case
 from node.web.screens.files import listed_files
 from node.web.screens.form import open_form
 
@@ -75,16 +74,11 @@ def new_about_subject(call: PageCall) -> Response:
 
 def add_subject_to_case(call: PageCall) -> Response:
     """Add the records that name the subject in a field to the case that the officer chooses."""
-    dossier, case_id = _load(call), ""
-    records = [row for row in dossier.named_in if row["type"] != "case"] if dossier else []
-
-    def sign() -> WriteResult:
-        nonlocal case_id
-        question = _("Add the records that name it ({count}) to which case?").format(count=len(records))
-        case_id = choose_case(call.session, question)
-        return WriteResult(tuple(id_ for row in records for id_ in add_to_case(call.session, row["id"], case_id).ids))
-
-    return call.run(sign, lambda: f"/r/{case_id[:20]}") if records else call.go("/")
+    dossier = _load(call)
+    ids = [row["id"] for row in dossier.named_in if row["type"] != "case"] if dossier else []
+    if not ids:
+        return call.go("/")
+    return add_records_to_case(call, ids, _("Add the records that name it ({count}) to which case?"))
 
 
 def _load(call: PageCall) -> Dossier | None:

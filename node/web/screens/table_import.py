@@ -23,7 +23,7 @@ from node.app.tables.headers.header_names import known_headers
 from node.app.tables.import_file import retract_import
 from node.app.tables.importing.map_choice import TypeChoiceError
 from node.app.tables.importing.options import ImportOptions
-from node.app.tables.importing.preview import DrugSum, Extreme
+from node.app.tables.importing.preview import Extreme
 from node.app.tables.importing.preview_text import (
     field_label,
     problem_notice,
@@ -86,7 +86,10 @@ def preview(call: PageCall) -> Response:
         reader_choices=reader_choices(call.session),
         field_label=field_label,
         extreme_text=_format_extreme,
-        sums=[(substance_name(total.substance, language()), _format_sum(total), total.count) for total in shown.sums],
+        sums=[
+            (substance_name(total.substance, language()), amount_text(*total.for_reader()), total.item_count)
+            for total in shown.sums
+        ],
     )
 
 
@@ -136,13 +139,6 @@ def _format_extreme(field: str, extreme: Extreme) -> str:
     if name == "substance":
         return substance_name(extreme.value, language())
     return code_label(name, extreme.value).removesuffix(" 00:00")
-
-
-def _format_sum(total: DrugSum) -> str:
-    amount, unit = (
-        (total.amount / 1000, "kg") if total.unit == "g" and total.amount >= 1000 else (total.amount, total.unit)
-    )
-    return amount_text(f"{amount.normalize():f}", unit)
 
 
 def _show(call: PageCall, table: DroppedTable) -> Response:

@@ -3,12 +3,12 @@
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from decimal import Decimal
 from itertools import islice
 from typing import Any, Final, Literal
 
 from ledger.search.language.gazetteer import UNKNOWN_REGION, substance_codes
 from node.app.forms.substances import known_substance, own_code
+from node.app.records.drug_totals import DrugTotal, add_up_drugs
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.options import RowCounts, RowWithRecord
@@ -57,17 +57,6 @@ class UnreadColumn:
 
 
 @dataclass(frozen=True, slots=True)
-class DrugSum:
-    """The total of one drug in the new rows. All masses are added up in grams; each other unit has its own sum."""
-
-    substance: str
-    unit: str
-    amount: Decimal
-    count: int  # of items
-    is_listed: bool  # False: the drug has a code of its own
-
-
-@dataclass(frozen=True, slots=True)
 class Cells:
     """Some cells that need attention: how many there are, and the first few, such as "E2 #REF!"."""
 
@@ -82,7 +71,7 @@ class ImportPreview:
     file_name: str
     type: str
     counts: RowCounts
-    sums: tuple[DrugSum, ...]  # the largest first
+    sums: tuple[DrugTotal, ...]  # the largest first
     samples: tuple[tuple[int, Mapping[str, Value]], ...]  # the line and fields of the first valid rows
     problems: tuple[tuple[int, Notice], ...]  # the first refused rows
     set_aside: tuple[RowWithRecord, ...]  # the first withheld and changed rows
@@ -105,6 +94,12 @@ class ImportPreview:
     error_cells: Cells = Cells()  # it is frozen, like the next two
     merged_cells: Cells = Cells()
     lost_letters: Cells = Cells()  # in other texts than names, whose rows are refused
+
+    @property
+    def unlisted_drugs(self) -> list[str]:
+        """The drugs in the new rows that are not on the list, and so have codes of their own."""
+        listed = {*substance_codes(), "other"}
+        return list(dict.fromkeys(total.substance for total in self.sums if total.substance not in listed))
 
 
 class PreviewBuilder:
@@ -232,21 +227,19 @@ def _widen(ends: list[tuple[Any, Extreme]], key: float | str, line: int, value: 
         ends[1] = key, Extreme(line, value, unit)
 
 
-def _sum_new_rows(plan: ImportPlan) -> tuple[tuple[DrugSum, ...], int]:
+def _sum_new_rows(plan: ImportPlan) -> tuple[tuple[DrugTotal, ...], int]:
     """Return the sums by drug of the new rows, and how many of them have no known region."""
-    totals: dict[tuple[str, str], list[Any]] = {}  # (drug, unit) -> [amount, count]
     unknown_regions = 0
-    for new in plan.new_rows() if plan.options.type in ("seizure", None) else ():
-        fields: Mapping[str, Any] = new.row.fields  # they fit the schema
-        unknown_regions += fields.get("region") == UNKNOWN_REGION
-        for drug in fields["items"] if new.row.type == "seizure" else ():
-            grams = drug.get("mass_g")
-            total = totals.setdefault((drug["substance"], "g" if grams else drug["unit"]), [0, 0])
-            total[0] += Decimal(grams or drug["amount"])
-            total[1] += 1
-    listed = {*substance_codes(), "other"}
-    sums = [DrugSum(drug, unit, amount, count, drug in listed) for (drug, unit), (amount, count) in totals.items()]
-    return tuple(sorted(sums, key=lambda one: (one.unit != "g", -one.amount))), unknown_regions
+
+    def item_lists() -> Iterator[Value]:
+        nonlocal unknown_regions
+        for new in plan.new_rows() if plan.options.type in ("seizure", None) else ():
+            unknown_regions += new.row.fields.get("region") == UNKNOWN_REGION
+            if new.row.type == "seizure":
+                yield new.row.fields["items"]
+
+    sums = sorted(add_up_drugs(item_lists()), key=lambda total: (total.unit != "g", -total.amount))
+    return tuple(sums), unknown_regions
 
 
 def _first_rows(table: Table) -> tuple[tuple[int, Sequence[str]], ...]:

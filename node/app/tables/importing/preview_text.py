@@ -1,20 +1,20 @@
 """Puts the preview of an import into sentences. A person gets labels, and a script the names that a map uses."""
 
 import codecs
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from decimal import Decimal
-from itertools import islice
 from typing import Final
 
 from ledger.search.language.gazetteer import substance_name
 from node.app.core.interaction import can_ask
 from node.app.forms.normalize import AS_WRITTEN
+from node.app.records.drug_totals import DrugTotal
 from node.app.tables.column_maps import SUBSTANCE
 from node.app.tables.importing.options import RowWithRecord
-from node.app.tables.importing.preview import Cells, DrugSum, Extreme, FieldPreview, ImportPreview
+from node.app.tables.importing.preview import Cells, Extreme, FieldPreview, ImportPreview
 from node.app.tables.propose_map import Guess
 from node.text.field_lines import lines_of
+from node.text.formatting import abbreviate_list
 from node.text.i18n import _, language
 from node.text.labels import amount_text, code_label, is_bookkeeping, label, page_lines, type_label
 from node.text.notices import Notice
@@ -40,7 +40,7 @@ def preview_notices(preview: ImportPreview, *, sample_count: int) -> Iterator[No
         yield Notice(_("these seem to be records of type {type}:").format(type=type_label(preview.type)))
         yield from map(Notice, filter(None, (_field_line(field, preview) for field in preview.fields)))
         if unread := [column.name for column in preview.unread if column.name and (column.example or not can_ask())]:
-            yield Notice(_("left out: {columns}").format(columns=_listed(unread, 30)))
+            yield Notice(_("left out: {columns}").format(columns=abbreviate_list(unread, 30)))
         if preview.sheet:
             yield Notice(_("sheet: {name}").format(name=preview.sheet))
         else:
@@ -48,7 +48,7 @@ def preview_notices(preview: ImportPreview, *, sample_count: int) -> Iterator[No
     if not can_ask():
         yield from samples
     if preview.sums:
-        sums = _listed(list(map(_sum_text, preview.sums)), _SUMS_MAX, "; ")
+        sums = abbreviate_list(list(map(_sum_text, preview.sums)), _SUMS_MAX, "; ")
         yield Notice(_("sum of the new rows: {sums}").format(sums=sums))
     counts = preview.counts
     text = _(
@@ -89,15 +89,8 @@ def _extreme_text(field: str, extreme: Extreme) -> str:
     return text if len(text) <= _VALUE_CHARS else text[: _VALUE_CHARS - 2] + ".."
 
 
-def _sum_text(total: DrugSum) -> str:
-    amount, unit = (
-        (total.amount / Decimal(1000), "kg")
-        if total.unit == "g" and total.amount >= 1000
-        else (total.amount, total.unit)
-    )
-    return (
-        f"{substance_name(total.substance, language())} {amount_text(f'{amount.normalize():f}', unit)} ({total.count})"
-    )
+def _sum_text(total: DrugTotal) -> str:
+    return f"{substance_name(total.substance, language())} {amount_text(*total.for_reader())} ({total.item_count})"
 
 
 def _encoding_name(encoding: str) -> str:
@@ -138,7 +131,9 @@ def guess_notice(guess: Guess) -> Notice:
         text = _("column {columns} looks like the field {field}, but seems to hold something else")
     else:
         text = _("column {columns} is read as the field {field}; that is a guess, since its name matches only in part")
-    return Notice(text.format(field=field, columns=_listed([f"«{column}»" for column in guess.columns])))
+    return Notice(
+        text.format(field=field, columns=abbreviate_list([f"«{column}»" for column in guess.columns], _LISTED_MAX))
+    )
 
 
 def _sheet_warnings(preview: ImportPreview) -> Iterator[Notice]:
@@ -146,10 +141,14 @@ def _sheet_warnings(preview: ImportPreview) -> Iterator[Notice]:
         text = _("rows that are hidden in the sheet, and left out: {count}").format(count=preview.counts.hidden)
         yield Notice(text, _("to import them, show them, or give a map with [options] hidden = true"))
     if hidden := [column.name or column.position for column in preview.unread if column.is_hidden and column.example]:
-        yield Notice(_("columns that are hidden in the sheet, and left out: {names}").format(names=_listed(hidden)))
+        yield Notice(
+            _("columns that are hidden in the sheet, and left out: {names}").format(
+                names=abbreviate_list(hidden, _LISTED_MAX)
+            )
+        )
     if preview.hidden_read_columns:
         text = _("columns that are hidden in the sheet, but read: {names}")
-        yield Notice(text.format(names=_listed(preview.hidden_read_columns)))
+        yield Notice(text.format(names=abbreviate_list(preview.hidden_read_columns, _LISTED_MAX)))
     cell_warnings = (
         (preview.error_cells, _("cells that show an error: {cells}. #N/A is read as empty; others refuse their row")),
         (
@@ -171,13 +170,15 @@ def _value_warnings(preview: ImportPreview) -> Iterator[Notice]:
             text = _("{amount} in line {line} is {times} times the next largest amount")
             amount = amount_text(field.largest.value, field.largest.unit)
             yield Notice(text.format(amount=amount, line=field.largest.line, times=field.outlier_factor))
-    if unlisted := list(dict.fromkeys(total.substance for total in preview.sums if not total.is_listed)):
+    if unlisted := preview.unlisted_drugs:
         yield Notice(
-            _("drugs that are not on the list, and get codes of their own: {names}").format(names=_listed(unlisted))
+            _("drugs that are not on the list, and get codes of their own: {names}").format(
+                names=abbreviate_list(unlisted, _LISTED_MAX)
+            )
         )
     if preview.unknown_regions:
         text = _('seizures that are written with "region unknown": {count}').format(count=preview.unknown_regions)
-        places = _listed([place[:40] for place in preview.unclear_places])
+        places = abbreviate_list([place[:40] for place in preview.unclear_places], _LISTED_MAX)
         yield Notice(f"{text} ({places})" if places else text)
 
 
@@ -221,10 +222,3 @@ def set_aside_notice(row: RowWithRecord) -> Notice:
 def _cells_text(cells: Cells) -> str:
     more = cells.count - len(cells.examples)
     return ", ".join(cells.examples) + (" " + _("and {count} more").format(count=more) if more else "")
-
-
-def _listed(names: Sequence[str], count_max: int = _LISTED_MAX, separator: str = ", ") -> str:
-    more = len(names) - count_max
-    return separator.join(islice(names, count_max)) + (
-        " " + _("and {count} more").format(count=more) if more > 0 else ""
-    )

@@ -1,7 +1,7 @@
 """Gives each row of a table the id by which a later import recognises it: its key, or else its file and cells."""
 
 import re
-from collections.abc import Hashable, Iterable, Sequence
+from collections.abc import Hashable, Sequence
 from hashlib import sha256
 from json.encoder import encode_basestring
 from operator import add
@@ -9,7 +9,7 @@ from typing import Final
 
 from node.app.tables.rows.row_fields import FieldPlan, cell_at
 
-COUNTED_ROWS_MAX: Final = 100_000  # up to here every row is counted, at 100 bytes each
+COUNTED_ROWS_MAX: Final = 100_000  # so many rows are all counted, at 100 bytes each; later ones only if they repeat
 _FILTER_BITS: Final = 1 << 26  # 8 MiB; with a million rows, one in seventy is a false positive
 _DATE_CHARS: Final = 10  # of a date without a time
 _DOTTED: Final = re.compile(r"^(\d\d)\.(\d\d)\.(\d{4})(?!\d)")  # 01.02.2026 for 2026-02-01
@@ -26,9 +26,9 @@ class RowIds:
         self._key_prefix, self._row_prefix = f'["key", {quoted(key_name)}, ', f'["row", {quoted(file_name)}, "'
         self._repeats = _RepeatCounter()
 
-    def find_repeats(self, rows: Iterable[Sequence[str]]) -> None:
-        """Go over all rows beforehand, so that only repeated ones need be counted. A large table needs this."""
-        self._repeats.note_all(self._identity(cells, self.key(cells)) for cells in rows)
+    def note(self, cells: Sequence[str]) -> None:
+        """Take note of a row before the first pass. Each row after the first COUNTED_ROWS_MAX needs this."""
+        self._repeats.note(self._identity(cells, self.key(cells)))
 
     def begin(self) -> None:
         self._repeats.begin()
@@ -63,8 +63,8 @@ class FirstVersionIds:
         self._width = 1 + max((index for plan in plans for index in plan.indexes), default=0)
         self._repeats = _RepeatCounter()
 
-    def find_repeats(self, rows: Iterable[Sequence[str]]) -> None:
-        self._repeats.note_all(map(self._texts, rows))
+    def note(self, cells: Sequence[str]) -> None:
+        self._repeats.note(self._texts(cells))
 
     def begin(self) -> None:
         self._repeats.begin()
@@ -87,19 +87,22 @@ class FirstVersionIds:
 
 
 class _RepeatCounter:
-    """Counts how often each row has occurred so far. After `note_all`, it keeps only those that may be repeated."""
+    """Counts how often each row has occurred so far.
+
+    It remembers the first COUNTED_ROWS_MAX different rows. Of later ones, it remembers those that `note` saw twice.
+    """
 
     def __init__(self) -> None:
-        self._repeated_bits: set[int] | None = None  # bits that several rows have
+        self._seen_bits = bytearray()
+        self._repeated_bits: set[int] = set()  # bits that several rows have
         self._counts: dict[bytes, int] = {}
 
-    def note_all(self, identities: Iterable[Hashable]) -> None:
-        seen_bits, self._repeated_bits = bytearray(_FILTER_BITS // 8), set()
-        for identity in identities:
-            bit = hash(identity) % _FILTER_BITS
-            if seen_bits[bit >> 3] >> (bit & 7) & 1:
-                self._repeated_bits.add(bit)
-            seen_bits[bit >> 3] |= 1 << (bit & 7)
+    def note(self, identity: Hashable) -> None:
+        seen_bits = self._seen_bits = self._seen_bits or bytearray(_FILTER_BITS // 8)
+        bit = hash(identity) % _FILTER_BITS
+        if seen_bits[bit >> 3] >> (bit & 7) & 1:
+            self._repeated_bits.add(bit)
+        seen_bits[bit >> 3] |= 1 << (bit & 7)
 
     def begin(self) -> None:
         """Start counting, or start again."""
@@ -107,9 +110,9 @@ class _RepeatCounter:
 
     def nth(self, identity: Hashable, digest: bytes) -> int:
         """Return 1 for the first occurrence of a row, 2 for the second, and so on. Only its `digest` is kept."""
-        if self._repeated_bits is not None and hash(identity) % _FILTER_BITS not in self._repeated_bits:
-            return 1
-        count = self._counts[digest] = self._counts.get(digest, 0) + 1
+        count = self._counts.get(digest, 0) + 1
+        if count > 1 or len(self._counts) < COUNTED_ROWS_MAX or hash(identity) % _FILTER_BITS in self._repeated_bits:
+            self._counts[digest] = count
         return count
 
 

@@ -9,7 +9,7 @@ from node.app.reading.reader import open_reading
 from node.cli.parsing.arguments import Parser, add_own_key, runs
 from node.cli.terminal.output import note, print_json, red, say
 from node.cli.views.gaps import print_truncation_notice
-from node.text.formatting import when
+from node.text.formatting import abbreviate_list, when
 from node.text.i18n import _
 
 _RECORDS_SHOWN_MAX: Final = 8  # in the line of one reading
@@ -55,9 +55,7 @@ def _print_reading(row: ReadingRow, node_text: str, state: str) -> None:
     if officer := row["officer"]:
         template = "{name} ({account})" if row["signed"] else _("{account}, as {name} without a signature")
         reader = template.format(account=row["user"], name=officer["name"] or officer["key"][:12])
-    records = ", ".join(record["short"] for record in row["records"][:_RECORDS_SHOWN_MAX])
-    if len(row["records"]) > _RECORDS_SHOWN_MAX:
-        records += " " + _("and {count} more").format(count=len(row["records"]) - _RECORDS_SHOWN_MAX)
+    records = abbreviate_list([record["short"] for record in row["records"]], _RECORDS_SHOWN_MAX)
     records = records or _("searched, and found none")
     say(f"{when(row['time_ms'])}  {reader}  {row['command']}  {records}  {node_text}" + state)
     say("    " + row["why"].replace("\n", " "))

@@ -9,11 +9,12 @@ from ledger.hits.forms import forms_of, unique_selectors
 from node.app.core.session import Session
 from node.app.core.typed_text import text_of
 from node.app.hits.ask import ask_agencies, describe_compared, read_typed_target
-from node.app.hits.summaries import abbreviate_list, is_answered
+from node.app.hits.summaries import is_answered
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
 from node.cli.terminal.output import hanging_lines, print_json, say, say_lines
 from node.cli.terminal.prompter import print_notices
 from node.cli.views.hit_lines import answer_lines, on_record_lines
+from node.text.formatting import abbreviate_list
 from node.text.i18n import _
 from protocol.hit import KEEP, ONCE, SILENT, Selector
 

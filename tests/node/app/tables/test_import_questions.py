@@ -52,6 +52,14 @@ def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:
     assert written(town, "suspects")["Denov"] == ["Rahimov 3"]
 
 
+def test_an_unclear_place_is_asked_about_after_an_answer_has_changed_the_map(town: Town) -> None:  # noqa: F811
+    rows = "01.02.2025;Termez;heroin;10\n02.02.2025;Qorasuv ko‘chasi;heroin;20\n"
+    Path("t.csv").write_text("Date;Place;Substance;Amount\n" + rows, "utf-8")
+    with saying("mg", "Andijan", "yes"):
+        town.ok("import t.csv", "Karimov")
+    assert written(town, "region") == {"Termez": "UZ-SU", "Qorasuv ko‘chasi": "UZ-AN"}
+
+
 def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) -> None:  # noqa: F811
     Path("t.csv").write_text(HEAD + "1;soon;Termez;heroin;10;Rahimov\n", "utf-8")
     with saying("yes"):

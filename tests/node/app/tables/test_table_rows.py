@@ -4,6 +4,7 @@ import codecs
 import json
 from hashlib import sha256
 from pathlib import Path
+from random import Random
 
 import pytest
 
@@ -223,9 +224,24 @@ group = "#7"
     assert (second["place"], "suspects" in second, second["items"][0]["amount"]) == ("Бух", False, "3")
 
 
+def count_rows_up_to(monkeypatch, counted_max):
+    for module in ("table_rows", "rows.row_ids"):
+        monkeypatch.setattr(f"node.app.tables.{module}.COUNTED_ROWS_MAX", counted_max)
+
+
+def test_repeated_rows_have_the_same_ids_however_many_rows_are_counted(tmp_path, monkeypatch):
+    rng = Random(1)
+    content = HEAD + "".join(f"14.03.2026;Бухара;опий;{rng.randint(1, 25)}\n" for _ in range(40))
+    expected = [row.known_as for row in table(tmp_path, content)]
+    assert len(set(expected)) == 40
+    for counted_max in range(40):
+        count_rows_up_to(monkeypatch, counted_max)
+        assert [row.known_as for row in table(tmp_path, content)] == expected
+
+
 @pytest.mark.parametrize("counted_max", [0, 100])
 def test_row_is_known_by_its_file_and_what_stands_in_it(tmp_path, monkeypatch, counted_max):
-    monkeypatch.setattr("node.app.tables.table_rows.COUNTED_ROWS_MAX", counted_max)
+    count_rows_up_to(monkeypatch, counted_max)
 
     def known(content, map_=MAP, name="t.csv"):
         return [one.known_as for one in table(tmp_path, content, map_, name=name)]

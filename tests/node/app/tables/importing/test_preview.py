@@ -11,9 +11,10 @@ from random import Random
 import pytest
 
 from node.app.core.session import Session
+from node.app.records.drug_totals import DrugTotal
 from node.app.tables.import_file import preview_import
 from node.app.tables.importing.options import ImportOptions, RowCounts
-from node.app.tables.importing.preview import DrugSum, Extreme
+from node.app.tables.importing.preview import Extreme
 from tests.support.clerk import saying
 from tests.support.sealed_town import Town
 from tests.support.workbooks import write_xlsx
@@ -83,7 +84,8 @@ def test_preview_is_a_value_that_asks_and_writes_nothing(town: Town) -> None:
     with saying():
         preview = preview_import(session, Path("p.xlsx"), "p.xlsx", ImportOptions())
     assert (preview.counts, preview.has_questions) == (RowCounts(rows=7, new=5, hidden=1, refused=1), True)
-    assert preview.sums == (DrugSum("opium", "g", Decimal(2_352_500), 5, is_listed=True),)
+    assert preview.sums == (DrugTotal("opium", "g", Decimal(2_352_500), 5),)
+    assert preview.unlisted_drugs == []
     fields = {field.source.field: field for field in preview.fields}
     amount = fields["items[0].amount"]
     assert (amount.smallest, amount.largest) == (Extreme(4, "0.5", "kg"), Extreme(6, "2345", "kg"))

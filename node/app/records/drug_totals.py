@@ -1,0 +1,42 @@
+"""Adds up the seized items of some records by drug, for the preview of an import and for a case."""
+
+from collections.abc import Iterable
+from decimal import Decimal
+from typing import Final, NamedTuple
+
+from ledger.records.field_values import decimal
+from protocol.codec import Value
+
+_GRAMS_PER_KG: Final = 1000
+
+
+class DrugTotal(NamedTuple):
+    """The total of one drug in one unit. All masses are in grams; each other unit, such as tablets, has its own."""
+
+    substance: str
+    unit: str
+    amount: Decimal
+    item_count: int
+
+    def for_reader(self) -> tuple[str, str]:
+        """Return the exact amount as text, and its unit. From 1,000 g on, that is the kilogram."""
+        if self.unit == "g" and self.amount >= _GRAMS_PER_KG:
+            return f"{(self.amount / _GRAMS_PER_KG).normalize():f}", "kg"
+        return f"{self.amount.normalize():f}", self.unit
+
+
+def add_up_drugs(item_lists: Iterable[Value]) -> list[DrugTotal]:
+    """Return the totals of the `items` fields of seizures, in the order in which each drug and unit first occurs.
+
+    What is not a list of maps is skipped, and an amount that is not a number counts as nothing.
+    """
+    totals: dict[tuple[str, str], tuple[Decimal, int]] = {}
+    for items in item_lists:
+        for drug in items if isinstance(items, list) else ():
+            if isinstance(drug, dict):
+                grams = decimal(drug.get("mass_g"))
+                key = str(drug.get("substance")), "g" if grams is not None else str(drug.get("unit"))
+                amount = grams if grams is not None else decimal(drug.get("amount"))
+                total, count = totals.get(key, (Decimal(), 0))
+                totals[key] = total + (amount or 0), count + 1
+    return [DrugTotal(*key, *total) for key, total in totals.items()]
