@@ -191,7 +191,7 @@ class StoppedNode:
 
     def on_note(self, request: NoteRequest) -> str | None:
         """Return a checkpoint as a note for witnesses; None if the node's key has a passphrase."""
-        from node.requests.views.witness_note import sign_witness_note
+        from node.requests.handlers.witness_note import sign_witness_note
 
         return sign_witness_note(self._key, self.ledger, request)
 

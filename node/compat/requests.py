@@ -11,16 +11,23 @@ from node.api.calls.checkpoints import CheckpointRequest, NoteRequest, ReceiptsR
 from node.api.calls.news import NewsRequest
 from node.api.calls.sealed import ActsRequest, SealedRequest
 from node.api.calls.seizures import SameRequest
-from node.api.calls.teamwork import CustodyRequest, MovesRequest, OperationsRequest, RecordsRequest, RfisRequest
+from node.api.calls.teamwork import (
+    AlertsRequest,
+    CustodyRequest,
+    MovesRequest,
+    OperationsRequest,
+    RecordsRequest,
+    RfisRequest,
+)
 from node.api.calls.upkeep import ReviewRequest
 from node.requests.handlers.router import RequestRouter
+from node.requests.handlers.witness_note import sign_witness_note
 from node.requests.views.boards import Boards
 from node.requests.views.checkpoints import CheckpointRequests
 from node.requests.views.news import News
 from node.requests.views.reviews import Reviews
 from node.requests.views.same_event import list_same_seizures
 from node.requests.views.sealed_rows import list_acts, list_sealed
-from node.requests.views.witness_note import sign_witness_note
 
 
 def _desk_method(op: str) -> Callable[[RequestRouter, Request], Any]:
@@ -62,7 +69,7 @@ def requests(self: Boards, request: Request) -> Any:
 
 
 def alerts(self: Boards, _: Request) -> Any:
-    return self.list_alerts()
+    return self.list_alerts(AlertsRequest())
 
 
 def procedures(self: Boards, _: Request) -> Any:

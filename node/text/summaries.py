@@ -6,13 +6,13 @@ from typing import TYPE_CHECKING, Any, Final, cast
 from node.text.entities import people_in
 from node.text.formatting import masked_text
 from node.text.i18n import _
-from node.text.labels import code_label, summary_text, value_text
+from node.text.labels import code_label, summary_text, time_text, value_text
 from node.text.record_state import match_mark, message_text
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
     from node.api.calls.records import ShowAnswer
-    from node.api.calls.rows import Author, EntryView, Fields, OverlappingOperation
+    from node.api.calls.rows import Author, EntryView, Fields, FieldValue, OverlappingOperation
     from node.api.calls.teamwork import OperationRow
 
 _PEOPLE_MAX: Final = 6
@@ -100,3 +100,16 @@ def lead_text(operation: "OperationRow | OverlappingOperation") -> str:
 def stated_by_text(text: str, author: "Author") -> str:
     """Return the value of a field, followed by the unit or agency that has written it."""
     return _("{value} (according to {unit})").format(value=text, unit=author["unit"] or author["agency"] or "?")
+
+
+def operation_text(row: "OperationRow") -> str:
+    """Return an operation's kind, time and place in one line."""
+    window, area = _as_map(row["window"]), _as_map(row["area"])
+    point = _as_map(area.get("point"))
+    period = f"{time_text(window.get('from'))} – {time_text(window.get('to'))}"
+    radius = _("{metres} m").format(metres=area.get("radius_m"))
+    return f"{code_label('kind', row['kind'])}  {period}  {point.get('latitude')},{point.get('longitude')} ± {radius}"
+
+
+def _as_map(field: "FieldValue") -> "Mapping[str, FieldValue]":
+    return field if isinstance(field, dict) else {}

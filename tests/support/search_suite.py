@@ -150,9 +150,10 @@ class SearchSuite:
         expired = office.add(office.mia, "alert", to=["post"], targets=["Olim"], valid_until=past)
         office.add(office.mia, "operation", window={"from": past, "to": past}, area=place)
         office.follow(index)
-        assert index.open_records("alert", START_WALL_MS, status="unacknowledged") == [in_force]
-        assert index.open_records("alert", START_WALL_MS, settled_max=5) == [in_force, expired]
-        assert (index.unended_operations(START_WALL_MS), index.count_listed("operation")) == ([], 1)
+        assert index.open_records("alert", START_WALL_MS) == [in_force]
+        assert [one.id for one in index.owed("alert", "post", START_WALL_MS, 5).records] == [in_force]
+        assert index.board("alert", START_WALL_MS, 0, 5) == (([], 1), [expired])
+        assert (index.open_records("operation", START_WALL_MS), index.count_listed("operation")) == ([], 1)
         assert [record for record, _names in index.several_names([in_force, expired])] == [in_force]
         entry = office.ledger.entry(office.case)
         assert entry is not None

@@ -1,40 +1,181 @@
-"""Selects the records that may still need attention, so that a screen need not read those that are over."""
+"""Selects the records that may still need attention, so that a screen need not read those that are over.
 
+`work_rows.py` writes the tables. No query looks at records that have ended, beyond those that it returns.
+"""
+
+import sqlite3
+from collections.abc import Collection, Mapping
 from typing import Final
 
-from ledger.search.sqlite.change_tables import ChangeTables
+from ledger.search.open_work import OpenRecord, Shortlist
+from ledger.search.sqlite.news_tables import NewsTables
+from ledger.search.sqlite.work_rows import GIVE, NEVER_MS, NOTABLE, QUIET, SETTLED, WAITING
 from protocol.entry import EntryId
 
-_OF_TYPE: Final = "FROM docs WHERE counts AND type = :type AND retracted = 0"
-_IS_OPEN: Final = (
-    "(marked_ms > 0 OR (:changed AND state IS NOT NULL)"
-    " OR ((:status = '' OR instr(' ' || status || ' ', ' ' || :status || ' ') > 0)"
-    " AND NOT EXISTS (SELECT 1 FROM expiries WHERE doc = arrival AND end_ms <= :now)))"
+# Each of these begins a WHERE clause. The type is a literal, because SQLite chooses a partial index only for that.
+_UNENDED: Final = {
+    "alert": "work w INDEXED BY work_end WHERE w.type = 'alert' AND w.end_ms > :now",
+    "operation": "work w INDEXED BY work_end WHERE w.type = 'operation' AND w.end_ms > :now",
+    "rfi": "work w INDEXED BY work_stage WHERE w.type = 'rfi'",
+    "evidence": "work w INDEXED BY work_stage WHERE w.type = 'evidence'",
+}
+_OF_UNIT: Final = "u.unit = :unit AND u.type = :type"
+_WITH_UNITS: Final = "work_units u INDEXED BY work_units_unit CROSS JOIN work w ON w.doc = u.doc"
+_IS_SUPERSEDED: Final = (
+    "EXISTS (SELECT 1 FROM successors s WHERE s.earlier = w.record"
+    " AND s.agency = (SELECT agency FROM authors WHERE number = w.author))"
 )
-_HAS_ENDED: Final = "EXISTS (SELECT 1 FROM windows WHERE doc = arrival AND end_ms < :now)"
+# A marked alert may have expired. A cancellation may have gone to only some of the units, and it ends the updates too.
+_IS_UNCERTAIN_ALERT: Final = (
+    f"((:purpose AND w.is_marked) OR iif({_IS_SUPERSEDED}, w.stage = {WAITING},"  # noqa: S608
+    f" w.stage <= {NOTABLE} AND EXISTS (SELECT 1 FROM successors WHERE doc = w.doc)))"
+)
+_CONCERNS_UNIT: Final = (
+    "EXISTS (SELECT 1 FROM work_units u WHERE u.doc = w.doc AND u.unit = :unit AND u.type = :type {})"
+)
+_URGENT_FIRST: Final = "w.stage, w.due_ms, w.doc DESC"
+_NEWEST_FIRST: Final = "w.doc DESC"
 
 
-class BoardTables(ChangeTables):
-    """The queries of the boards. `Index` specifies them. Each looks at one row for every record of its type."""
-
-    def open_records(
-        self, type_name: str, now_ms: int, *, status: str = "", changed: bool = False, settled_max: int = 0
-    ) -> list[EntryId]:
-        """Return the ids of a type's open records, and then of up to `settled_max` others, each newest first."""
-        values = {"type": type_name, "now": now_ms, "status": status, "changed": changed, "most": settled_max}
-        open_sql = f"SELECT record {_OF_TYPE} AND {_IS_OPEN} ORDER BY arrival DESC"
-        settled_sql = f"SELECT record {_OF_TYPE} AND NOT {_IS_OPEN} ORDER BY arrival DESC LIMIT max(0, :most)"
-        with self.connection() as db:
-            ids = [EntryId(row[0]) for sql in (open_sql, settled_sql) for row in db.execute(sql, values)]
-        return list(dict.fromkeys(ids))  # a step may have settled a record between the two queries
-
-    def unended_operations(self, now_ms: int) -> list[EntryId]:
-        """Return the ids of the operations that are not retracted and did not end before `now_ms`, newest first."""
-        sql = f"SELECT record {_OF_TYPE} AND NOT {_HAS_ENDED} ORDER BY arrival DESC"
-        with self.connection() as db:
-            return [EntryId(row[0]) for row in db.execute(sql, {"type": "operation", "now": now_ms})]
+class BoardTables(NewsTables):
+    """The queries of the boards. `OpenWorkIndex` specifies them."""
 
     def count_listed(self, type_name: str) -> int:
-        """Count the records of a type that are not retracted."""
         with self.connection() as db:
-            return int(db.execute(f"SELECT count(*) {_OF_TYPE}", {"type": type_name}).fetchone()[0])
+            row = db.execute("SELECT count - retracted FROM type_counts WHERE type = ?", (type_name,)).fetchone()
+        return 0 if row is None else int(row[0])
+
+    def open_records(self, type_name: str, now_ms: int) -> list[EntryId]:
+        with self.connection() as db:
+            return [record.id for record in _Selector(db, {"now": now_ms}).rows(_UNENDED[type_name], _NEWEST_FIRST)]
+
+    def board(
+        self, type_name: str, now_ms: int, most: int, settled_max: int, *, has_purpose: bool = False
+    ) -> tuple[Shortlist, list[EntryId]]:
+        unended = _UNENDED[type_name]
+        with self.connection() as db:
+            selector = _Selector(db, {"now": now_ms, "purpose": has_purpose})
+            if type_name == "alert":
+                is_in_force = f"w.stage <= {NOTABLE} AND NOT {_IS_SUPERSEDED}"
+                urgent = selector.select_alerts(unended, _URGENT_FIRST, most, is_in_force)
+                others = selector.rows(f"{unended} AND NOT ({is_in_force})", _NEWEST_FIRST, settled_max)
+                expired = (
+                    "docs d INDEXED BY docs_type CROSS JOIN work w ON w.doc = d.arrival"
+                    " WHERE d.counts AND d.type = 'alert' AND d.retracted = 0 AND w.end_ms <= :now"
+                )
+                others += selector.rows(expired, "d.arrival DESC", settled_max - len(others))
+            else:
+                urgent = selector.select(f"{unended} AND w.stage <= {NOTABLE}", _URGENT_FIRST, most)
+                if has_purpose and type_name == "evidence":
+                    urgent.records.extend(selector.marked_exhibits())
+                others = selector.rows(
+                    f"{unended} AND w.stage BETWEEN {QUIET} AND {SETTLED}", _URGENT_FIRST, settled_max
+                )
+        return urgent, [record.id for record in others]
+
+    def owed(self, type_name: str, unit: str, now_ms: int, most: int, *, has_purpose: bool = False) -> Shortlist:
+        waits = f"{_OF_UNIT} AND u.waits = 1"
+        with self.connection() as db:
+            selector = _Selector(db, {"type": type_name, "unit": unit, "now": now_ms, "purpose": has_purpose})
+            if type_name == "alert":
+                return selector.select_alerts(f"{_WITH_UNITS} WHERE {waits} AND u.until_ms > :now", _NEWEST_FIRST, most)
+            return selector.select_of_unit(waits, most)
+
+    def awaited(
+        self,
+        type_name: str,
+        unit: str,
+        authors: Collection[bytes],
+        now_ms: int,
+        most: int,
+        *,
+        has_purpose: bool = False,
+    ) -> Shortlist:
+        with self.connection() as db:
+            keys = {*authors}
+            numbers = [number for number, key in db.execute("SELECT number, key FROM authors") if key in keys]
+            if not numbers:
+                return Shortlist([])
+            selector = _Selector(db, {"type": type_name, "unit": unit, "now": now_ms, "purpose": has_purpose})
+            is_own = f"w.author IN ({', '.join(map(str, numbers))})"
+            sent = f"{_UNENDED[type_name]} AND w.stage = {WAITING} AND {is_own}"
+            is_not_owed = "NOT " + _CONCERNS_UNIT.format("AND u.waits")
+            if type_name == "alert":
+                return selector.select_alerts(f"{sent} AND {is_not_owed}", _NEWEST_FIRST, most)
+            records = selector.rows(f"{sent} AND {is_not_owed}", _URGENT_FIRST, most)
+            if len(records) < most:
+                return Shortlist(records)
+            # A unit seldom asks itself, so subtracting those requests is cheaper than looking at each of the others.
+            owed_count = selector.count(f"{_WITH_UNITS} WHERE {_OF_UNIT} AND u.waits = 1 AND {is_own}")
+            return Shortlist(records, max(0, selector.count(sent) - owed_count - len(records)))
+
+    def standing(self, unit: str, now_ms: int, most: int) -> Shortlist:
+        is_from_unit = "w.author IN (SELECT number FROM authors WHERE unit = :unit)"
+        source = (
+            f"{_UNENDED['alert']} AND w.stage = {NOTABLE} AND NOT w.is_marked"
+            f" AND ({is_from_unit} OR {_CONCERNS_UNIT.format('')}) AND NOT {_IS_SUPERSEDED}"
+        )
+        with self.connection() as db:
+            selector = _Selector(db, {"type": "alert", "unit": unit, "now": now_ms, "purpose": False})
+            records, unlisted = selector.select_alerts(source, _NEWEST_FIRST, most)
+        return Shortlist(sorted(records), unlisted)
+
+    def held(self, unit: str, most: int, *, with_marked: bool = False) -> Shortlist:
+        with self.connection() as db:
+            selector = _Selector(db, {"type": "evidence", "unit": unit})
+            kept = selector.select_of_unit(f"{_OF_UNIT} AND u.waits = 0", most)
+            records = {*kept.records, *selector.rows(f"{_WITH_UNITS} WHERE {_OF_UNIT} AND u.waits = 1", _NEWEST_FIRST)}
+            if not with_marked:
+                return Shortlist(sorted(records), kept.unlisted)
+            own_marked = selector.marked_exhibits("AND " + _CONCERNS_UNIT.format(""))
+            return Shortlist(
+                sorted(records.union(selector.marked_exhibits())), max(0, kept.unlisted - len({*own_marked} - records))
+            )
+
+    def given_to(self, folded_names: Collection[str]) -> list[EntryId]:
+        source, records = f"{_WITH_UNITS} WHERE {_OF_UNIT}", set[OpenRecord]()
+        with self.connection() as db:
+            for name in folded_names:
+                records.update(_Selector(db, {"type": GIVE, "unit": name}).rows(source, _NEWEST_FIRST))
+        return [record.id for record in sorted(records)]
+
+
+class _Selector:
+    """Runs queries with the same parameters. A `source` is the SQL after FROM, in which `w` is a row of `work`."""
+
+    def __init__(self, db: sqlite3.Connection, values: Mapping[str, object]) -> None:
+        self._db = db
+        self._values = values
+
+    def rows(self, source: str, order: str, most: int = NEVER_MS) -> list[OpenRecord]:
+        if most <= 0:
+            return []
+        sql = f"SELECT w.due_ms, -w.doc, w.record FROM {source} ORDER BY {order} LIMIT :most"  # noqa: S608
+        return [*map(OpenRecord._make, self._db.execute(sql, {**self._values, "most": most}))]
+
+    def count(self, source: str) -> int:
+        return int(self._db.execute(f"SELECT count(*) FROM {source}", self._values).fetchone()[0])  # noqa: S608
+
+    def select(self, source: str, order: str, most: int, counted_source: str = "") -> Shortlist:
+        """Return the first records, and count the rest. `counted_source` is a cheaper way to the same number."""
+        records = self.rows(source, order, most)
+        if len(records) < most:
+            return Shortlist(records)
+        return Shortlist(records, max(0, self.count(counted_source or source) - len(records)))
+
+    def select_of_unit(self, condition: str, most: int) -> Shortlist:
+        """Select by a condition on `work_units u`, the unit's own earliest deadline first."""
+        counted_source = f"work_units u INDEXED BY work_units_unit WHERE {condition}"
+        return self.select(f"{_WITH_UNITS} WHERE {condition}", "u.until_ms, u.doc DESC", most, counted_source)
+
+    def select_alerts(self, source: str, order: str, most: int, condition: str = "1") -> Shortlist:
+        """Select the alerts that meet a condition, and add those that must be read to know whether they are open."""
+        certain = self.select(f"{source} AND {condition} AND NOT {_IS_UNCERTAIN_ALERT}", order, most)
+        return Shortlist([*certain.records, *self.rows(f"{source} AND {_IS_UNCERTAIN_ALERT}", order)], certain.unlisted)
+
+    def marked_exhibits(self, more_conditions: str = "") -> list[OpenRecord]:
+        source = (
+            "docs d INDEXED BY docs_marked CROSS JOIN work w ON w.doc = d.arrival"
+            f" WHERE d.marked_ms > 0 AND d.type = 'evidence' AND d.retracted = 0 {more_conditions}"
+        )
+        return self.rows(source, _NEWEST_FIRST)

@@ -8,18 +8,22 @@ from typing import Final, NamedTuple, TypeAlias
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
+from ledger.authority.units import Voices
 from ledger.entries.eraser import Closed, is_erased
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import StoredEntry
 from ledger.records.document import LINK, Document, Operation
+from ledger.records.exhibits import Receivers
 from ledger.records.field_values import decimal, expiry_ms, names, time_ms
 from ledger.records.handling import handling_level
-from ledger.records.workflow import WORKFLOWS, area, outline, position
+from ledger.records.workflow import WORKFLOWS, outline, position
 from ledger.search.index_terms import SearchText, index_words, selector_tokens
+from ledger.search.language.folding import fold
 from ledger.search.one_name import pack_names
 from ledger.search.operations import operation_of
 from ledger.search.reviews import asked_ms, due_from, terms_of
 from ledger.search.sqlite.imports import import_rows
+from ledger.search.sqlite.work_rows import WORK_TYPES, WorkRecord, WorkRows
 from protocol.body import Consultation, Record, Step, consultation_of, record_of, search_of, step_of, written_ms
 from protocol.codec import Value, decode_each
 from protocol.entry import EntryId
@@ -30,6 +34,7 @@ from protocol.schema import happened
 _COUNTS: Final = "ok"  # the status of an entry that counts
 _SEARCHED_KINDS: Final = frozenset(kind.name for kind in KINDS.values() if kind.found)
 SEALING: Final = frozenset({"readers", "keys", "sealed", "grant"})  # the kinds that concern compartments
+_NO_STEPS_VOICES: Final = Voices()  # who may speak for a unit does not matter before the first step
 _PLATES_MAX: Final = 20  # plates of one seizure by which it is compared with others
 _CHUNK_ENTRIES: Final = 256  # entries that go through each stage together: see `index_words`
 
@@ -74,7 +79,7 @@ class Batch:
     # Steps without a body: (an id that the step names, its arrival, its id).
     bare: list[tuple[EntryId, int, EntryId]] = field(default_factory=list)
     expiries: list[tuple[int, int]] = field(default_factory=list)
-    windows: list[tuple[int, int]] = field(default_factory=list)
+    work: WorkRows = field(default_factory=WorkRows)
     people: list[tuple[bytes, str]] = field(default_factory=list)
     imports: list[tuple[int]] = field(default_factory=list)
 
@@ -224,21 +229,29 @@ def add_doc(item: StoredEntry, content: Record, ledger: Ledger, batch: Batch, au
     )
     add_field_rows(batch, item.arrival, item.id, content.type, fields)
     batch.items += [(item.arrival, *item_row) for item_row in items]
+    if counts:
+        batch.work.add_new_record(item.arrival, content.type, author)
+        if "import_file" in fields:
+            batch.work.add_import_file(item.arrival, fields["import_file"])
+        if content.type in WORK_TYPES:
+            record = WorkRecord(item.arrival, item.id, content.type, item.key, agency, fields, marked > 0)
+            batch.work.add_work(record, author, Receivers(ledger, _NO_STEPS_VOICES, fold))
     if "links" in fields and counts:
-        batch.links += link_rows(Document.created(operation_of(ledger, item, "", fields, said_ms=content.time_ms)))
+        document = Document.created(operation_of(ledger, item, "", fields, said_ms=content.time_ms))
+        batch.links += link_rows(document)
+        if content.type == "alert":
+            batch.work.add_successor(item.arrival, document)
     if place is not None:
         batch.spots.append((item.arrival, place[0], place[0], place[1], place[1]))
     return [row[1], *[item_row[1] for item_row in items]]
 
 
 def add_field_rows(batch: Batch, arrival: int, record: bytes, type_name: str, fields: Mapping[str, Value]) -> None:
-    """Add a record's rows in the tables `terms`, `expiries`, `windows` and `people`. Most records have none."""
+    """Add a record's rows in the tables `terms`, `expiries` and `people`. Most records have none."""
     if (terms := terms_of(type_name, fields)) is not None:
         batch.terms.append((arrival, *terms))
     if (end_ms := expiry_ms(type_name, fields)) is not None:
         batch.expiries.append((arrival, end_ms))
-    if type_name == "operation" and (place := area(fields)) is not None:
-        batch.windows.append((arrival, place.to_ms))
     if packed_names := pack_names(fields):
         batch.people.append((record, packed_names))
 

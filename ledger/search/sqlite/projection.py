@@ -19,7 +19,6 @@ cannot be read is counted as malformed, and no search finds it.
 | `spots`     | record with a place  | R*Tree                                                                       |
 | `terms`     | `retention` record   | how soon an agency must review its records of a type                         |
 | `expiries`  | record that expires  | when                                                                         |
-| `windows`   | operation            | when it ends                                                                 |
 | `people`    | record that names    | their names, by which `one_name.py` knows which matches it must read         |
 |             | several people       |                                                                              |
 | `named`     | id that a step names | the step's arrival: used if that id arrives after the step                   |
@@ -33,6 +32,7 @@ cannot be read is counted as malformed, and no search finds it.
 | `authors`   | author of an entry   | its number in the other tables; the agency and unit by which they were read  |
 
 `index_rows.py` makes an entry's rows. The tables of `comparison.py` and `current_words.py` are in the same file.
+So are those of `work_rows.py`.
 
 A record's state is a function of the set of its entries that count (`ledger/records/document.py`). A step waits for its
 record and for nothing else; one that comes after steps that name it is applied together with those. When an entry stops
@@ -86,10 +86,12 @@ from ledger.search.sqlite.index_rows import (
     status_of,
 )
 from ledger.search.sqlite.sqlite_index import Search
+from ledger.search.sqlite.work_rows import SCHEMA as WORK_SCHEMA
+from ledger.search.sqlite.work_rows import rewrite_work_rows
 from protocol.body import parse_record
 from protocol.entry import EntryId
 
-SCHEMA_VERSION: Final = 24
+SCHEMA_VERSION: Final = 25
 _BATCH_BYTES_MAX: Final = 16 * 1024 * 1024  # of bodies that one call of `catch_up` holds in memory
 _RESERVED_BYTES: Final = 256 * 1024 * 1024  # of the disk, for everything but the index; at most an eighth of it
 _DISK_BYTES_PER_BYTE: Final = 2  # at most, for each byte of a body: once in SQLite's log, and once in its file
@@ -121,7 +123,6 @@ CREATE TABLE terms (
 ) STRICT;
 CREATE TABLE expiries (doc INTEGER PRIMARY KEY, end_ms INTEGER NOT NULL) STRICT;
 CREATE INDEX expiries_end ON expiries (end_ms);
-CREATE TABLE windows (doc INTEGER PRIMARY KEY, end_ms INTEGER NOT NULL) STRICT;
 CREATE TABLE people (record BLOB PRIMARY KEY, names TEXT NOT NULL) STRICT, WITHOUT ROWID;
 CREATE TABLE steps (
   arrival INTEGER PRIMARY KEY, id BLOB NOT NULL, author INTEGER NOT NULL, seq INTEGER NOT NULL, type TEXT NOT NULL,
@@ -350,7 +351,7 @@ class Projection(Search):
 
     def _make_tables(self, db: sqlite3.Connection) -> None:
         db.execute("PRAGMA journal_mode = WAL").fetchone()
-        tables = _SCHEMA + COMPARISON_SCHEMA + CURRENT_WORDS_SCHEMA
+        tables = _SCHEMA + COMPARISON_SCHEMA + CURRENT_WORDS_SCHEMA + WORK_SCHEMA
         db.executescript(f"BEGIN IMMEDIATE; {tables} PRAGMA user_version = {SCHEMA_VERSION}; COMMIT;")
         self._authority = None
 
@@ -603,9 +604,9 @@ def _store(
         sql = "SELECT id FROM steps WHERE record = ? ORDER BY arrival LIMIT ?"
         ids = [EntryId(row[0]) for row in db.execute(sql, (document.record, STEPS_MAX))]
         steps = step_operations(ledger, ids)
-    status_words, due_ms = outline(
-        type_name, fields, steps, voices, document.agency, receivers=Receivers(ledger, voices, fold)
-    )
+    receivers = Receivers(ledger, voices, fold)
+    status_words, due_ms = outline(type_name, fields, steps, voices, document.agency, receivers=receivers)
+    rewrite_work_rows(db, arrival, type_name, document, steps, receivers)
     conflicts = len(document.conflicts())
     flags = {
         "retracted": document.retracted is not None,
@@ -664,7 +665,7 @@ def _insert(db: sqlite3.Connection, batch: Batch) -> None:
     db.executemany("INSERT OR REPLACE INTO spots VALUES (?, ?, ?, ?, ?)", batch.spots)
     db.executemany("INSERT OR REPLACE INTO terms VALUES (?, ?, ?, ?)", batch.terms)
     db.executemany("INSERT OR REPLACE INTO expiries VALUES (?, ?)", batch.expiries)
-    db.executemany("INSERT OR REPLACE INTO windows VALUES (?, ?)", batch.windows)
+    batch.work.insert(db)
     db.executemany("INSERT OR REPLACE INTO people VALUES (?, ?)", batch.people)
     db.executemany("INSERT INTO named VALUES (?, ?)", batch.named)
     db.executemany("INSERT INTO sealed VALUES (?)", batch.sealed)
@@ -687,7 +688,6 @@ def _delete_restored_rows(db: sqlite3.Connection, batch: Batch) -> None:
             db.execute("DELETE FROM spots WHERE doc = ?", (old_arrival,))
             db.execute("DELETE FROM terms WHERE doc = ?", (old_arrival,))
             db.execute("DELETE FROM expiries WHERE doc = ?", (old_arrival,))
-            db.execute("DELETE FROM windows WHERE doc = ?", (old_arrival,))
             db.execute("DELETE FROM people WHERE record = ?", (entry_id,))
             delete_current_words(db, old_arrival)
 
@@ -699,5 +699,4 @@ def _delete_derived_rows(db: sqlite3.Connection, arrival: int, record: bytes) ->
     db.execute("DELETE FROM spots WHERE doc = ?", (arrival,))
     db.execute("DELETE FROM terms WHERE doc = ?", (arrival,))
     db.execute("DELETE FROM expiries WHERE doc = ?", (arrival,))
-    db.execute("DELETE FROM windows WHERE doc = ?", (arrival,))
     db.execute("DELETE FROM people WHERE record = ?", (record,))

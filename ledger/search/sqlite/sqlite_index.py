@@ -187,16 +187,6 @@ class Search(BoardTables):
             rows = db.execute(sql, (after, author, most)).fetchall()
         return [(arrival, EntryId(entry), EntryId(record)) for arrival, entry, record in rows]
 
-    def count_came(self, after: int, except_author: bytes) -> int:
-        """Count the records that arrived or got a step after `after`, ignoring receipts and one author's entries."""
-        sql = (
-            "WITH own AS (SELECT number FROM authors WHERE key = ?2) SELECT count(*) FROM ("
-            "SELECT arrival FROM docs WHERE arrival > ?1 AND counts AND author NOT IN own UNION SELECT doc FROM steps"
-            " WHERE arrival > ?1 AND doc IS NOT NULL AND type NOT IN ('receipt', 'read') AND author NOT IN own)"
-        )
-        with self.connection() as db:
-            return int(db.execute(sql, (after, except_author)).fetchone()[0])
-
     def newest_ids(self, limit: int) -> list[EntryId]:
         """Return the ids of the records that `listed` would with the retracted ones, in a fifth of the memory."""
         sql = "SELECT record FROM docs WHERE counts ORDER BY arrival DESC LIMIT ?"
@@ -265,7 +255,7 @@ class Search(BoardTables):
 
     def counts(self) -> dict[str, int]:
         """Return the number of records of each type, and under "" the number of malformed entries."""
-        sql = "SELECT type, count(*) FROM docs WHERE counts GROUP BY type ORDER BY type"
+        sql = "SELECT type, count FROM type_counts WHERE count > 0 ORDER BY type"
         with self.connection() as db:
             counts = {str(name): int(count) for name, count in db.execute(sql)}
             counts[""] = state_of(db, "malformed")

@@ -1,11 +1,14 @@
 """The request for the records that arrived or changed lately."""
 
 from collections.abc import Sequence
-from typing import NotRequired, TypedDict
+from typing import Final, NotRequired, TypedDict
 
 from node.api.arguments import AnyText
 from node.api.calls.rows import Author, EntryView, Fields, FieldValue, SealedCoverage, SummaryRow
 from node.api.request import NodeRequest
+
+NEWS_MAX: Final = 500  # records in one answer; the latest are kept
+IMPORTED_ROWS_MIN: Final = 4  # from this many on, a screen may show the rows of one imported file as one line
 
 
 class NewsStep(EntryView):
@@ -32,6 +35,18 @@ class NewsRow(SummaryRow):
     vehicles: NotRequired[FieldValue]  # of an intelligence report
     alert_kind: NotRequired[FieldValue]
     alert_status: NotRequired[FieldValue]
+    owed: NotRequired[bool]  # in a brief answer: the caller's unit must acknowledge or answer this new record
+
+
+class NewsGroup(TypedDict):
+    """New records of one kind that a brief answer counts instead of listing them. None of them is marked."""
+
+    type: str
+    author: Author
+    cause: str  # "retracted", "expired" or ""
+    import_file: str  # "" for records that were not imported, and for those on which somebody has written
+    owed: bool  # the caller's unit must acknowledge or answer them
+    count: int
 
 
 class LostStepsRow(TypedDict):
@@ -51,7 +66,8 @@ class NewsPage(SealedCoverage):
     start: int  # the arrival after which the news begins
     now_ms: int
     more: bool  # the list was cut
-    total: int
+    total: int  # the rows, the records in the groups, and older news
+    groups: NotRequired[list[NewsGroup]]  # only in a brief answer
     sealed: int  # how many entries other people have sealed since, for anybody
     closed: int  # the same count among the arrivals in the request's `closed`
 
@@ -69,4 +85,7 @@ class NewsRequest(NodeRequest[NewsAnswer]):
     since: AnyText | None = None  # a time as in a query, such as "24h"; it takes precedence over `after`
     by: bytes | None = None  # the caller's key
     limit: int | None = None  # rows that concern the caller are listed beyond it
+    brief: bool = False  # count the other latest records in "groups"
+    also: Sequence[bytes] = ()  # with `brief`: list these records instead of counting them
+    author: bytes | None = None  # with `brief`: leave out the new records of all other keys
     closed: Sequence[int] = ()  # arrivals of sealed entries that are to be counted

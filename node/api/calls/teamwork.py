@@ -22,6 +22,7 @@ class BoardAnswer(SealedCoverage):
 
     total: int  # there may be more records than rows
     not_heard: list[SilentNode]
+    open_unlisted: NotRequired[int]  # of a short list: how many of the records without a row still need attention
 
 
 class UnauthorisedStep(TypedDict):
@@ -71,6 +72,7 @@ class RfisRequest(NodeRequest[RfisAnswer]):
     due: bool = False  # only the unanswered ones, the most urgent first
     limit: int | None = None  # rows at most; "total" still counts all
     settled_max: int | None = None  # the unanswered ones first, and then only so many of the others
+    open_max: int | None = None  # with `settled_max`: only about so many of the unanswered ones, the most urgent
     only: Sequence[bytes] = ()  # if any are given, only the records with these ids
 
 
@@ -105,7 +107,9 @@ class AlertsRequest(NodeRequest[AlertsAnswer]):
     """List the alerts, newest first."""
 
     op = "alerts"
-    settled_max: int | None = None  # those that have not expired first, and then only so many of the others
+    settled_max: int | None = None  # those that are in force first, and then only so many of the others
+    open_max: int | None = None  # with `settled_max`: only about so many of those in force, the unacknowledged first
+    standing_for: AnyText | None = None  # with `open_max`: only a unit's alerts in force that all have acknowledged
 
 
 class Acknowledger(Author):
@@ -178,7 +182,9 @@ class CustodyRequest(NodeRequest[CustodyAnswer]):
     """List the exhibits. If not all fit, those with a pending handover come first."""
 
     op = "custody"
-    settled_max: int | None = None  # those that have any step first, and then only so many of the others
+    settled_max: int | None = None  # those with a pending or faulty handover first, and only so many of the others
+    open_max: int | None = None  # with `settled_max`: only about so many of the former
+    held_by: AnyText | None = None  # with `open_max`: also so many of those that this unit holds
     by: bytes | None = None  # say which handovers this key may complete
     only: Sequence[bytes] = ()  # if any are given, only the records with these ids
 
@@ -244,9 +250,20 @@ class RecordsRequest(NodeRequest[RecordsAnswer]):
 WaitingRow = AlertRow | RfiRow | ExhibitRow  # narrow it by a key: "message", "question" or "moves" `in row`
 
 
+class UnlistedWork(TypedDict):
+    """How many records of each kind are counted and not listed."""
+
+    owed_alerts: int
+    owed_questions: int
+    awaited_alerts: int
+    awaited_questions: int
+    held_exhibits: int
+
+
 class WaitingAnswer(SealedCoverage):
     rows: list[WaitingRow]
     total: int
+    unlisted: NotRequired[UnlistedWork]  # only if the request sets a limit
     now_ms: int
 
 
@@ -263,6 +280,8 @@ class WaitingRequest(NodeRequest[WaitingAnswer]):
     by: bytes | None = None  # also those that this key wrote
     exhibits: bool = False  # also the exhibits that the unit holds
     given: Annotated[Sequence[str], _read_names] = ()  # also exhibits given to one of these names and not yet taken
+    owed_max: int | None = None  # list about so many alerts and so many questions that wait for the unit
+    own_max: int | None = None  # and about so many of each kind that it has sent or holds
 
 
 class ProgressRow(TypedDict):

@@ -11,6 +11,7 @@ from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.states import StateRow
 from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
 from node.api.request import send
+from node.api.row_duties import holder, units_owing
 from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
 from node.app.cases.linked import load_linked
 from node.app.cases.membership import member_ids
@@ -20,7 +21,6 @@ from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
 from node.app.teamwork.exhibits import move_doubts
 from node.client import Node
-from node.requests.handlers.waiting import holder, units_owing
 from node.text.changes import describe_handover_differences
 from node.text.i18n import _
 from node.text.labels import amount_text, describe_item, step_label, value_text

@@ -10,11 +10,11 @@ from node.api.calls.rows import Author
 from node.api.calls.teamwork import MoveRow, MovesRequest
 from node.api.errors import not_understood
 from node.api.request import send
+from node.api.row_duties import holders
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
 from node.app.records.write import Target
-from node.requests.handlers.waiting import holders
 
 
 def load_moves(session: Session, target: Target) -> list[MoveRow]:

@@ -11,6 +11,7 @@ from typing import NewType
 from keys.errors import UsageError
 from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
 from node.api.request import send
+from node.api.row_duties import holders
 from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.results import WriteResult
@@ -20,7 +21,6 @@ from node.app.reading.reader import open_reading
 from node.app.records.custody import check_holder, is_holder, load_moves, not_addressee_error
 from node.app.records.write import Target, target_of, warn_of_plain_step, write_step
 from node.app.teamwork.sending import NO_FIELDS, declined, stated_fields
-from node.requests.handlers.waiting import holders
 from node.system.clock import wall_ms
 from node.text.changes import caveat_text, describe_handover_differences
 from node.text.formatting import who_of

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from node.api.calls.news import NewsRequest, NewsRow
+from node.api.calls.news import NewsGroup, NewsRequest, NewsRow
 from node.api.calls.status import StatusAnswer
 from node.api.calls.teamwork import (
     AlertRow,
@@ -11,16 +11,25 @@ from node.api.calls.teamwork import (
     OperationRow,
     OperationsRequest,
     RfiRow,
+    UnlistedWork,
     WaitingRequest,
 )
 from node.api.request import send
+from node.api.row_duties import is_held_by, pending_gives_to, units_owing
 from node.app.core.session import Session
 from node.app.reading.gaps import cut_sentence
 from node.app.teamwork.alerts import is_in_force
 from node.app.teamwork.inbox import InboxRow, inbox_row, period_start_ms
-from node.app.teamwork.waiting import load_waiting, own_unit, receiver_names, unlisted_count
+from node.app.teamwork.waiting import (
+    ScreenLimits,
+    count_older_news,
+    count_uncounted_work,
+    load_waiting,
+    own_unit,
+    receiver_names,
+    unlisted_work,
+)
 from node.client import Node
-from node.requests.handlers.waiting import is_held_by, pending_gives_to, units_owing
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,21 +43,33 @@ class ShiftSummary:
     exhibits: list[ExhibitRow]  # that the unit holds
     to_take: list[InboxRow]  # exhibits that were given to it
     changed: list[NewsRow]
-    unlisted: int  # changes beyond those that the node lists
+    groups: list[NewsGroup]  # further changes, which the node has only counted
+    unlisted: int  # changes beyond all those
+    unlisted_work: UnlistedWork  # further `alerts`, `questions` and `exhibits`
     cuts: list[str]  # a sentence for each of the other lists that is incomplete
     now_ms: int
     since_ms: int
 
 
-def load_shift_summary(session: Session, node: Node, status: StatusAnswer, since: str) -> ShiftSummary:
-    """Return the state of the officer's unit, and what changed in the shift that began at `since`, such as "12h"."""
+def load_shift_summary(
+    session: Session, node: Node, status: StatusAnswer, since: str, limits: ScreenLimits | None = None
+) -> ShiftSummary:
+    """Return the state of the officer's unit, and what changed in the shift that began at `since`, such as "12h".
+
+    Without `limits`, it has as many rows as the node lists.
+    """
     purpose, unit = session.purpose(), own_unit(session, status)
     receivers = receiver_names(session, unit)
-    news = send(node, NewsRequest(since=since, **purpose))
-    waiting = load_waiting(node, WaitingRequest(unit=unit, exhibits=True, given=receivers, **purpose))
+    news_max, owed_max, own_max = (limits.news, limits.owed, limits.own) if limits else (None, None, None)
+    news = send(node, NewsRequest(since=since, brief=limits is not None, limit=news_max, **purpose))
+    request = WaitingRequest(unit=unit, exhibits=True, given=receivers, owed_max=owed_max, own_max=own_max, **purpose)
+    waiting = load_waiting(node, request)
     operations = send(node, OperationsRequest(all=False, **purpose))
     exhibits = [row for row in waiting["rows"] if "moves" in row]
-    cuts = [cut_sentence(len(answer["rows"]), answer.get("total"), counted=True) for answer in (waiting, operations)]
+    cuts = [
+        cut_sentence(len(waiting["rows"]), len(waiting["rows"]) + count_uncounted_work(waiting), counted=True),
+        cut_sentence(len(operations["rows"]), operations.get("total"), counted=True),
+    ]
     return ShiftSummary(
         unit=unit,
         alerts=[row for row in waiting["rows"] if "instruction" in row and units_owing(row)],
@@ -61,23 +82,27 @@ def load_shift_summary(session: Session, node: Node, status: StatusAnswer, since
             if (gives := pending_gives_to(row, receivers)) and not is_held_by(row, unit)
         ],
         changed=[row for row in news["rows"] if row["ours"] or row["for_us"] or row["new"]],
-        unlisted=unlisted_count(news),
+        groups=[group for group in news.get("groups", ()) if not group["owed"]],
+        unlisted=count_older_news(news),
+        unlisted_work=unlisted_work(waiting),
         cuts=[sentence for sentence in cuts if sentence],
         now_ms=news["now_ms"],
         since_ms=period_start_ms(since, news["now_ms"]),
     )
 
 
-def standing_alerts(node: Node, unit: str) -> list[AlertRow]:
-    """Return the alerts to or from a unit that all have acknowledged, and that are still in force.
+def standing_alerts(node: Node, unit: str, limit: int) -> tuple[list[AlertRow], int]:
+    """Return the newest alerts to or from a unit that all have acknowledged and that are in force, and how many more.
 
     Marked ones are left out, because without a purpose it is not known whether they are in force.
     """
-    return [
+    answer = send(node, AlertsRequest(settled_max=0, standing_for=unit, open_max=limit))
+    alerts = [
         alert
-        for alert in send(node, AlertsRequest(settled_max=0))["rows"]
+        for alert in answer["rows"]
         if not alert["marked"]
         and unit in (*alert["to"], alert["author"]["unit"])
         and is_in_force(alert)
         and not units_owing(alert)
     ]
+    return alerts[:limit], len(alerts[limit:]) + answer.get("open_unlisted", 0)

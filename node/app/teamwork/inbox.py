@@ -3,15 +3,15 @@
 What waits stays until the unit has acted (see waiting.py). Everything else is news until `mark_read`.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import Final, cast
+from typing import Final, TypedDict, cast
 
 from keys.errors import UsageError
 from ledger.search.language.moments import span
 from node.api.arguments import LIMIT_MAX
-from node.api.calls.news import LostStepsRow, NewsAnswer, NewsRequest, NewsRow, NewsStep
+from node.api.calls.news import LostStepsRow, NewsAnswer, NewsGroup, NewsRequest, NewsRow, NewsStep
 from node.api.calls.rows import FieldValue, SummaryRow
 from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
 from node.api.calls.search import FindRequest, SearchMatch
@@ -25,9 +25,11 @@ from node.api.calls.teamwork import (
     OperationRow,
     RfiRow,
     RfiUnit,
+    UnlistedWork,
     WaitingRequest,
 )
 from node.api.request import send
+from node.api.row_duties import pending_gives_to, units_owing
 from node.app.core.officer_files import (
     keep_unopened,
     last_look,
@@ -40,9 +42,17 @@ from node.app.core.officer_files import (
 from node.app.core.session import Session
 from node.app.reading.overlaps import load_overlaps
 from node.app.reading.reader import ReadingNode
-from node.app.teamwork.waiting import is_duty, load_waiting, own_unit, receiver_names, unlisted_count
+from node.app.teamwork.waiting import (
+    ScreenLimits,
+    count_older_news,
+    count_uncounted_work,
+    is_duty,
+    load_waiting,
+    own_unit,
+    receiver_names,
+    unlisted_work,
+)
 from node.client import Node
-from node.requests.handlers.waiting import pending_gives_to, units_owing
 from node.text.formatting import time_left
 from node.text.i18n import _
 from node.text.record_state import clock_time, has_ended, sender_name
@@ -74,6 +84,7 @@ class InboxRow(SummaryRow, total=False):
     people: list[str]
     narrative: FieldValue
     import_file: FieldValue
+    owed: bool
     # Of a waiting alert or question:
     units: list[AlertUnit] | list[RfiUnit]
     amendments: list[str]
@@ -83,6 +94,14 @@ class InboxRow(SummaryRow, total=False):
     object: FieldValue
     seal_no: FieldValue
     net_mass_g: FieldValue
+
+
+class _Brevity(TypedDict, total=False):
+    """The arguments of a `NewsRequest` for a screen."""
+
+    brief: bool
+    limit: int
+    also: Sequence[bytes]
 
 
 def inbox_row(row: Mapping[str, object], **more: object) -> InboxRow:
@@ -110,7 +129,9 @@ class OfficerInbox:
     overlaps: list[OperationRow] = field(default_factory=list)  # this unit's operations that overlap another
     same: list[list[SeizureBrief]] = field(default_factory=list)  # [ours, theirs], which they call one seizure
     lost: list[LostStepsRow] = field(default_factory=list)  # others' erased records that had steps by the officer
-    unlisted: int = 0  # rows beyond those that the node lists
+    groups: list[NewsGroup] = field(default_factory=list)  # further `others`, which the node has only counted
+    unlisted_work: UnlistedWork = field(default_factory=unlisted_work)  # further duties and `awaited`, likewise
+    unlisted: int = 0  # rows beyond all those
     closed: int = 0  # entries that are sealed for the officer, whose key is locked
     unopened: set[int] = field(default_factory=set)  # arrivals of sealed entries that become news once they open
     own_entries: set[bytes] = field(default_factory=set)  # the entries in it that only the officer's key opened
@@ -121,34 +142,57 @@ class OfficerInbox:
         alerts = [alert for alert in self.alerts if alert.get("waits")]
         return [*alerts, *self.questions, *self.exhibits, *map(inbox_row, self.overlaps)]
 
+    def count_unlisted_duties(self) -> int:
+        """Return how many more alerts and questions wait for the unit than `duties` has."""
+        return self.unlisted_work["owed_alerts"] + self.unlisted_work["owed_questions"]
+
+    def has_new_alert(self) -> bool:
+        """Return whether an alert to the unit has come or changed since the officer last looked."""
+        is_counted = any(group["owed"] and group["type"] == "alert" for group in self.answer.get("groups", ()))
+        return is_counted or any(row.get("new") or row.get("steps") for row in self.alerts)
+
 
 def load_inbox(
-    session: Session, node: ReadingNode, status: StatusAnswer, *, since: str | None = None, limit: int | None = None
+    session: Session,
+    node: ReadingNode,
+    status: StatusAnswer,
+    *,
+    since: str | None = None,
+    limits: ScreenLimits | None = None,
 ) -> OfficerInbox:
     """Load the inbox, with the news from the time `since` on, or else since the officer last looked.
 
-    `limit` bounds the rows that do not concern the officer.
+    Without `limits`, it has as many rows as the node lists.
     """
     officer, unit = officer_of(session), own_unit(session, status)
     officer_key = public_key_of(officer)
-    inbox, news_rows = _load_news(session, node, status, since, limit)
-    request = WaitingRequest(unit=unit, by=officer_key, given=receiver_names(session, unit), **session.purpose())
+    inbox, news_rows, search_names = _load_news(session, node, status, since, limits)
+    request = WaitingRequest(
+        unit=unit,
+        by=officer_key,
+        given=receiver_names(session, unit),
+        owed_max=limits.owed if limits else None,
+        own_max=limits.own if limits else None,
+        **session.purpose(),
+    )
     cursor = last_look(session, cursor_name(status))[0]
     if session.home.exercise:
         inbox.happens = _load_injects(node, cursor, since)
         news_rows = [row for row in news_rows if row["type"] != "inject"]
+        inbox.groups = [group for group in inbox.groups if group["type"] != "inject"]
     unsorted = {row["id"]: inbox_row(row, steps=[*filter(_is_worth_reading, row["steps"] or ())]) for row in news_rows}
     _add_waiting(inbox, node, request, unsorted)
     inbox.overlaps = load_overlaps(node, unit, officer_key)
     inbox.own_entries = node.own_entries or set()
-    search_names = _match_saved_searches(session, node, inbox.answer.get("start", cursor))
     for row in unsorted.values():
-        _add_news(inbox, row, search_names, unit)
+        if not _is_counted_duty(inbox, row):
+            _add_news(inbox, row, search_names, unit)
     own_node = status.get("node")
     agency = officer[1].agency if officer else own_node["agency"] if own_node else ""
     with suppress(UsageError):  # the node is not certified yet, or still runs an older version
         inbox.same = send(node, SeizureQuestionsRequest(agency=agency))["pairs"]
     authors = [row["author"] for row in inbox.questions] + [row["author"] for row in news_rows]
+    authors += [group["author"] for group in inbox.groups]
     inbox.units = [*dict.fromkeys(author["unit"] for author in authors if author["unit"] not in ("", unit))]
     return inbox
 
@@ -231,12 +275,12 @@ def _deadline_ms(unit: AlertUnit | RfiUnit) -> int:
 
 
 def _load_news(
-    session: Session, node: ReadingNode, status: StatusAnswer, since: str | None, limit: int | None
-) -> tuple[OfficerInbox, list[NewsRow]]:
-    """Return an inbox whose groups are still empty, and the rows of the news.
+    session: Session, node: ReadingNode, status: StatusAnswer, since: str | None, limits: ScreenLimits | None
+) -> tuple[OfficerInbox, list[NewsRow], dict[str, str]]:
+    """Return an inbox that has no rows yet, the rows of the news, and the result of `_match_saved_searches`.
 
-    These include sealed entries from before the last look that could not be opened then: because the officer's key was
-    locked, or because the keys of their compartment had not arrived.
+    The rows include sealed entries from before the last look that could not be opened then: because the officer's key
+    was locked, or because the keys of their compartment had not arrived.
     """
     officer, purpose, name = officer_of(session), session.purpose(), cursor_name(status)
     officer_key = public_key_of(officer)
@@ -252,9 +296,17 @@ def _load_news(
     def rows_after(arrival: int) -> list[NewsRow]:
         return send(node, NewsRequest(after=arrival, by=officer_key, **purpose))["rows"]
 
-    answer = send(node, NewsRequest(after=cursor, since=since, closed=unread, limit=limit, by=officer_key, **purpose))
+    def ask(also: Sequence[bytes] = ()) -> NewsAnswer:
+        brevity: _Brevity = {"brief": True, "limit": limits.news, "also": also} if limits else {}
+        return send(node, NewsRequest(after=cursor, since=since, closed=unread, by=officer_key, **brevity, **purpose))
+
+    answer = ask()
+    search_names = _match_saved_searches(session, node, answer.get("start", cursor))
+    if answer.get("groups") and search_names.keys() - {row["id"] for row in answer["rows"]}:
+        answer = ask(also=[*map(bytes.fromhex, search_names)])  # what the officer watches must not be only counted
     inbox = OfficerInbox(None if since else since_ms, answer["now_ms"], answer, sealed_facts=facts)
-    inbox.lost, inbox.unlisted = answer.get("lost_steps", []), unlisted_count(answer)
+    inbox.lost, inbox.unlisted = answer.get("lost_steps", []), count_older_news(answer)
+    inbox.groups = [group for group in answer.get("groups", ()) if not group["owed"]]
     rows = [*answer["rows"]]
     if node.own_entries is None:
         inbox.closed = answer.get("closed", 0)
@@ -268,7 +320,7 @@ def _load_news(
         keyless = keyless.union(_load_sealed_facts(node, officer_key, status).get("keyless", ()))
     is_incomplete = answer.get("must_run") or node.coverage.is_partial
     inbox.unopened = keyless.union(unread if inbox.closed else (), newly_keyed if is_incomplete else ())
-    return inbox, rows
+    return inbox, rows, search_names
 
 
 def _load_sealed_facts(node: Node, officer_key: bytes | None, status: StatusAnswer) -> UnreadForAnswer:
@@ -284,7 +336,8 @@ def _load_sealed_facts(node: Node, officer_key: bytes | None, status: StatusAnsw
 def _add_waiting(inbox: OfficerInbox, node: Node, request: WaitingRequest, unsorted: dict[str, InboxRow]) -> None:
     """Add what waits for the unit, and what it waits for. A duty that is also news is taken out of `unsorted`."""
     waiting, unit = load_waiting(node, request), request.unit
-    inbox.unlisted += unlisted_count(waiting)
+    inbox.unlisted += count_uncounted_work(waiting)
+    inbox.unlisted_work = unlisted_work(waiting)
     for row in waiting["rows"]:
         if is_duty(row, request):
             with_news = {**unsorted.pop(row["id"], {}), **row}
@@ -297,6 +350,12 @@ def _add_waiting(inbox: OfficerInbox, node: Node, request: WaitingRequest, unsor
         elif "moves" not in row and units_owing(row) and (row["author"]["unit"] == unit or unit not in row["to"]):
             inbox.awaited.append(row)
     inbox.questions.sort(key=lambda question: _deadline_ms(question["units"][0]))
+
+
+def _is_counted_duty(inbox: OfficerInbox, row: InboxRow) -> bool:
+    """Return whether a row of the news says nothing more than that it is one of the duties that were not listed."""
+    unlisted_count = inbox.unlisted_work["owed_alerts" if row["type"] == "alert" else "owed_questions"]
+    return bool(unlisted_count and row.get("owed")) and not row["steps"] and not has_ended(row)
 
 
 def _add_news(inbox: OfficerInbox, row: InboxRow, search_names: Mapping[str, str], unit: str) -> None:

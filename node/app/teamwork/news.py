@@ -1,7 +1,7 @@
 """News for an officer that is not in their inbox: changes to their rights, and what their own unit wrote."""
 
 from node.api.calls.members import WhoRequest
-from node.api.calls.news import NewsRequest, NewsRow
+from node.api.calls.news import NewsGroup, NewsRequest, NewsRow
 from node.api.calls.sealed import UnreadForRequest
 from node.api.calls.status import StatusAnswer
 from node.api.request import send
@@ -51,8 +51,14 @@ def reader_list_notices(session: Session, node: Node, status: StatusAnswer, inbo
     ]
 
 
-def own_unit_news(session: Session, node: Node, status: StatusAnswer, since: str) -> list[NewsRow]:
-    """Return the records that the officer's unit wrote or changed from the time `since` on."""
-    unit = own_unit(session, status)
-    rows = send(node, NewsRequest(since=since, **session.purpose()))["rows"]  # without `by`, no author is left out
-    return [row for row in rows if unit and row["author"]["unit"] == unit]
+def own_unit_news(
+    session: Session, node: Node, status: StatusAnswer, since: str, limit: int
+) -> tuple[list[NewsRow], list[NewsGroup]]:
+    """Return what the officer wrote from the time `since` on, and the unit's older records that were changed.
+
+    New records beyond the first `limit` are only counted, in groups. Those of colleagues are in the inbox.
+    """
+    unit, officer = own_unit(session, status), officer_of(session)
+    author = officer[1].public if officer else b""
+    answer = send(node, NewsRequest(since=since, brief=True, limit=limit, author=author, **session.purpose()))
+    return [row for row in answer["rows"] if unit and row["author"]["unit"] == unit], answer.get("groups", [])

@@ -1,18 +1,16 @@
-"""Announce an operation, and describe it and its overlaps with others."""
+"""Announce an operation, and describe its overlaps with others."""
 
 from collections.abc import Mapping
 
 from keys.errors import UsageError
 from ledger.records.field_values import time_ms
-from ledger.records.view import plain_map
-from node.api.calls.teamwork import OperationRow, OperationsAnswer
+from node.api.calls.teamwork import OperationsAnswer
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.normalize import local_time
 from node.app.records.write import write_record
 from node.system.clock import wall_ms
 from node.text.i18n import _
-from node.text.labels import code_label, time_text
 from protocol.codec import Value
 
 
@@ -40,12 +38,3 @@ def describe_overlaps(session: Session, answer: OperationsAnswer) -> str:
     if answer["answer"] == "unknown":
         return _("UNKNOWN whether others overlap these: not heard from")
     return _("no operation known here overlaps another; every node is heard")
-
-
-def operation_text(row: OperationRow) -> str:
-    """Return an operation's kind, time and place in one line."""
-    window, area = plain_map(row["window"]), plain_map(row["area"])
-    point = plain_map(area.get("point"))
-    period = f"{time_text(window.get('from'))} – {time_text(window.get('to'))}"
-    radius = _("{metres} m").format(metres=area.get("radius_m"))
-    return f"{code_label('kind', row['kind'])}  {period}  {point.get('latitude')},{point.get('longitude')} ± {radius}"

@@ -3,6 +3,9 @@
 These wait until the unit has acted, however often they were listed.
 """
 
+from dataclasses import dataclass
+from typing import cast
+
 from keys.errors import UsageError
 from node.api.calls.news import NewsAnswer
 from node.api.calls.status import StatusAnswer
@@ -10,16 +13,26 @@ from node.api.calls.teamwork import (
     AlertsRequest,
     CustodyRequest,
     RfisRequest,
+    UnlistedWork,
     WaitingAnswer,
     WaitingRequest,
     WaitingRow,
 )
 from node.api.request import send
+from node.api.row_duties import pending_gives_to, units_owing
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.client import Node
-from node.requests.handlers.waiting import pending_gives_to, units_owing
 from node.system.clock import wall_ms
+
+
+@dataclass(frozen=True, slots=True)
+class ScreenLimits:
+    """About how many rows of each kind a screen has room for. The node counts the rest without reading them."""
+
+    news: int  # that does not concern the officer
+    owed: int  # alerts, and questions, that wait for the unit
+    own: int  # alerts, questions and exhibits that the unit has sent or holds
 
 
 def own_unit(session: Session, status: StatusAnswer) -> str:
@@ -61,6 +74,19 @@ def load_waiting(node: Node, request: WaitingRequest) -> WaitingAnswer:
         return {"rows": rows, "total": len(rows), "now_ms": wall_ms()}
 
 
-def unlisted_count(answer: NewsAnswer | WaitingAnswer) -> int:
-    """Return how many rows an answer leaves out."""
-    return max(0, answer.get("total", 0) - len(answer["rows"]))
+def unlisted_work(answer: WaitingAnswer | None = None) -> UnlistedWork:
+    """Return how many records of each kind an answer has counted and not listed; all 0 without an answer."""
+    none = UnlistedWork(owed_alerts=0, owed_questions=0, awaited_alerts=0, awaited_questions=0, held_exhibits=0)
+    return none if answer is None else answer.get("unlisted", none)
+
+
+def count_uncounted_work(answer: WaitingAnswer) -> int:
+    """Return how many records an answer leaves out without saying of which kind they are."""
+    counted = sum(cast("dict[str, int]", unlisted_work(answer)).values())
+    return max(0, answer.get("total", 0) - len(answer["rows"]) - counted)
+
+
+def count_older_news(answer: NewsAnswer) -> int:
+    """Return how many records have news and are neither listed nor in a group."""
+    grouped = sum(group["count"] for group in answer.get("groups", ()))
+    return max(0, answer.get("total", 0) - len(answer["rows"]) - grouped)

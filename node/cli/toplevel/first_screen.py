@@ -2,6 +2,7 @@
 
 import os
 import re
+import sys
 from itertools import takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -43,17 +44,20 @@ def show_first_screen(session: Session) -> int:
     from node.app.reading.reader import open_reading
     from node.app.teamwork.inbox import load_inbox
     from node.app.teamwork.news import certificate_notices
+    from node.app.teamwork.waiting import ScreenLimits
     from node.cli.views.news_lines import first_screen_lines, with_command_at_edge
     from node.client.delivery import unsent_sentence
 
     session.memory.asks_to_open = False
+    rows_max = min(screen_height(), _LINES_MAX) // 2  # a row has at least two lines
+    limits = ScreenLimits(news=rows_max, owed=rows_max, own=rows_max) if sys.stdout.isatty() else None
     with open_reading(session) as node:
         stale_warning, silent_links = check_freshness(session, node)
         unsent = unsent_sentence(node)
         status = send(node, StatusRequest())
         forget_erased_locally(session, node)
         try:
-            inbox = load_inbox(session, node, status)
+            inbox = load_inbox(session, node, status, limits=limits)
         except UsageError:
             inbox = None  # a node that still runs an older version has no news
         hits = read_hit_news(session, node)

@@ -2,31 +2,42 @@
 
 import sys
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Final, cast
+from typing import Final, NamedTuple, TypeAlias, cast
 
-from node.api.calls.news import LostStepsRow
+from node.api.calls.news import IMPORTED_ROWS_MIN, LostStepsRow, NewsGroup
 from node.api.calls.rows import EntryView, SummaryRow
 from node.api.calls.search import SearchMatch
 from node.api.calls.seizures import SeizureBrief
 from node.api.calls.teamwork import AlertRow, CustodyStep, ExhibitRow, OperationRow, RfiRow
+from node.api.row_duties import pending_gives
 from node.app.teamwork.inbox import InboxRow, OfficerInbox, clock_of, describe_lost_steps, describe_owing_units
-from node.app.teamwork.operations import operation_text
 from node.cli.terminal.output import bold, hanging_lines, red, say, say_lines, terminal_width
 from node.cli.terminal.row_lines import report_text, row_lines, step_lines, warning_lines
-from node.requests.handlers.waiting import pending_gives
 from node.text import summaries
 from node.text.changes import caveat_text
 from node.text.formatting import fit, masked_text, moment, when
 from node.text.i18n import _
 from node.text.labels import format_amount_for_reader, step_sentence, type_label
-from node.text.record_state import clock_time, event_and_writing_days, has_ended, sender_name, state_word
-from node.text.summaries import lead_text, overlap_sentences
+from node.text.record_state import cause_word, clock_time, event_and_writing_days, has_ended, sender_name, state_word
+from node.text.summaries import lead_text, operation_text, overlap_sentences
 
 _EDGE_CHARS: Final = 118  # on a wide terminal, a command at the right edge ends at this column
 _FIRST_LINES: Final = 20
-_IMPORTED_MIN: Final = 4  # from this many on, the rows of one imported file are shown as one line
+_ALL_ALERTS: Final = "hamkor alert list --all"
+_ALL_QUESTIONS: Final = "hamkor rfi due --all"
+_ImportedFile: TypeAlias = tuple[str, str, str]  # the unit that imported it, its name, and the state of its records
+
+
+class _Section(NamedTuple):
+    title: str
+    blocks: list[list[str]]  # the lines of each row
+    unlisted: Sequence[tuple[int, str]] = ()  # how many further rows there are, and the command that lists them
+
+    @property
+    def row_count(self) -> int:
+        return len(self.blocks) + sum(count for count, _command in self.unlisted)
 
 
 def news_lines(row: InboxRow, now_ms: int, *, clock: bool = False, named: bool = True) -> list[str]:
@@ -121,62 +132,93 @@ def inject_lines(row: SearchMatch, now_ms: int) -> list[str]:
     return row_lines(row, f"{moment(row['time_ms'], now_ms)}  {row['fields'].get('synopsis', '')}", now_ms, 2)
 
 
-def first_blocks(rows: Sequence[InboxRow], now_ms: int, count_max: int | None) -> tuple[list[list[str]], int]:
-    """Return the lines of each of the first rows, and how many rows there are. The rest are not laid out."""
-    plans = list(_plan_blocks(rows, now_ms))
-    return [lay_out() for lay_out in plans[:count_max]], len(plans)
+def first_blocks(
+    rows: Sequence[InboxRow], now_ms: int, count_max: int | None, groups: Sequence[NewsGroup] = ()
+) -> tuple[list[list[str]], int]:
+    """Return the lines of each of the first rows, and how many rows there are. The rest are not laid out.
 
-
-def _plan_blocks(rows: Sequence[InboxRow], now_ms: int) -> Iterator[Callable[[], list[str]]]:
-    """Yield, for each row, the function that lays it out.
-
-    On a terminal, the rows that were imported from one file are merged into one line.
+    `groups` count the records that follow the rows. On a terminal, those that were imported from one file are one row.
     """
+    files = [*map(_find_imported_file, rows)]
+    counts, listed_files = Counter(files), {*files}
+    grouped = Counter[_ImportedFile | None]()
+    for group in groups:
+        group_file = sender_name(group), group["import_file"], cause_word(group["cause"])
+        grouped[group_file if group["import_file"] else None] += group["count"]
+    counts += grouped
+    merged_files = {file for file, count in counts.items() if file is not None and count >= IMPORTED_ROWS_MIN}
+    plans: list[Callable[[], list[str]]] = []
+    planned_files = set[_ImportedFile]()
+    for row, file in zip(rows, files, strict=True):
+        if file is None or file not in merged_files:
+            plans.append(partial(news_lines, row, now_ms))
+        elif file not in planned_files:
+            planned_files.add(file)
+            plans.append(partial(_format_imported_file, file, counts[file]))
+    grouped_count = len(merged_files - listed_files) + sum(grouped[file] for file in grouped.keys() - merged_files)
+    return [lay_out() for lay_out in plans[:count_max]], len(plans) + grouped_count
 
-    def file_of(row: InboxRow) -> tuple[str, str, str] | None:
-        can_merge = all(step["type"] == "retract" for step in row["steps"] or ()) and sys.stdout.isatty()
-        return (
-            (sender_name(row), str(row["import_file"]), state_word(row))
-            if can_merge and row.get("import_file")
-            else None
-        )
 
-    counts, listed_files = Counter(map(file_of, rows)), set()
-    for row in rows:
-        file = file_of(row)
-        if file is None or counts[file] < _IMPORTED_MIN:
-            yield partial(news_lines, row, now_ms)
-        elif file not in listed_files:
-            listed_files.add(file)
-            text = _("{unit} imported {file}; records: {count}").format(unit=file[0], file=file[1], count=counts[file])
-            yield partial(hanging_lines, "  " + red(f"{file[2]} " if file[2] else ""), text, 6)
+def _find_imported_file(row: InboxRow) -> _ImportedFile | None:
+    """Return the file with whose other rows a row may be merged, or None."""
+    can_merge = all(step["type"] == "retract" for step in row["steps"] or ()) and sys.stdout.isatty()
+    return (
+        (sender_name(row), str(row["import_file"]), state_word(row)) if can_merge and row.get("import_file") else None
+    )
+
+
+def _format_imported_file(file: _ImportedFile, count: int) -> list[str]:
+    unit, name, state = file
+    text = _("{unit} imported {file}; records: {count}").format(unit=unit, file=name, count=count)
+    return hanging_lines("  " + red(f"{state} " if state else ""), text, 6)
 
 
 def pressing_sections(inbox: OfficerInbox, *, awaited_max: int | None = None) -> list[tuple[str, list[list[str]]]]:
     """Return each section that concerns this officer as (title, lines of each row), the most pressing first.
 
-    Of the questions that other units must answer, only `awaited_max` are listed, and a last row counts the rest.
+    Of the questions that other units must answer, only `awaited_max` are listed. A last row counts what is left out.
     """
-    now_ms = inbox.now_ms
+    return [
+        (section.title, section.blocks + [block for more in section.unlisted for block in more_block(*more)])
+        for section in _build_sections(inbox, awaited_max)
+    ]
+
+
+def _build_sections(inbox: OfficerInbox, awaited_max: int | None = None) -> list[_Section]:
+    now_ms, unlisted = inbox.now_ms, inbox.unlisted_work
     omitted_ids = set[str]()
     if awaited_max is not None:
         omitted_ids.update([row["id"] for row in inbox.awaited if row["type"] == "rfi"][awaited_max:])
-    awaited = [awaited_lines(row, now_ms) for row in inbox.awaited if row["id"] not in omitted_ids]
     sections = [
-        (_("it happens"), [inject_lines(row, now_ms) for row in inbox.happens]),
-        (_("alerts to you"), [news_lines(row, now_ms, named=False) for row in inbox.alerts]),
-        (_("operations overlap"), [operation_lines(row, now_ms, 2) for row in inbox.overlaps]),
-        (_("answers"), [news_lines(row, now_ms, named=False) for row in inbox.answers]),
-        (_("questions to you"), [news_lines(row, now_ms, named=False) for row in inbox.questions]),
-        (_("exhibits to take"), [exhibit_lines(row, now_ms) for row in inbox.exhibits]),
-        (_("you wait for"), awaited + more_block(len(omitted_ids), "hamkor rfi due --all")),
-        (_("sealed for you"), [news_lines(row, now_ms) for row in inbox.others if row.get("sealed")]),
-        (_("counted twice"), [_format_same_seizures(inbox.same)] if inbox.same else []),
-        (_("your steps are gone"), [_format_lost_steps(row) for row in inbox.lost]),
-        (_("on what you wrote"), [news_lines(row, now_ms) for row in inbox.mine]),
-        (_("what you watch"), [news_lines(row, now_ms) for _name, row in inbox.watched]),
+        _Section(_("it happens"), [inject_lines(row, now_ms) for row in inbox.happens]),
+        _Section(
+            _("alerts to you"),
+            [news_lines(row, now_ms, named=False) for row in inbox.alerts],
+            [(unlisted["owed_alerts"], _ALL_ALERTS)],
+        ),
+        _Section(_("operations overlap"), [operation_lines(row, now_ms, 2) for row in inbox.overlaps]),
+        _Section(_("answers"), [news_lines(row, now_ms, named=False) for row in inbox.answers]),
+        _Section(
+            _("questions to you"),
+            [news_lines(row, now_ms, named=False) for row in inbox.questions],
+            [(unlisted["owed_questions"], _ALL_QUESTIONS)],
+        ),
+        _Section(_("exhibits to take"), [exhibit_lines(row, now_ms) for row in inbox.exhibits]),
+        _Section(
+            _("you wait for"),
+            [awaited_lines(row, now_ms) for row in inbox.awaited if row["id"] not in omitted_ids],
+            [
+                (unlisted["awaited_alerts"], _ALL_ALERTS),
+                (unlisted["awaited_questions"] + len(omitted_ids), _ALL_QUESTIONS),
+            ],
+        ),
+        _Section(_("sealed for you"), [news_lines(row, now_ms) for row in inbox.others if row.get("sealed")]),
+        _Section(_("counted twice"), [_format_same_seizures(inbox.same)] if inbox.same else []),
+        _Section(_("your steps are gone"), [_format_lost_steps(row) for row in inbox.lost]),
+        _Section(_("on what you wrote"), [news_lines(row, now_ms) for row in inbox.mine]),
+        _Section(_("what you watch"), [news_lines(row, now_ms) for _name, row in inbox.watched]),
     ]
-    return [(title, blocks) for title, blocks in sections if blocks]
+    return [section for section in sections if section.row_count]
 
 
 def more_block(count: int, command: str) -> list[list[str]]:
@@ -205,30 +247,28 @@ def first_screen_lines(inbox: OfficerInbox, height: int) -> list[str]:
 
     A row is either shown whole or only counted. The first row is always shown.
     """
-    sections = [(title, blocks, list[list[str]]()) for title, blocks in pressing_sections(inbox)]
+    sections = [(section, list[list[str]]()) for section in _build_sections(inbox)]
     lines_left = height - 2 - bool(inbox.closed)
     for turn in range(height):  # the first row of each section, then the second
-        for _title, blocks, visible_blocks in sections:
-            if len(visible_blocks) == turn < len(blocks):
-                cost = len(blocks[turn]) + (turn == 0)
-                if cost <= lines_left or (turn == 0 and visible_blocks is sections[0][2]):
-                    visible_blocks.append(blocks[turn])
+        for section, visible_blocks in sections:
+            if len(visible_blocks) == turn < len(section.blocks):
+                cost = len(section.blocks[turn]) + (turn == 0)
+                if cost <= lines_left or (turn == 0 and section is sections[0][0]):
+                    visible_blocks.append(section.blocks[turn])
                     lines_left -= cost
     lines: list[str] = []
-    for title, blocks, visible_blocks in sections:
-        count = _("{count} of {all}").format(count=len(visible_blocks), all=len(blocks))
-        lines += (
-            [bold(title) + (red(f" ({count})") if len(visible_blocks) < len(blocks) else "")] if visible_blocks else []
-        )
-        lines += [line for block in visible_blocks for line in block]
-    omitted_counts = [
-        f"{title}: {len(blocks) - len(visible_blocks)}"
-        for title, blocks, visible_blocks in sections
-        if len(visible_blocks) < len(blocks)
-    ]
-    kinds = Counter(
-        f"{type_label(row['type'])} {state_word(row).lower()}".strip() for row in inbox.others if not row.get("sealed")
-    )
+    omitted_counts = []
+    for section, visible_blocks in sections:
+        omitted_count = section.row_count - len(visible_blocks)
+        if visible_blocks:
+            count = _("{count} of {all}").format(count=len(visible_blocks), all=section.row_count)
+            lines.append(bold(section.title) + (red(f" ({count})") if omitted_count else ""))
+            lines += [line for block in visible_blocks for line in block]
+        if omitted_count:
+            omitted_counts.append(f"{section.title}: {omitted_count}")
+    kinds = Counter(_name_kind(row["type"], state_word(row)) for row in inbox.others if not row.get("sealed"))
+    for group in inbox.groups:
+        kinds[_name_kind(group["type"], cause_word(group["cause"]))] += group["count"]
     omitted_counts += [f"{kind}: {count}" for kind, count in kinds.items()]
     omitted_counts += [_("and {count} more").format(count=inbox.unlisted)] if inbox.unlisted else []
     if inbox.closed:
@@ -240,6 +280,10 @@ def first_screen_lines(inbox: OfficerInbox, height: int) -> list[str]:
     if lines:
         return lines
     return [_("nothing new since {time}").format(time=when(inbox.since_ms)) if inbox.since_ms else _("nothing new")]
+
+
+def _name_kind(type_name: str, state: str) -> str:
+    return f"{type_label(type_name)} {state.lower()}".strip()
 
 
 def print_inbox(found: OfficerInbox) -> None:

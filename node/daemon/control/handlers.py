@@ -58,8 +58,8 @@ from node.requests.handlers.router import RequestRouter
 from node.requests.handlers.stick import store_stick_reports, use_key_for_stick
 from node.requests.handlers.table import load_all_handlers
 from node.requests.handlers.table_imports import look_up_notes, note_imports
+from node.requests.handlers.witness_note import sign_witness_note
 from node.requests.sealed.merge import joined_status
-from node.requests.views.witness_note import sign_witness_note
 from node.text.i18n import noted
 from protocol.codec import Value
 

@@ -113,7 +113,9 @@ def _news() -> _Table:
     from node.requests.views.news import News
 
     def list_news(sources: Sources, request: NewsRequest) -> NewsAnswer:
-        return News(sources.ledger, sources.index, sources.me).list_news(request, sources.clock())
+        return News(sources.ledger, sources.index, sources.me, is_past=sources.is_past).list_news(
+            request, sources.clock()
+        )
 
     return [NewsRequest.answered_by(list_news)]
 
@@ -124,7 +126,7 @@ def _teamwork() -> _Table:
 
     return [
         calls.RfisRequest.answered_by(lambda sources, request: sources.boards.list_rfis(request)),
-        calls.AlertsRequest.answered_by(lambda sources, request: sources.boards.list_alerts(request.settled_max)),
+        calls.AlertsRequest.answered_by(lambda sources, request: sources.boards.list_alerts(request)),
         calls.ProceduresRequest.answered_by(lambda sources, _: sources.boards.list_procedures()),
         calls.CustodyRequest.answered_by(lambda sources, request: sources.boards.list_exhibits(request)),
         calls.MovesRequest.answered_by(lambda sources, request: sources.boards.list_moves(request)),

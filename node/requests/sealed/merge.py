@@ -379,6 +379,17 @@ def _merge_rows(request: Request, plain: _RowsAnswer, sealed: SealedResult) -> _
     return answer
 
 
+def _merge_board(request: Request, plain: _RowsAnswer, sealed: SealedResult) -> _RowsAnswer:
+    """Merge the rows of a board or of what waits, and add up the counts of the open records that are not listed."""
+    answer = _merge_rows(request, plain, sealed)
+    merged, decrypted = _as_map(answer), _as_map(sealed.get("answer"))
+    if "open_unlisted" in decrypted:
+        merged["open_unlisted"] = merged.get("open_unlisted", 0) + decrypted["open_unlisted"]
+    if "unlisted" in merged and "unlisted" in decrypted:
+        merged["unlisted"] = {kind: count + decrypted["unlisted"][kind] for kind, count in merged["unlisted"].items()}
+    return answer
+
+
 def _merge_reviews(_request: Request, plain: ReviewAnswer, sealed: SealedResult) -> ReviewAnswer:
     answer = _with_counts(plain, sealed, "count")
     decrypted: ReviewAnswer | None = sealed.get("answer")
@@ -454,12 +465,12 @@ _JOINS: Final = {  # how sealed records are merged into the answer to each reque
     "conflicts": Join(_merge_list),
     "review": Join(_merge_reviews),
     "operations": Join(_merge_operations),
-    "requests": _ROWS,
-    "alerts": _ROWS,
+    "requests": Join(_merge_board),
+    "alerts": Join(_merge_board),
     "procedures": _ROWS,
-    "custody": _ROWS,
+    "custody": Join(_merge_board),
     "records": _ROWS,
-    "waiting": _ROWS,
+    "waiting": Join(_merge_board),
     "progress": _ROWS,
     "consultations": _ROWS,
 }
@@ -467,5 +478,5 @@ JOINED: Final = frozenset(_JOINS)
 LISTS: Final = {  # the requests whose answer is a list of records, and the key of that list
     op: "" if join.merge is _merge_list else "rows"
     for op, join in _JOINS.items()
-    if join.merge in (_merge_list, _merge_rows, _merge_operations, _merge_reviews)
+    if join.merge in (_merge_list, _merge_rows, _merge_board, _merge_operations, _merge_reviews)
 }

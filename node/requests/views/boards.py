@@ -5,7 +5,7 @@ Each board names the nodes that cannot be reached, because their entries may not
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, cast
+from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from keys.moved import keep_moved_members
 from ledger.records.amendments import current_amendments
@@ -53,6 +53,12 @@ _UPDATED_FIELDS: Final = frozenset({"holder_unit", "condition", "next_service", 
 _NAMING_FIELDS: Final = ("holder_unit", "unit", "agency")  # of assets, rosters and situation reports
 
 
+class _Listing(NamedTuple):
+    ids: list[EntryId]  # of the records that get a row
+    total: int
+    open_unlisted: int = 0
+
+
 class Boards:
     """Builds boards from one ledger. `me` is the node's key: rows that are addressed to its unit say "for_us"."""
 
@@ -66,19 +72,20 @@ class Boards:
 
     def list_rfis(self, request: teamwork.RfisRequest) -> teamwork.RfisAnswer:
         now_ms, voices = wall_ms(), self._projection.voices(self._ledger)
+        rows_max = clamp_rows(request.limit)
         if request.only:
             ids = self._select("rfi", request.only)
-            total = len(ids)
+            listing = _Listing(ids, len(ids))
         elif request.due:
-            ids = self.ids("rfi", "unanswered")
-            total = len(ids)
+            unanswered, _settled = self._projection.board("rfi", now_ms, rows_max, 0)
+            ids = [record.id for record in unanswered.records]
+            listing = _Listing(ids, len(ids) + unanswered.unlisted)
         else:
-            ids, total = self._open_first("rfi", "unanswered", request.settled_max, now_ms)
-        rows_max = ROWS_MAX if request.limit is None else min(max(0, request.limit), ROWS_MAX)
-        rows = [self.request_row(document, voices, now_ms) for document in self.documents(ids[:rows_max])]
+            listing = self._list_open_first("rfi", request, now_ms)
+        rows = [self.request_row(document, voices, now_ms) for document in self.documents(listing.ids[:rows_max])]
         if request.due:
             rows = sorted((row for row in rows if row["open"]), key=lambda row: row["due_ms"] or 0)
-        return {"rows": rows, "total": total, "not_heard": self._absent(), "now_ms": now_ms}
+        return {"rows": rows, **self._describe(listing), "now_ms": now_ms}
 
     def request_row(self, document: Document, voices: Voices, now_ms: int) -> teamwork.RfiRow:
         """Return the row of a request for information, with its state at each unit."""
@@ -112,11 +119,16 @@ class Boards:
             "late": [unit["unit"] for unit in units if unit["overdue"]],
         }
 
-    def list_alerts(self, settled_max: int | None = None) -> teamwork.AlertsAnswer:
+    def list_alerts(self, request: teamwork.AlertsRequest) -> teamwork.AlertsAnswer:
         now_ms, voices = wall_ms(), self._projection.voices(self._ledger)
-        ids, total = self._open_first("alert", "", settled_max, now_ms)
-        rows = [self.alert_row(document, voices, now_ms) for document in self.documents(ids[:ROWS_MAX])]
-        return {"rows": rows, "total": total, "not_heard": self._absent()}
+        if request.standing_for is not None:
+            standing = self._projection.standing(request.standing_for, now_ms, clamp_rows(request.open_max))
+            ids = [record.id for record in standing.records]
+            listing = _Listing(ids, len(ids) + standing.unlisted, standing.unlisted)
+        else:
+            listing = self._list_open_first("alert", request, now_ms)
+        rows = [self.alert_row(document, voices, now_ms) for document in self.documents(listing.ids[:ROWS_MAX])]
+        return {"rows": rows, **self._describe(listing)}
 
     def alert_row(self, document: Document, voices: Voices, now_ms: int) -> teamwork.AlertRow:
         """Return the row of an alert: whether it is in force, and when each unit got, read and acknowledged it."""
@@ -174,14 +186,18 @@ class Boards:
     def list_exhibits(self, request: teamwork.CustodyRequest) -> teamwork.CustodyAnswer:
         if request.only:
             ids = self._select("evidence", request.only)
-            total = len(ids)
+            listing = _Listing(ids, len(ids))
         else:
-            ids, total = self._open_first("evidence", "pending", request.settled_max, wall_ms())
+            listing = self._list_open_first("evidence", request, wall_ms())
+            ids = listing.ids
+            if request.settled_max is None and listing.total > ROWS_MAX:
+                ids = list(dict.fromkeys([*self.ids("evidence", "pending"), *ids]))
+            elif request.held_by is not None and listing.total > len(ids):
+                held = self._projection.held(request.held_by, clamp_rows(request.open_max))
+                ids = list(dict.fromkeys([*ids, *(record.id for record in held.records)]))
         receivers = self.receivers()
-        if len(ids) > ROWS_MAX:
-            ids = list(dict.fromkeys([*self.ids("evidence", "pending"), *ids]))
         rows = [self.exhibit_row(document, receivers, request.by) for document in self.documents(ids[:ROWS_MAX])]
-        return {"rows": rows, "total": total, "not_heard": self._absent()}
+        return {"rows": rows, **self._describe(listing)}
 
     def receivers(self) -> Receivers:
         """Return what finds the addressees of handovers. One is enough for a whole answer."""
@@ -245,7 +261,7 @@ class Boards:
 
     def list_operations(self, request: teamwork.OperationsRequest) -> teamwork.OperationsAnswer:
         now_ms = wall_ms()
-        ids = self.ids("operation") if request.all else self._projection.unended_operations(now_ms)
+        ids = self.ids("operation") if request.all else self._projection.open_records("operation", now_ms)
         rows = [self._operation_row(document) for document in self.documents(ids)]
         _note_overlaps(rows)
         if len(rows) > ROWS_MAX:
@@ -276,9 +292,9 @@ class Boards:
         }
 
     def list_records(self, request: teamwork.RecordsRequest) -> teamwork.RecordsAnswer:
-        ids = self.ids(request.type)
-        rows = [self._inventory_row(request.type, document) for document in self.documents(ids[:ROWS_MAX])]
-        return {"rows": rows, "total": len(ids), "not_heard": self._absent()}
+        listing = self._list_newest(request.type)
+        rows = [self._inventory_row(request.type, document) for document in self.documents(listing.ids)]
+        return {"rows": rows, **self._describe(listing)}
 
     def _inventory_row(self, type_name: str, document: Document) -> teamwork.InventoryRow:
         """Return a record's fields as its moves, services and scores have left them, and the latest such step.
@@ -315,21 +331,35 @@ class Boards:
             records.sort(key=lambda listed: _NEVER_MS if listed.due_ms is None else listed.due_ms)
         return [listed.record for listed in records]
 
-    def _open_first(
-        self, type_name: str, status: str, settled_max: int | None, now_ms: int
-    ) -> tuple[list[EntryId], int]:
-        """Return the ids for a board, and how many records of the type there are.
+    def _list_newest(self, type_name: str) -> _Listing:
+        ids = [listed.record for listed in self._projection.listed(type_name, limit=ROWS_MAX)]
+        return _Listing(ids, max(len(ids), self._projection.count_listed(type_name)))
 
-        A board with more than `settled_max` records gets only those that `Index.open_records` selects.
-        """
-        if settled_max is not None and (total := self._projection.count_listed(type_name)) > settled_max:
-            has_handovers = type_name == "evidence"  # the index does not know which of them went wrong
-            ids = self._projection.open_records(
-                type_name, now_ms, status=status, changed=has_handovers, settled_max=settled_max
-            )
-            return ids, total
-        ids = self.ids(type_name)
-        return ids, len(ids)
+    def _list_open_first(
+        self,
+        type_name: str,
+        request: teamwork.RfisRequest | teamwork.AlertsRequest | teamwork.CustodyRequest,
+        now_ms: int,
+    ) -> _Listing:
+        """Return the newest records of a type; of more than `settled_max`, the open ones and a few others."""
+        total = self._projection.count_listed(type_name)
+        if request.settled_max is None or total <= request.settled_max:
+            return self._list_newest(type_name)
+        urgent, settled_ids = self._projection.board(
+            type_name,
+            now_ms,
+            clamp_rows(request.open_max),
+            clamp_rows(request.settled_max),
+            has_purpose=bool(request.why),
+        )
+        records = [*dict.fromkeys(urgent.records)]
+        urgent_ids = [record.id for record in sorted(records[:ROWS_MAX], key=lambda record: record.age)]
+        return _Listing([*dict.fromkeys([*urgent_ids, *settled_ids])], total, urgent.unlisted + len(records[ROWS_MAX:]))
+
+    def _describe(self, listing: _Listing) -> teamwork.BoardAnswer:
+        """Return what a board's answer says besides its rows."""
+        answer: teamwork.BoardAnswer = {"total": listing.total, "not_heard": self._absent()}
+        return {**answer, "open_unlisted": listing.open_unlisted} if listing.open_unlisted else answer
 
     def _select(self, type_name: str, ids: Sequence[bytes]) -> list[EntryId]:
         """Return those of these ids whose records have this type and are not retracted, without listing all others."""
@@ -379,6 +409,11 @@ class Boards:
             "step": step.step,
             "author": author_row(self._ledger.authority, step.author),
         }
+
+
+def clamp_rows(limit: int | None) -> int:
+    """Return how many rows a request gets for its limit, which may be missing or out of range."""
+    return ROWS_MAX if limit is None else min(max(0, limit), ROWS_MAX)
 
 
 def amendment_ids(type_name: str, document: Document, steps: Sequence[Operation]) -> list[str]:

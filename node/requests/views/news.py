@@ -4,11 +4,13 @@ Entries that nodes write themselves (receipts, checkpoints) are not news, and ne
 """
 
 import re
+from functools import partial
 from itertools import islice
 from typing import Final
 
 from keys.moved import keep_moved_members
 from keys.signing import PublicKey
+from ledger.entries.arrival_times import last_arrival_before
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
 from ledger.entries.lost_steps import find_lost_steps
@@ -18,8 +20,9 @@ from ledger.records.handling import document_mark
 from ledger.records.view import plain, short_id, summary
 from ledger.search.index import Index
 from ledger.search.language.moments import span
-from node.api.calls.news import LostStepsRow, NewsAnswer, NewsPage, NewsRequest, NewsRow, NewsStep
+from node.api.calls.news import NEWS_MAX, LostStepsRow, NewsAnswer, NewsGroup, NewsPage, NewsRequest, NewsRow, NewsStep
 from node.requests.views.alert_chain import validity
+from node.requests.views.brief_news import select_news
 from node.requests.views.caveats import add_caveats
 from node.requests.views.rows import author_row, entry_row
 from node.requests.views.sealed_rows import stretches
@@ -28,18 +31,16 @@ from protocol.entry import Entry, EntryId
 from protocol.limits import SEQ_MAX
 from protocol.schema import happened
 
-NEWS_MAX: Final = 500  # records in one answer; the latest are kept
 _ENTRIES_MAX: Final = 4000  # that are looked at for one answer
-_PAGE: Final = 1000  # entries that are read at once
 _BATCH_SIZE: Final = 64  # documents that are in memory at once
-_OWN_PAGE: Final = 16  # of the node's own log; nearly always its first entry is enough
 _ID: Final = re.compile("[0-9a-f]{64}")
 
 
 class News:
-    """Reads one ledger. `me` is the node's own key."""
+    """Reads one ledger. `me` is the node's own key. `is_past` says that its records may have been marked since."""
 
-    def __init__(self, ledger: Ledger, projection: Index, me: PublicKey | None) -> None:
+    def __init__(self, ledger: Ledger, projection: Index, me: PublicKey | None, *, is_past: bool = False) -> None:
+        self._is_past = is_past
         self._ledger = ledger
         self._projection = projection
         self._me = me
@@ -48,7 +49,8 @@ class News:
         """Return the records that arrived or got new steps after the arrival or time that the request names."""
         start = -1 if request.after is None else request.after
         if request.since:
-            start = self._last_arrival_before(span("since", request.since, now_ms)[0])
+            since_ms = span("since", request.since, now_ms)[0]
+            start = -1 if self._me is None else last_arrival_before(self._ledger, self._me, since_ms)
         cursor = self._projection.cursor() - 1
         if start > cursor:  # the caller's cursor is from before the home was rebuilt
             start = -1
@@ -72,21 +74,58 @@ class News:
     def after(self, start: int, request: NewsRequest, now_ms: int) -> NewsPage:
         """Return the news after the arrival `start`, ignoring the request's own `after` and `since`."""
         caller = request.by or b""
+        if request.brief and not self._is_past:
+            rows, groups, is_cut = self._load_brief(start, request, now_ms)
+        else:
+            (rows, is_cut), groups = self._load_latest(start, request, now_ms), []
+        known_count = len(rows) + sum(group["count"] for group in groups)
+        page: NewsPage = {
+            "rows": sorted(rows.values(), key=lambda row: -row["arrival"]),
+            "start": start,
+            "now_ms": now_ms,
+            "more": is_cut or bool(groups),
+            "total": max(known_count, self._projection.count_came(start, caller) if is_cut else 0),
+            "sealed": self._count_sealed(self._projection.sealed(start + 1, SEQ_MAX), caller),
+            "closed": self._count_sealed(sorted(arrival for arrival in request.closed if arrival >= 0), caller),
+        }
+        return {**page, "groups": groups} if request.brief else page
+
+    def _load_latest(self, start: int, request: NewsRequest, now_ms: int) -> tuple[dict[EntryId, NewsRow], bool]:
+        """Return the rows of the latest news, and whether there may be more."""
+        caller = request.by or b""
         arrived = self._projection.came(start, _ENTRIES_MAX, caller)
-        rows_max = NEWS_MAX if request.limit is None else min(max(1, request.limit), NEWS_MAX)
+        rows_max = NEWS_MAX if request.limit is None or request.brief else min(max(1, request.limit), NEWS_MAX)
         rows = self._news_rows(arrived, caller, now_ms, rows_max)
         is_cut = len(rows) == rows_max or len(arrived) == _ENTRIES_MAX
         if is_cut:  # a reply to the caller must not be lost behind somebody's large import
             rows |= self._news_rows(self._projection.came_for(start, caller, _ENTRIES_MAX), caller, now_ms, NEWS_MAX)
-        return {
-            "rows": sorted(rows.values(), key=lambda row: -row["arrival"]),
-            "start": start,
-            "now_ms": now_ms,
-            "more": is_cut,
-            "total": max(len(rows), self._projection.count_came(start, caller) if is_cut else 0),
-            "sealed": self._count_sealed(self._projection.sealed(start + 1, SEQ_MAX), caller),
-            "closed": self._count_sealed(sorted(arrival for arrival in request.closed if arrival >= 0), caller),
-        }
+        return rows, is_cut
+
+    def _load_brief(
+        self, start: int, request: NewsRequest, now_ms: int
+    ) -> tuple[dict[EntryId, NewsRow], list[NewsGroup], bool]:
+        """Return the rows and the groups of a brief answer, and whether there may be more."""
+        caller = request.by or b""
+        brief = select_news(
+            self._ledger,
+            self._projection,
+            request,
+            start=start,
+            unit=self._unit_of(caller),
+            now_ms=now_ms,
+            is_other_person=partial(self._is_other_person, caller=caller),
+        )
+        arrived = [(arrival, record, record) for record, arrival in brief.listed.items() if arrival > start]
+        arrived += self._projection.came_on(brief.listed, start, caller)
+        rows = self._news_rows(sorted(arrived, reverse=True), caller, now_ms, len(brief.listed))
+        for record in brief.owed.intersection(rows):
+            rows[record]["owed"] = True
+        return rows, brief.groups, brief.is_cut
+
+    def _unit_of(self, caller: bytes) -> str:
+        """Return the caller's unit, or else the node's."""
+        authority = self._ledger.authority
+        return authority.unit_of(PublicKey(caller)) or (authority.unit_of(self._me) if self._me is not None else "")
 
     def _news_rows(
         self, arrived: list[tuple[int, EntryId, EntryId]], caller: bytes, now_ms: int, rows_max: int
@@ -131,8 +170,7 @@ class News:
         if not steps and not is_new:
             return None
         add_caveats(self._ledger, self._projection, type_name, document, steps)
-        node_unit = authority.unit_of(self._me) if self._me is not None else ""
-        unit = (authority.unit_of(PublicKey(caller)) if caller else "") or node_unit
+        unit = self._unit_of(caller)
         fields, author = document.fields(), author_row(authority, document.author)
         addressees = names(fields.get("to"))
         row: NewsRow = {
@@ -177,31 +215,6 @@ class News:
             if give_row["type"] == "give" and give_row.get("record") == step.get("record"):  # another may be marked
                 step["given"] = give_row["fields"]
         return step
-
-    def _last_arrival_before(self, time_ms: int) -> int:
-        """Return the arrival of this node's last own entry that is dated before a time, or -1.
-
-        Everything up to it has certainly arrived before that time. Cost: reads all entries that arrived since, if there
-        is such an entry.
-        """
-        stop = self._ledger.arrival() if self._has_written_before(time_ms) else 0
-        while stop > 0:
-            first = max(0, stop - _PAGE)
-            for arrived in reversed(self._ledger.arrived(first, stop - first)[0]):
-                if arrived.entry.key == self._me and arrived.entry.time_ms < time_ms:
-                    return arrived.arrival
-            stop = first
-        return -1
-
-    def _has_written_before(self, time_ms: int) -> bool:
-        """Return whether this node's log has an entry that is dated before a time. A new node's has none."""
-        if self._me is None or (own_log := self._ledger.log(self._me)) is None:
-            return False
-        return any(
-            arrived.entry.time_ms < time_ms
-            for first in range(0, own_log.held, _OWN_PAGE)
-            for arrived in self._ledger.log_entries(self._me, first, _OWN_PAGE)
-        )
 
 
 keep_moved_members(News)

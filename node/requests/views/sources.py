@@ -61,6 +61,7 @@ class Sources:
         self.whole = whole
         self.journal = journal
         self.clock = clock
+        self.is_past = past
         self.programs = programs or (lambda: versions(ledger))
         self.searched = Searched(ledger, projection, clock, journal.marks if past and journal is not None else None)
         self.disclosure = Disclosure(ledger, projection, me, journal)

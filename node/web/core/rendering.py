@@ -17,7 +17,6 @@ from node.app.records.duplicates import seizure_text
 from node.app.records.history import history_sentences, missing_entry_sentences
 from node.app.teamwork.exhibits import move_doubts
 from node.app.teamwork.inbox import clock_of, describe_lost_steps, describe_owing_units
-from node.app.teamwork.operations import operation_text
 from node.reports.html import cleaned
 from node.system.clock import wall_ms
 from node.text.access import reader_lines
@@ -44,7 +43,7 @@ from node.text.record_state import (
     sender_name,
     state_sentences,
 )
-from node.text.summaries import detail_lines, printable_fields, row_marks, row_text
+from node.text.summaries import detail_lines, operation_text, printable_fields, row_marks, row_text
 from protocol.schema import type_names
 
 _HERE: Final = Path(__file__).parents[1]

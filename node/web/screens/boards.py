@@ -19,6 +19,7 @@ from node.api.calls.teamwork import (
     RfisRequest,
 )
 from node.api.request import send
+from node.api.row_duties import holder, is_held_by, pending_gives, units_owing
 from node.app.core.interaction import notify
 from node.app.reading.gaps import cut_sentence, unheard_notices, unread_notices
 from node.app.teamwork.exhibits import can_give, move_warnings, takeable_gives
@@ -26,7 +27,6 @@ from node.app.teamwork.handover import load_shift_summary, standing_alerts
 from node.app.teamwork.operations import describe_overlaps
 from node.app.teamwork.reviews import load_due_records
 from node.app.teamwork.steps import unauthorised_step_warnings
-from node.requests.handlers.waiting import holder, is_held_by, pending_gives, units_owing
 from node.web.core.request import PageCall, Responder
 
 _SETTLED_MAX: Final = 5  # rows that need nobody any more, until the officer asks for all
@@ -86,7 +86,7 @@ def handover(call: PageCall) -> Response:
     status = call.status
     with call.reading() as node:
         summary = load_shift_summary(call.session, node, status, since)
-        standing = standing_alerts(node, summary.unit)
+        standing, _more = standing_alerts(node, summary.unit, 1000)
     for notice in unheard_notices(status.get("not_heard") or ()):
         notify(notice)
     return call.screen("handover", summary=summary, standing=standing, since=since)

@@ -17,7 +17,7 @@ from node.app.reading.overlaps import load_overlaps
 from node.app.teamwork.decisions import describe_proposals, load_decisions
 from node.app.teamwork.inbox import InboxRow, load_inbox, mark_read, must_wait_for_node
 from node.app.teamwork.news import reader_list_notices
-from node.app.teamwork.waiting import load_duties, own_unit, receiver_names
+from node.app.teamwork.waiting import ScreenLimits, load_duties, own_unit, receiver_names
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.web.core.request import PageCall, Responder
@@ -26,6 +26,7 @@ from node.web.screens.hit_cards import hit_cards, mark_hits_seen
 from node.web.screens.picture import figures
 
 _NEWS_ROWS_MAX: Final = 12  # until the officer asks for all
+_LIMITS: Final = ScreenLimits(news=_NEWS_ROWS_MAX, owed=1000, own=1000)
 _DECISIONS_MAX: Final = 3  # of each kind, likewise
 _ALARMS_MAX: Final = 3  # new alerts that are shown over another screen
 
@@ -35,7 +36,7 @@ def now(call: PageCall) -> Response:
     session, status = call.session, call.status  # first, because a stopped node's store opens only once
     with call.reading() as node:
         forget_erased_locally(session, node)
-        inbox = load_inbox(session, node, status, limit=None if call.part("all") else _NEWS_ROWS_MAX)
+        inbox = load_inbox(session, node, status, limits=None if call.part("all") else _LIMITS)
         seized = figures(send(node, StatsRequest(words="since:24h", by="substance")), "substance")
         hits = hit_cards(call, node, inbox.now_ms)
         list_notices = reader_list_notices(session, node, status, inbox)
@@ -69,7 +70,7 @@ def now(call: PageCall) -> Response:
         answers=[*(row for row in settled if row["steps"]), *inbox.answers, *inbox.mine],
         awaited=inbox.awaited[: None if call.part("all") else _NEWS_ROWS_MAX],
         others=shown_others,
-        unlisted=inbox.unlisted + len(others) - len(shown_others),
+        unlisted=inbox.unlisted + sum(group["count"] for group in inbox.groups) + len(others) - len(shown_others),
     )
 
 
@@ -96,7 +97,7 @@ def mark_seen(call: PageCall) -> Response:
     """Mark the news as read, as far as the officer's screen showed it."""
     status = call.status
     with call.reading() as node:
-        inbox = load_inbox(call.session, node, status, limit=1)
+        inbox = load_inbox(call.session, node, status, limits=_LIMITS)
         mark_hits_seen(call, node)
     mark_read(call.session, status, inbox, up_to=call.number("cursor"))
     return call.go("/")

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from keys.signing import SigningKey
-from node.requests.handlers.waiting import holder
+from node.api.row_duties import holder
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_step
 from sim.machines.founding import key_of

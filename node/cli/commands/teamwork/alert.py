@@ -2,6 +2,7 @@
 
 from keys.errors import UsageError
 from node.api.calls.teamwork import AlertRow, AlertsAnswer, AlertsRequest
+from node.api.row_duties import units_owing
 from node.app.core.interaction import can_ask
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -10,6 +11,7 @@ from node.app.teamwork.alerts import cancellable_alerts, is_in_force, send_alert
 from node.app.teamwork.sending import Audience
 from node.app.teamwork.steps import acknowledge
 from node.cli.commands.teamwork.boards import (
+    OPEN_ROWS_MAX,
     SHORT_ROWS_MAX,
     ShortList,
     add_all,
@@ -21,6 +23,7 @@ from node.cli.commands.teamwork.boards import (
     option_fields,
     print_board,
     print_unauthorised_steps,
+    settled_max_of_all,
     waiting_rows,
 )
 from node.cli.parsing.adapter import Adapter
@@ -39,7 +42,6 @@ from node.cli.parsing.arguments import (
 from node.cli.terminal.output import say_lines, table
 from node.cli.terminal.row_lines import row_lines
 from node.cli.views.news_lines import row_text
-from node.requests.handlers.waiting import units_owing
 from node.system.clock import wall_ms
 from node.text.formatting import when, who_of
 from node.text.i18n import _
@@ -135,9 +137,9 @@ def alert_ack(session: Session, *, id_: str | None, fields: list[str]) -> WriteR
 def alert_list(session: Session, *, all_: bool = False) -> int:
     """List each alert, and how far it has come with each unit. Exit with 1 if there is none."""
     if not is_shortened(session, all_=all_):
-        return print_board(session, AlertsRequest(), _print_alerts)
+        return print_board(session, AlertsRequest(settled_max=settled_max_of_all(session)), _print_alerts)
     short = ShortList("hamkor alert list --all", _urgency_of)
-    return print_board(session, AlertsRequest(settled_max=SHORT_ROWS_MAX), _print_alerts, short)
+    return print_board(session, AlertsRequest(settled_max=SHORT_ROWS_MAX, open_max=OPEN_ROWS_MAX), _print_alerts, short)
 
 
 def _urgency_of(alert: AlertRow) -> int | None:

@@ -7,10 +7,12 @@ from dataclasses import dataclass
 from typing import Any, Final, TypeVar, cast
 
 from keys.errors import UsageError
+from node.api.arguments import LIMIT_MAX
 from node.api.calls.status import StatusRequest
 from node.api.calls.teamwork import (
     AlertRow,
     AlertsAnswer,
+    BoardAnswer,
     CustodyAnswer,
     InventoryRow,
     OperationsAnswer,
@@ -50,7 +52,6 @@ from node.cli.views.gaps import (
     print_unread_notices,
 )
 from node.cli.views.news_lines import row_text
-from node.requests.views.boards import ROWS_MAX
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, step_label
@@ -60,6 +61,7 @@ from protocol.codec import Value
 
 MENU_ROWS_MAX: Final = 12
 SHORT_ROWS_MAX: Final = 10  # of a list at a terminal
+OPEN_ROWS_MAX: Final = 30  # from which those are chosen, since a sealed entry may have ended some
 _Board = TypeVar(
     "_Board", bound=AlertsAnswer | RfisAnswer | CustodyAnswer | OperationsAnswer | ProceduresAnswer | RecordsAnswer
 )
@@ -81,6 +83,14 @@ def add_all(parser: ArgumentParser) -> None:
 def is_shortened(session: Session, *, all_: bool) -> bool:
     """Return whether a list is for a person who has not asked for all of it. Pipes and --json always get all."""
     return not all_ and not session.json and sys.stdout.isatty()
+
+
+def settled_max_of_all(session: Session) -> int | None:
+    """Return the `settled_max` for a list that is not shortened.
+
+    If even that has no room for all records, a person gets the open ones first, and a program the newest.
+    """
+    return LIMIT_MAX if is_shortened(session, all_=False) else None
 
 
 def print_board(
@@ -105,9 +115,8 @@ def print_board(
         print_rows(cast("_Board", {**board, "rows": shown_rows}))
         print_unheard_nodes(board["not_heard"])
     print_truncation_notice(len(shown_rows), board["total"], counted=True, more=short.command if short else "")
-    if open_count:
-        count = f"{open_count}+" if len(rows) >= ROWS_MAX else open_count
-        alarm(_("Not shown, although they are still open: {count}").format(count=count))
+    if open_count := open_count + cast("BoardAnswer", board).get("open_unlisted", 0):
+        alarm(_("Not shown, although they are still open: {count}").format(count=open_count))
     return 0 if rows else 1
 
 

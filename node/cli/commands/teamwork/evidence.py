@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from node.api.calls.teamwork import CustodyAnswer, CustodyMove, CustodyRequest, ExhibitRow
+from node.api.row_duties import pending_gives
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -17,12 +18,14 @@ from node.app.teamwork.exhibits import (
     take_exhibit,
 )
 from node.cli.commands.teamwork.boards import (
+    OPEN_ROWS_MAX,
     SHORT_ROWS_MAX,
     ShortList,
     add_all,
     is_shortened,
     option_fields,
     print_board,
+    settled_max_of_all,
 )
 from node.cli.commands.teamwork.exhibit_questions import (
     NO_DEFAULTS,
@@ -37,7 +40,6 @@ from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_sign
 from node.cli.terminal.output import note, say_lines, say_row, terminal_width
 from node.cli.terminal.row_lines import warning_lines
 from node.cli.views.news_lines import seal_text
-from node.requests.handlers.waiting import pending_gives
 from node.text.formatting import fit, masked_text, when, who_of
 from node.text.i18n import _
 
@@ -139,9 +141,11 @@ def evidence_take(
 def evidence_list(session: Session, *, all_: bool = False) -> int:
     """List the exhibits with all their handovers. Exit with 1 if there is none."""
     if not is_shortened(session, all_=all_):
-        return print_board(session, CustodyRequest(), _print_exhibits)
+        return print_board(session, CustodyRequest(settled_max=settled_max_of_all(session)), _print_exhibits)
     short = ShortList("hamkor evidence list --all", _urgency_of)
-    return print_board(session, CustodyRequest(settled_max=SHORT_ROWS_MAX), _print_exhibits, short)
+    return print_board(
+        session, CustodyRequest(settled_max=SHORT_ROWS_MAX, open_max=OPEN_ROWS_MAX), _print_exhibits, short
+    )
 
 
 def _urgency_of(exhibit: ExhibitRow) -> int | None:

@@ -7,6 +7,7 @@ from keys.errors import UsageError
 from node.api.calls.records import RecordRequest
 from node.api.calls.teamwork import ExhibitRow
 from node.api.request import send
+from node.api.row_duties import pending_gives
 from node.app.core.interaction import Unranked, agreed, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -19,7 +20,6 @@ from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.prompt import line, needed
 from node.cli.terminal.prompter import print_notices
 from node.cli.views.written import print_ids
-from node.requests.handlers.waiting import pending_gives
 from node.system.clock import wall_ms
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _, translate

@@ -10,6 +10,7 @@ from keys.unlocked_key import find_unlocked_key
 from node.api.calls.status import StatusRequest
 from node.api.calls.teamwork import AlertRow, RfiRow
 from node.api.request import as_value, send
+from node.api.row_duties import pending_gives, units_owing
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
@@ -17,6 +18,7 @@ from node.app.reading.freshness import check_freshness
 from node.app.reading.reader import open_reading
 from node.app.teamwork.handover import ShiftSummary, load_shift_summary, standing_alerts
 from node.app.teamwork.inbox import describe_owing_units, inbox_row
+from node.app.teamwork.waiting import ScreenLimits
 from node.cli.commands.trust.lock import lock
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say, screen_height
@@ -30,13 +32,13 @@ from node.cli.views.news_lines import (
     print_sections,
 )
 from node.client.delivery import unsent_sentence
-from node.requests.handlers.waiting import pending_gives, units_owing
 from node.text.formatting import when
 from node.text.i18n import _
 
 _CHANGED_MAX: Final = 12  # changes that a terminal shows
 _IN_FORCE_MAX: Final = 5
 _LISTED_MAX: Final = 20  # own questions, and exhibits in hand, that a terminal shows
+_LIMITS: Final = ScreenLimits(news=40, owed=40, own=_LISTED_MAX)  # some of the news is in the other sections
 _FRAME_LINES: Final = 5  # the heading, and the lines below the list
 
 
@@ -53,9 +55,10 @@ def handover(session: Session, *, since: str) -> int:
     with open_reading(session) as node:
         stale_warning = check_freshness(session, node).warning
         status = send(node, StatusRequest())
-        summary = load_shift_summary(session, node, status, since)
+        is_for_person = sys.stdout.isatty() and not session.json
+        summary = load_shift_summary(session, node, status, since, _LIMITS if is_for_person else None)
         warnings = [text for text in (stale_warning, unsent_sentence(node)) if text]
-        standing = standing_alerts(node, summary.unit) if sys.stdout.isatty() and not session.json else []
+        standing, more_standing = standing_alerts(node, summary.unit, _IN_FORCE_MAX) if is_for_person else ([], 0)
     if session.json:
         page = {
             "unit": summary.unit,
@@ -74,16 +77,20 @@ def handover(session: Session, *, since: str) -> int:
     heading = bold(f"{title}, {officer[1].name}" if officer else title)
     say(heading)
     warning_lines = sum(len(hanging_lines("", text, 2)) for text in warnings)
-    fits = print_sections(_build_sections(summary, standing, since), screen_height() - _FRAME_LINES - warning_lines)
+    sections = _build_sections(summary, standing, more_standing, since)
+    fits = print_sections(sections, screen_height() - _FRAME_LINES - warning_lines)
     for sentence in summary.cuts:
         note(sentence)
     print_masked_notice([*summary.alerts, *summary.questions, *summary.exhibits, *summary.changed])
     if not fits:
         counts = _("open alerts: {alerts}, open questions: {questions}, exhibits: {exhibits}; the list begins above")
-        alert_count = len(standing) + sum(alert["kind"] != "cancel" for alert in summary.alerts)
-        exhibit_count = len(summary.exhibits) + len(summary.to_take)
+        unlisted = summary.unlisted_work
+        alert_count = len(standing) + more_standing + sum(alert["kind"] != "cancel" for alert in summary.alerts)
+        alert_count += unlisted["owed_alerts"] + unlisted["awaited_alerts"]
+        question_count = len(summary.questions) + unlisted["owed_questions"] + unlisted["awaited_questions"]
+        exhibit_count = len(summary.exhibits) + len(summary.to_take) + unlisted["held_exhibits"]
         say(heading)
-        say(counts.format(alerts=alert_count, questions=len(summary.questions), exhibits=exhibit_count))
+        say(counts.format(alerts=alert_count, questions=question_count, exhibits=exhibit_count))
     if sys.stdout.isatty():
         say(_("Go through this list with the next shift."))
     print_unheard_nodes(status.get("not_heard"))
@@ -93,19 +100,24 @@ def handover(session: Session, *, since: str) -> int:
     return 0
 
 
-def _build_sections(summary: ShiftSummary, standing: list[AlertRow], since: str) -> list[tuple[str, list[list[str]]]]:
+def _build_sections(
+    summary: ShiftSummary, standing: list[AlertRow], more_standing: int, since: str
+) -> list[tuple[str, list[list[str]]]]:
     """Return each section's title with the lines of each of its rows. Rare sections are left out if they are empty."""
-    now_ms = summary.now_ms
+    now_ms, unlisted = summary.now_ms, summary.unlisted_work
     alerts = [_open_row_lines(row, summary) for row in summary.alerts if row["kind"] != "cancel"]
+    alerts += more_block(unlisted["owed_alerts"] + unlisted["awaited_alerts"], "hamkor alert list --all")
     cancellations = [_open_row_lines(row, summary) for row in summary.alerts if row["kind"] == "cancel"]
-    in_force = [news_lines(inbox_row(row), now_ms, named=False) for row in standing[:_IN_FORCE_MAX]]
-    in_force += more_block(len(standing) - len(in_force), "hamkor alert list")
+    in_force = [news_lines(inbox_row(row), now_ms, named=False) for row in standing]
+    in_force += more_block(more_standing, "hamkor alert list")
     to_take = [exhibit_lines(row, now_ms) for row in summary.to_take]
-    listed_groups = summary.alerts, summary.questions, standing[:_IN_FORCE_MAX]
+    listed_groups = summary.alerts, summary.questions, standing
     listed_ids = {row["id"] for group in listed_groups for row in group}
     changed_rows = [inbox_row(row) for row in summary.changed if row["steps"] or row["id"] not in listed_ids]
     # On paper there is room for all.
-    changes, change_count = first_blocks(changed_rows, now_ms, _CHANGED_MAX if sys.stdout.isatty() else None)
+    changes, change_count = first_blocks(
+        changed_rows, now_ms, _CHANGED_MAX if sys.stdout.isatty() else None, summary.groups
+    )
     news_command = f"hamkor news --since {quote(since)} --limit {change_count}"
     changes += more_block(change_count - len(changes) + summary.unlisted, news_command)
     rows_max = _LISTED_MAX if sys.stdout.isatty() else None
@@ -113,14 +125,17 @@ def _build_sections(summary: ShiftSummary, standing: list[AlertRow], since: str)
     awaited = [row for row in summary.questions if summary.unit not in units_owing(row)]
     shown_ids = {row["id"] for row in (*owed, *awaited[:rows_max])}
     questions = [_open_row_lines(row, summary) for row in summary.questions if row["id"] in shown_ids]
-    questions += more_block(len(summary.questions) - len(questions), "hamkor rfi due --all")
+    question_count = len(summary.questions) + unlisted["owed_questions"] + unlisted["awaited_questions"]
+    questions += more_block(question_count - len(questions), "hamkor rfi due --all")
     shown_exhibits = [
         row
         for number, row in enumerate(summary.exhibits)
         if rows_max is None or number < rows_max or pending_gives(row)
     ]
     exhibits = [exhibit_lines(inbox_row(row), now_ms) for row in shown_exhibits]
-    exhibits += more_block(len(summary.exhibits) - len(exhibits), "hamkor evidence list --all")
+    exhibits += more_block(
+        len(summary.exhibits) + unlisted["held_exhibits"] - len(exhibits), "hamkor evidence list --all"
+    )
     return [
         (_("open alerts"), alerts),
         *([(_("alerts acknowledged and still in force"), in_force)] if in_force else []),

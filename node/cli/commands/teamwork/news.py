@@ -17,6 +17,7 @@ from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.reading.reader import open_reading
 from node.app.teamwork.inbox import inbox_row, load_inbox, mark_read, must_wait_for_node, period_start_ms
 from node.app.teamwork.news import own_unit_news, reader_list_notices
+from node.app.teamwork.waiting import ScreenLimits
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say, screen_height
 from node.cli.terminal.prompter import print_notices
@@ -27,6 +28,7 @@ from node.text.formatting import when
 from node.text.i18n import _
 
 _AWAITED_MAX: Final = 10  # own unanswered questions that a terminal shows
+_OWED_MAX: Final = 40  # alerts, and questions, for the unit that a terminal shows unless --limit is higher
 _SINCE: Final = re.compile(r"^(?:since|from|for|с|со|за) | ?(?:dan|дан)(?: (?:beri|buyon|бери|буён))?$", re.IGNORECASE)
 
 
@@ -46,17 +48,20 @@ def news(session: Session, *, since: str | None, limit: int, period: Sequence[st
     if period and since:
         raise UsageError("give the time once: in words, or with --since")
     since = _SINCE.sub("", " ".join(period)) or since
+    limit, is_for_person = max(0, limit), sys.stdout.isatty() and not session.json
+    limits = ScreenLimits(news=limit, owed=max(limit, _OWED_MAX), own=_AWAITED_MAX) if is_for_person else None
     with open_reading(session) as node:
         warning = check_freshness(session, node).warning
         status = send(node, StatusRequest())
         forget_erased_locally(session, node)
-        inbox = load_inbox(session, node, status, since=since)
+        inbox = load_inbox(session, node, status, since=since, limits=limits)
         start_ms = period_start_ms(since, inbox.now_ms) if since else inbox.since_ms
         list_notices = reader_list_notices(session, node, status, inbox)
         hit_news = read_hit_news(session, node, since_ms=start_ms if since else None)
         hits = [*hit_news.rows]
-        is_for_person = sys.stdout.isatty() and not session.json
-        unit_news = own_unit_news(session, node, status, since) if since and is_for_person else []
+        unit_news, unit_groups = (
+            own_unit_news(session, node, status, since, limit) if since and is_for_person else ([], [])
+        )
     if session.json:
         print_json(as_value({**inbox.answer, "hits": hits} if hits else inbox.answer))
         print_notices(hit_news.notices)
@@ -66,14 +71,14 @@ def news(session: Session, *, since: str | None, limit: int, period: Sequence[st
     rows += [row for row in inbox.exhibits if "steps" in row]
     listed_ids = {row["id"] for group in (rows, inbox.alerts, inbox.awaited, inbox.exhibits) for row in group}
     unit_rows = [inbox_row(row) for row in unit_news if row["id"] not in listed_ids]
-    has_new_alert = any(row.get("new") or row.get("steps") for row in inbox.alerts)
-    has_news = bool(rows or unit_rows or list_notices or inbox.happens or inbox.lost or has_new_alert or hits)
+    has_news = bool(rows or unit_rows or list_notices or inbox.happens or inbox.lost or inbox.has_new_alert() or hits)
+    has_news = has_news or bool(inbox.groups or unit_groups)
     say(_heading(start_ms, has_news=has_news))
     print_notices(list_notices)
 
-    limit = max(0, limit)
-    unit_blocks, unit_count = first_blocks(unit_rows, inbox.now_ms, limit)
-    rest_blocks, rest_count = first_blocks([row for row in inbox.others if not row.get("sealed")], inbox.now_ms, limit)
+    unit_blocks, unit_count = first_blocks(unit_rows, inbox.now_ms, limit, unit_groups)
+    unsealed_rows = [row for row in inbox.others if not row.get("sealed")]
+    rest_blocks, rest_count = first_blocks(unsealed_rows, inbox.now_ms, limit, inbox.groups)
     sections = [
         (_("hits"), [target_lines(row, inbox.now_ms) for row in hits]),
         *pressing_sections(inbox, awaited_max=_AWAITED_MAX if is_for_person else None),

@@ -1,0 +1,126 @@
+"""The part of the search index's interface that selects what a screen shows, and counts the rest without reading it.
+
+The index only selects. Whoever shows a record reads it, and decides from its present state where it belongs. Unless a
+method is told that the reader has a purpose, neither its selection nor its counts depend on the content of marked
+records.
+"""
+
+from collections.abc import Collection, Iterable
+from typing import NamedTuple, Protocol
+
+from keys.signing import PublicKey
+from protocol.entry import EntryId
+
+
+class OpenRecord(NamedTuple):
+    """A selected record. Sorting these puts the earliest deadline first, and the newest first among equals."""
+
+    due_ms: int  # 2**53 if there is no deadline
+    age: int  # minus its arrival
+    id: EntryId
+
+
+class Shortlist(NamedTuple):
+    """The records to read for a list, and how many further ones belong in it."""
+
+    records: list[OpenRecord]
+    unlisted: int = 0
+
+
+class NewRecord(NamedTuple):
+    """What is known of a new record without reading it."""
+
+    arrival: int
+    id: EntryId
+    type: str
+    author: PublicKey
+    is_retracted: bool
+    has_expired: bool
+    import_file: str
+    is_owed: bool  # the reader's unit must acknowledge or answer it
+    must_be_read: bool  # the other facts are not enough: it is marked, or part of a chain of alerts
+
+
+class NewStep(NamedTuple):
+    """A step other than a receipt, on a record that is here."""
+
+    arrival: int
+    record: EntryId
+    record_arrival: int
+    type: str
+    author: PublicKey
+
+
+class OpenWorkIndex(Protocol):
+    """The queries for the boards, for what waits, and for the news. `Index` includes them.
+
+    `most` limits a selection, but records of which the index cannot tell whether they belong in it are always added.
+    `has_purpose` says that the reader may see marked records. Retracted records are in no selection.
+    """
+
+    def count_listed(self, type_name: str) -> int:
+        """Count the records of a type that are not retracted. Cost: O(1)."""
+
+    def open_records(self, type_name: str, now_ms: int) -> list[EntryId]:
+        """Return the ids of the alerts or operations that have not ended, newest first.
+
+        Marked alerts are always among them.
+        """
+
+    def board(
+        self, type_name: str, now_ms: int, most: int, settled_max: int, *, has_purpose: bool = False
+    ) -> tuple[Shortlist, list[EntryId]]:
+        """Select the most urgent alerts, requests or exhibits, and return the ids of the newest settled ones too.
+
+        Urgent are alerts in force, unanswered requests, and exhibits whose handover is pending or went wrong. Of the
+        others, those that are marked, have not expired or have steps come before the rest.
+        """
+
+    def owed(self, type_name: str, unit: str, now_ms: int, most: int, *, has_purpose: bool = False) -> Shortlist:
+        """Select the newest alerts that a unit must acknowledge, or the most urgent requests that it must answer."""
+
+    def awaited(
+        self,
+        type_name: str,
+        unit: str,
+        authors: Collection[bytes],
+        now_ms: int,
+        most: int,
+        *,
+        has_purpose: bool = False,
+    ) -> Shortlist:
+        """Select the alerts or requests by `authors` that wait for other units, and not for `unit` itself."""
+
+    def standing(self, unit: str, now_ms: int, most: int) -> Shortlist:
+        """Select the newest unmarked alerts to or from a unit that all have acknowledged and that are in force."""
+
+    def held(self, unit: str, most: int, *, with_marked: bool = False) -> Shortlist:
+        """Select the newest exhibits that a unit holds, and all of them that it has given to somebody.
+
+        A marked exhibit counts as held by the unit that registered it. `with_marked` adds all marked exhibits.
+        """
+
+    def given_to(self, folded_names: Collection[str]) -> list[EntryId]:
+        """Return the ids of the exhibits that were given to one of these names and not taken yet, newest first."""
+
+    def count_came(self, after: int, except_author: bytes) -> int:
+        """Count the records that arrived or got a step after `after`, ignoring receipts and one author's entries.
+
+        Cost: O(such steps). The new records are not looked at.
+        """
+
+    def new_records(self, after: int, reader: bytes, unit: str, now_ms: int, most: int) -> list[NewRecord]:
+        """Return the latest records that arrived after `after`, except the reader's own. `unit` is the reader's."""
+
+    def new_steps(self, after: int, reader: bytes, most: int) -> list[NewStep]:
+        """Return the latest steps that arrived after `after`, except the reader's own."""
+
+    def concerning(self, after: int, reader: bytes, unit: str, now_ms: int, most: int) -> dict[EntryId, int]:
+        """Return the records whose news after `after` concerns a reader, the latest first, with their own arrivals.
+
+        That is others' steps on the reader's records and on the unit's alerts and requests, new alerts to the unit that
+        are in force, and new alerts that end one of its alerts. A record that waits for the unit needs a step for that.
+        """
+
+    def came_on(self, records: Iterable[bytes], after: int, except_author: bytes) -> list[tuple[int, EntryId, EntryId]]:
+        """Return (arrival, id, record) of the latest STEPS_MAX steps on each record that arrived after `after`."""

@@ -1,0 +1,64 @@
+"""Reads from the rows of the boards who must still act, and who holds an exhibit."""
+
+from collections.abc import Iterable, Sequence
+from typing import cast
+
+from ledger.search.language.folding import fold
+from node.api.calls.rows import Author, RecordRow
+from node.api.calls.teamwork import AlertRow, CustodyMove, CustodyStep, ExhibitRow, RfiRow
+
+
+def units_owing(row: RecordRow, *, marked_too: bool = True) -> list[str]:
+    """Return the units that still have to answer a question or acknowledge an alert, given its row on a board.
+
+    No unit has to acknowledge an expired alert, or one whose cancellation or update was sent to it. Without
+    `marked_too`, the content of marked records is not used to decide that.
+    """
+    if row["type"] == "rfi":
+        return [unit["unit"] for unit in cast("RfiRow", row)["units"] if unit["state"] not in ("replied", "refused")]
+    if row.get("ended_ms") and (marked_too or not row["marked"]):
+        return []
+    relieved = {
+        unit
+        for later in row.get("followed_by") or ()
+        if later["binding"] and (marked_too or not later["marked"])
+        if not later.get("masked")  # a masked alert does not say which one it ends, so that one stays in view
+        for unit in later["to"]
+    }
+    units = cast("AlertRow", row)["units"]
+    return [unit["unit"] for unit in units if unit["acknowledged_ms"] is None and unit["unit"] not in relieved]
+
+
+def pending_gives(row: ExhibitRow) -> list[CustodyStep]:
+    """Return the steps by which an exhibit was given and that nobody has taken yet."""
+    return [move["give"] for move in row.get("moves") or () if move["take"] is None]
+
+
+def pending_gives_to(row: ExhibitRow, takers: Iterable[str]) -> list[CustodyStep]:
+    """Return the pending steps that gave an exhibit to one of these names, except those that the caller cannot take."""
+    folded_takers = {fold(name) for name in takers if name}
+    gives = (move["give"] for move in row.get("moves") or () if move["take"] is None and move.get("may_take", True))
+    return [give for give in gives if fold(str(give.get("to"))) in folded_takers]
+
+
+def holders(registrar: Author, moves: Sequence[CustodyMove]) -> list[Author]:
+    """Return the people through whom a unit holds an exhibit now. `ledger/records/exhibits.py` has decided that.
+
+    A node of an older release does not say it, and the last taker is assumed.
+    """
+    takes = [(take, move) for move in moves if (take := move["take"]) is not None]
+    return [take["author"] for take, move in takes if move.get("taker_holds", move is takes[-1][1])] or [registrar]
+
+
+def holding_units(row: ExhibitRow) -> list[str]:
+    """Return the unit that holds an exhibit, or the agency of an officer without one; several if it was given twice."""
+    return [*dict.fromkeys(author["unit"] or author["agency"] for author in holders(row["author"], row["moves"]))]
+
+
+def is_held_by(row: ExhibitRow, unit: str) -> bool:
+    return unit in holding_units(row)
+
+
+def holder(row: ExhibitRow) -> str:
+    """Return `holding_units` as text."""
+    return ", ".join(holding_units(row))
