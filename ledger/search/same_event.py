@@ -2,14 +2,13 @@
 
 import sqlite3
 from collections.abc import Collection, Container, Iterable, Mapping
-from itertools import groupby
 from typing import NamedTuple
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import LINK, Document
 from ledger.records.handling import document_mark
 from ledger.search.index import Index, SeizureReport
-from ledger.search.likeness import SAME_EVENT, SeizureFacts, sum_amounts
+from ledger.search.likeness import SAME_EVENT
 
 _Pair = tuple[bytes, bytes]
 
@@ -78,29 +77,23 @@ def find_counted_reports(ledger: Ledger, index: Index, seizure: Document, *, mar
     return {record: record for record in reports} | group_reports(links, reports).counted_as
 
 
-def read_links(db: sqlite3.Connection, relation: str = SAME_EVENT) -> dict[tuple[bytes, bytes], set[str]]:
-    """Return the pairs of records that are linked by `relation`, each with the agencies that linked them."""
+def read_links(
+    db: sqlite3.Connection, relation: str = SAME_EVENT, sources: Iterable[bytes] | None = None
+) -> dict[tuple[bytes, bytes], set[str]]:
+    """Return the pairs of records that are linked by `relation`, each with the agencies that linked them.
+
+    With `sources`, only the links from those records are read.
+    """
     agencies_by_pair: dict[tuple[bytes, bytes], set[str]] = {}
     sql = "SELECT source, target, agency FROM links WHERE relation = ? AND source != target"
-    for source, target, agency in db.execute(sql, (relation,)):
+    rows: Iterable[tuple[bytes, bytes, str]]
+    if sources is None:
+        rows = db.execute(sql, (relation,))
+    else:
+        rows = (row for record in sources for row in db.execute(f"{sql} AND source = ?", (relation, record)))
+    for source, target, agency in rows:
         agencies_by_pair.setdefault((min(source, target), max(source, target)), set()).add(agency)
     return agencies_by_pair
-
-
-def read_facts(db: sqlite3.Connection, where: list[str], values: list[object], limit: int) -> list[SeizureFacts]:
-    """Return the facts of up to `limit` seizures that meet the SQL conditions on `docs d`, latest first."""
-    sql = (
-        "SELECT record, agency, a.unit, at_ms, region, plates, substance, i.unit, amount, mass_g, mass_ng FROM"  # noqa: S608
-        " (SELECT arrival, record, author, at_ms, region, plates FROM docs d INDEXED BY docs_seized"
-        f" WHERE d.plates IS NOT NULL AND {' AND '.join(where)} ORDER BY at_ms DESC LIMIT ?)"
-        " JOIN authors a ON number = author JOIN items i ON doc = arrival ORDER BY at_ms DESC, record, n"
-    )
-    return [
-        SeizureFacts(record, agency, unit, at_ms, region, plates.split(), sum_amounts(row[6:] for row in rows))
-        for (record, agency, unit, at_ms, region, plates), rows in groupby(
-            db.execute(sql, (*values, limit)), key=lambda row: row[:6]
-        )
-    ]
 
 
 def _find_components(pairs: Iterable[tuple[bytes, bytes]]) -> list[frozenset[bytes]]:
@@ -114,15 +107,11 @@ def _find_components(pairs: Iterable[tuple[bytes, bytes]]) -> list[frozenset[byt
 
 
 def group_events(db: sqlite3.Connection, hidden: Container[bytes], *, marked: bool) -> SeizureGroups:
-    """Group all reports in the index, treating those in `hidden` as absent.
-
-    If any records are linked, this reads every seizure.
-    """
+    """Group all linked reports in the index, treating those in `hidden` as absent."""
     links = read_links(db)
     sql = (
-        "SELECT record, agency, retracted, counting = agency FROM docs JOIN authors ON number = author"
-        " WHERE type = 'seizure' AND counts AND record IN (SELECT source FROM links WHERE relation = 'same_event'"
-        " UNION SELECT target FROM links WHERE relation = 'same_event') AND (? OR marked_ms = 0)"
+        "SELECT d.record, agency, retracted, counting = agency FROM linked_reports CROSS JOIN docs d ON arrival = doc"
+        " JOIN authors ON number = author WHERE type = 'seizure' AND counts AND (? OR marked_ms = 0)"
     )
     rows = db.execute(sql, (marked,)) if links else ()
     reports = {

@@ -27,6 +27,7 @@ AGENCIES = ("mia", "scc", "sss")
 ROOTS = {agency: key_of(NAME, agency) for agency in AGENCIES}
 OFFICERS = [key_of(NAME, "officer", number) for number in range(6)]
 NOW_MS = 1_780_000_000_000
+SEIZURE_TABLES = ("seized", "month_totals", "double_reports", "stale_seizures", "stale_reports")
 
 
 def agency_of(officer: int) -> str:
@@ -111,7 +112,7 @@ def dump(projection: Projection) -> dict[str, list[str]]:
     with projection.connection() as db:
         return {
             table: sorted(map(repr, db.execute(f"SELECT * FROM {table}")))
-            for table in ("docs", "steps", "items", "links", "spots", "named", "authors", "state")
+            for table in ("docs", "steps", "items", "links", "spots", "named", "authors", "state", *SEIZURE_TABLES)
         }
 
 

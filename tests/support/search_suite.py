@@ -9,7 +9,7 @@ from decimal import Decimal
 import pytest
 
 from keys.signing import SigningKey
-from ledger.search.index import IndexWriter
+from ledger.search.index import IndexWriter, MatchOrder
 from ledger.search.query import Query, parse_query, wanted_authors
 from ledger.search.reviews import DAY_MS, MONTH_MS, Term
 from protocol.body import Consultation, encode_consultation, encode_record, encode_step
@@ -167,7 +167,6 @@ class SearchSuite:
         assert index.said_same() == {pair: {"mia"}}
         assert index.link_targets([*pair, office.case], "same_event") == {office.same}
         assert index.link_targets(pair, "part_of") == set()
-        assert index.seizures([office.first, office.case]) == {office.first: "mia"}
         assert index.seizure_reports([office.first, office.case]) == {office.first: ("mia", False, True)}
         office.link(office.scc, office.same, office.first)
         office.follow(index)
@@ -181,8 +180,16 @@ class SearchSuite:
         assert facts.amounts == [("heroin", "g", 1500), ("opium", "piece", 3)]
         for words, mass_mg in (("type:seizure", 1_500_000), ("substance:opium", 0)):
             query = parse_query(words, 0)
-            first = index.match_facts(index.find(query, 9, now_ms=0), query)[office.first]
-            assert (first.type, first.substances, first.mass_mg) == ("seizure", {"heroin", "opium"}, mass_mg)
+            tally = index.tally(index.match_kinds(query, 9, now_ms=0), query, MatchOrder("amount", False, 9))
+            assert {match.id: match.key for match in tally.first}[office.first] == mass_mg
+            assert (tally.counts["type"], set(tally.counts["substance"])) == (
+                {"seizure": tally.total},
+                {"heroin", "opium"},
+            )
+        assert [match.key for match in index.heaviest(Query(), 9, now_ms=0)] == [1_500_000]
+        assert index.doubles(Query(), now_ms=0).counted_as == {max(pair): min(pair)}
+        assert index.possibly_alike(Query(), 1, now_ms=0) == ([], True)
+        assert [*index.ids_of(index.match_kinds(parse_query("denov", 0), 9, now_ms=0)).values()] == [office.case]
         [heroin, opium] = index.totals("substance", Query(), now_ms=0)
         assert (heroin.key, heroin.count, heroin.mass_g) == ("heroin", 1, 1500)
         assert (opium.key, opium.other) == ("opium", {"piece": Decimal(3)})

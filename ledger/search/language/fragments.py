@@ -14,11 +14,12 @@ import re
 from typing import Final
 
 from ledger.records.lookalikes import compact_number
-from ledger.search.language.folding import coarse, fold
+from ledger.search.language.folding import Remembered, coarse, fold
 from ledger.search.language.selectors import phone_written, plates
 from ledger.search.language.sounds import sounds
 
-_TAILS: Final = re.compile(r"(?:(?<=\d)(?=\D)|(?<=\D)(?=\d))(?=(.{3,}))").findall
+_TAIL_START: Final = re.compile(r"(?:(?<=\d)(?=\D)|(?<=\D)(?=\d))(?=.{3})")
+_TO_SHAPE: Final = bytes.maketrans(b"023456789bcdefghijklmnopqrstuvwxyz", b"1" * 9 + b"a" * 25)
 _CAPITAL: Final = "[A-ZА-ЯЁЎҚҒҲ]"
 _SURNAME: Final = rf"{_CAPITAL}(?:[^\W\d_]|['`‘’ʻʼ]){{2,30}}"
 _INITIAL: Final = rf"{_CAPITAL}[hHaouж'`‘’ʻʼ]?"
@@ -30,6 +31,14 @@ _INITIALS: Final = (
 _PART: Final = re.compile(r"(?=.*\d)[a-z\d]{3,20}", re.ASCII)
 
 
+def _find_tail_starts(shape: bytes) -> list[int]:
+    """Return where the groups of a number begin, except the first. Numbers have few shapes, so this is cached."""
+    return [match.start() for match in _TAIL_START.finditer(shape.decode())]
+
+
+_TAIL_STARTS: Final = Remembered(_find_tail_starts, 1 << 10)
+
+
 def fragment_tokens(token: str) -> list[str]:
     """Return the index tokens for the parts of a `zqp`, `zqt` or `zqn` token, or [] for any other token."""
     kind, key = token[2], token[3:]
@@ -38,7 +47,7 @@ def fragment_tokens(token: str) -> list[str]:
         return ["zqmt" + national, "zqmt" + key[-7:], "zqet" + key[::-1]]
     if kind not in "pn":
         return []
-    tails: list[str] = _TAILS(key)
+    tails = [key[start:] for start in _TAIL_STARTS[key.encode().translate(_TO_SHAPE)]]
     if "o" in key:
         tails = [tail.replace("o", "0") for tail in (key, *tails)]
     tokens = [f"zqm{kind}{tail}" for tail in tails]

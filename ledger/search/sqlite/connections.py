@@ -58,20 +58,35 @@ class IndexFile:
             db = self._take_connection(file)
             try:
                 yield db
+            except GeneratorExit:  # the caller of a query that yields has read enough; nothing has failed
+                self._give_back(file, db)
+                raise
             except BaseException:
                 db.close()
                 raise
-            if (
-                db.in_transaction
-                or file != self._identify_file()
-                or len(self._idle) >= _IDLE_MAX
-                or isinstance(db, _ReadOnlyConnection)
-            ):
-                db.close()
-            else:
-                self._idle.append((file, db))
+            self._give_back(file, db)
         except sqlite3.Error as error:
             raise problem(self._path, error) from None
+
+    @contextmanager
+    def snapshot(self) -> Iterator[sqlite3.Connection]:
+        """Borrow a connection whose queries all see the same state of the index."""
+        with self.connection() as db:
+            db.execute("BEGIN")
+            yield db
+            db.execute("COMMIT")
+
+    def _give_back(self, file: "_File", db: sqlite3.Connection) -> None:
+        """Keep a borrowed connection for the next call, or close it if it cannot be used again."""
+        if (
+            db.in_transaction
+            or file != self._identify_file()
+            or len(self._idle) >= _IDLE_MAX
+            or isinstance(db, _ReadOnlyConnection)
+        ):
+            db.close()
+        else:
+            self._idle.append((file, db))
 
     def _take_connection(self, file: "_File") -> sqlite3.Connection:
         """Return an idle connection to the current file, or open a new one."""

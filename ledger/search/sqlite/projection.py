@@ -9,8 +9,7 @@ cannot be read is counted as malformed, and no search finds it.
 | `docs`      | record               | its author, the columns for filters, its document's state once a step has    |
 |             |                      | changed it; `counts` 0 for a void, disputed or uncertified one;              |
 |             |                      | `marked_ms`: when a marked one was written, 0 for others; `review_ms`: see   |
-|             |                      | `ledger/search/reviews.py`
-|
+|             |                      | `ledger/search/reviews.py`                                                   |
 | `steps`     | step                 | who wrote it, and on which record; `doc`: its arrival, NULL while it is not  |
 |             |                      | here                                                                         |
 | `words`     | record, step         | its words, coarse words, and tokens for places, drugs, phones and plates     |
@@ -31,8 +30,8 @@ cannot be read is counted as malformed, and no search finds it.
 | `identity`  | index                | a random number, by which a reader notices that it was built again           |
 | `authors`   | author of an entry   | its number in the other tables; the agency and unit by which they were read  |
 
-`index_rows.py` makes an entry's rows. The tables of `comparison.py` and `current_words.py` are in the same file.
-So are those of `work_rows.py`.
+`index_rows.py` makes an entry's rows. The tables of `comparison.py`, `current_words.py`, `work_rows.py` and
+`seizures/rows.py` are in the same file.
 
 A record's state is a function of the set of its entries that count (`ledger/records/document.py`). A step waits for its
 record and for nothing else; one that comes after steps that name it is applied together with those. When an entry stops
@@ -85,13 +84,15 @@ from ledger.search.sqlite.index_rows import (
     seizure_plates,
     status_of,
 )
+from ledger.search.sqlite.seizures.rows import SCHEMA as SEIZURE_SCHEMA
+from ledger.search.sqlite.seizures.rows import update_seizure_tables
 from ledger.search.sqlite.sqlite_index import Search
 from ledger.search.sqlite.work_rows import SCHEMA as WORK_SCHEMA
 from ledger.search.sqlite.work_rows import rewrite_work_rows
 from protocol.body import parse_record
 from protocol.entry import EntryId
 
-SCHEMA_VERSION: Final = 25
+SCHEMA_VERSION: Final = 26
 _BATCH_BYTES_MAX: Final = 16 * 1024 * 1024  # of bodies that one call of `catch_up` holds in memory
 _RESERVED_BYTES: Final = 256 * 1024 * 1024  # of the disk, for everything but the index; at most an eighth of it
 _DISK_BYTES_PER_BYTE: Final = 2  # at most, for each byte of a body: once in SQLite's log, and once in its file
@@ -115,9 +116,11 @@ CREATE TABLE docs (
 CREATE INDEX docs_author ON docs (author, seq);
 CREATE INDEX docs_type ON docs (type, arrival) WHERE counts;
 CREATE INDEX docs_open ON docs (conflicts, proposals) WHERE conflicts > 0 OR proposals > 0;
-CREATE INDEX docs_marked ON docs (type) WHERE marked_ms > 0;
-CREATE INDEX docs_seized ON docs (at_ms) WHERE plates IS NOT NULL;
+CREATE INDEX docs_marked ON docs (type, counts, marked_ms) WHERE marked_ms > 0;
+CREATE INDEX docs_dated ON docs (at_ms) WHERE type != 'seizure' OR retracted;
+CREATE INDEX docs_void ON docs (counts) WHERE NOT counts;
 CREATE INDEX docs_review ON docs (review_ms);
+CREATE INDEX docs_due ON docs (type, review_ms, author) WHERE counts;
 CREATE TABLE terms (
   doc INTEGER PRIMARY KEY, type TEXT NOT NULL, months INTEGER NOT NULL, closed_days INTEGER NOT NULL
 ) STRICT;
@@ -157,6 +160,7 @@ CREATE VIRTUAL TABLE words USING fts5 (
   text, coarse, content = '', columnsize = 0, tokenize = 'unicode61 remove_diacritics 2'
 );
 INSERT INTO words (words, rank) VALUES ('automerge', 8);
+INSERT INTO words (words, rank) VALUES ('hashsize', 4194304);  -- a batch is one segment, which saves merging
 CREATE TABLE state (name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT;
 INSERT INTO state VALUES ('cursor', 0), ('malformed', 0);
 CREATE TABLE identity (number INTEGER NOT NULL) STRICT;
@@ -217,6 +221,7 @@ class Projection(Search):
         _insert(db, batch)
         db.execute("UPDATE state SET value = value + ? WHERE name = 'malformed'", (batch.malformed,))
         _StepApplier(db, ledger, self._voices).take_in(batch, cursor)
+        update_seizure_tables(db, ledger, first_new=cursor)
         db.execute("COMMIT")
         if any(row.kind == TEAM for row in rows):
             self._authority = None
@@ -272,6 +277,7 @@ class Projection(Search):
         ):
             applier.tie(record)
             applier.make_again(record)
+        update_seizure_tables(db, ledger)
         db.execute("INSERT OR REPLACE INTO state VALUES ('late', ?)", (next_position,))
         db.execute("COMMIT")
         return next_position - start
@@ -317,6 +323,7 @@ class Projection(Search):
             applier = _StepApplier(db, ledger, self._voices)
             for record in sorted(affected_records):
                 applier.make_again(record)
+            update_seizure_tables(db, ledger)
             db.execute("COMMIT")
         self._authority = authority
         return authority
@@ -351,7 +358,7 @@ class Projection(Search):
 
     def _make_tables(self, db: sqlite3.Connection) -> None:
         db.execute("PRAGMA journal_mode = WAL").fetchone()
-        tables = _SCHEMA + COMPARISON_SCHEMA + CURRENT_WORDS_SCHEMA + WORK_SCHEMA
+        tables = _SCHEMA + COMPARISON_SCHEMA + CURRENT_WORDS_SCHEMA + WORK_SCHEMA + SEIZURE_SCHEMA
         db.executescript(f"BEGIN IMMEDIATE; {tables} PRAGMA user_version = {SCHEMA_VERSION}; COMMIT;")
         self._authority = None
 
@@ -684,11 +691,7 @@ def _delete_restored_rows(db: sqlite3.Connection, batch: Batch) -> None:
             )
             db.execute("DELETE FROM steps WHERE arrival = ?", (old_arrival,))  # then its rows in `named` have no effect
             db.execute("DELETE FROM docs WHERE arrival = ?", (old_arrival,))
-            db.execute("DELETE FROM items WHERE doc = ?", (old_arrival,))
-            db.execute("DELETE FROM spots WHERE doc = ?", (old_arrival,))
-            db.execute("DELETE FROM terms WHERE doc = ?", (old_arrival,))
-            db.execute("DELETE FROM expiries WHERE doc = ?", (old_arrival,))
-            db.execute("DELETE FROM people WHERE record = ?", (entry_id,))
+            _delete_derived_rows(db, old_arrival, entry_id)
             delete_current_words(db, old_arrival)
 
 

@@ -6,8 +6,7 @@
 import re
 import sqlite3
 from collections.abc import Collection, Container, Iterable, Iterator, Mapping
-from dataclasses import replace
-from decimal import Decimal
+from contextlib import contextmanager
 from typing import Final
 
 from keys.signing import PublicKey
@@ -15,18 +14,33 @@ from ledger.authority.units import Voices
 from ledger.compartments.teams import voices
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
-from ledger.search.index import MATCHED_MAX, STEPS_MAX, Due, Hit, Imported, Listed, MatchFacts, SeizureReport, Total
+from ledger.search.index import (
+    STEPS_MAX,
+    DoubleReports,
+    Due,
+    Hit,
+    Imported,
+    Listed,
+    MatchKind,
+    MatchOrder,
+    MatchTally,
+    PlacedMatch,
+    SeizureReport,
+    Total,
+)
 from ledger.search.language.folding import fold, words_of
 from ledger.search.likeness import SAME_EVENT, SeizureFacts
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from ledger.search.reviews import Term, Terms
-from ledger.search.same_event import group_events, read_facts, read_links
+from ledger.search.same_event import group_events, read_links
 from ledger.search.sqlite.board_tables import BoardTables
-from ledger.search.sqlite.conditions import Condition, find_matching_entries, seizure_conditions
+from ledger.search.sqlite.conditions import Condition
 from ledger.search.sqlite.docs_table import doc_of, docs_of_entries, state_of
 from ledger.search.sqlite.imports import has_imports_of_0_1, perhaps_imported
-from ledger.search.sqlite.match_facts import read_match_facts
+from ledger.search.sqlite.matches.finder import MatchFinder, read_ids
+from ledger.search.sqlite.matches.tally import tally_matches
+from ledger.search.sqlite.seizures.selection import SeizureSelection
 from protocol.entry import Entry, EntryId
 
 _IDS_PER_SCAN: Final = 30_000  # SQLite takes 32,766 parameters
@@ -52,29 +66,27 @@ class Search(BoardTables):
 
         `Index.find` has the details.
         """
-        current: dict[bytes, tuple[Hit, dict[EntryId, None]]] = {}
-        earlier: dict[bytes, tuple[Hit, dict[EntryId, None]]] = {}
         closed = self._build_not_closed_condition(now_ms)
-        with self.connection() as db:
-            for expression in dict.fromkeys(filter(None, [query.exact, query.coarse])) or [""]:
-                if len(current) >= limit:
-                    continue
-                for hit, record in find_matching_entries(db, query, expression, now_ms, authors, after, closed):
-                    hits = earlier if hit.is_earlier else current
-                    if record not in hits and len(hits) >= limit:
-                        if hit.is_earlier:
-                            continue
-                        break
-                    matched = hits.setdefault(record, (replace(hit, alike=expression != query.exact), {}))[1]
-                    if len(matched) < MATCHED_MAX:
-                        matched |= dict.fromkeys(hit.matched)
-        only_earlier = [found for record, found in earlier.items() if query.earlier and record not in current]
-        return [replace(hit, matched=tuple(matched)) for hit, matched in [*current.values(), *only_earlier][:limit]]
+        with self.snapshot() as db:
+            return MatchFinder(db, query, now_ms, authors, after, closed).hits(limit)
 
-    def match_facts(self, hits: Iterable[Hit], query: Query) -> dict[EntryId, MatchFacts]:
-        """Return the facts of the records that `find` returned. `Index.match_facts` has the details."""
+    def match_kinds(
+        self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None, after: int = -1
+    ) -> dict[int, MatchKind]:
+        """Return the matches of `find` in the same order, by their arrival numbers."""
+        closed = self._build_not_closed_condition(now_ms)
+        with self.snapshot() as db:
+            return MatchFinder(db, query, now_ms, authors, after, closed).kinds(limit)
+
+    def ids_of(self, numbers: Iterable[int]) -> dict[int, EntryId]:
+        """Return the ids of the matches that have these numbers."""
         with self.connection() as db:
-            return read_match_facts(db, hits, query)
+            return read_ids(db, numbers)
+
+    def tally(self, kinds: Mapping[int, MatchKind], query: Query, order: MatchOrder) -> MatchTally:
+        """Sort and count the records that `match_kinds` returned. `Index.tally` has the details."""
+        with self.snapshot() as db:
+            return tally_matches(db, kinds, query, order)
 
     def document(self, ledger: Ledger, record: bytes) -> tuple[Entry, Document] | None:
         """Return a record's creating entry and its state, or None if it is missing, disputed or unreadable."""
@@ -389,10 +401,12 @@ class Search(BoardTables):
             groups = group_events(db, hidden, marked=marked)
         return groups.certain, groups.possible
 
-    def said_same(self, relation: str = SAME_EVENT) -> dict[tuple[bytes, bytes], set[str]]:
+    def said_same(
+        self, relation: str = SAME_EVENT, sources: Iterable[bytes] | None = None
+    ) -> dict[tuple[bytes, bytes], set[str]]:
         """Return the pairs of records that are linked by `relation`, each with the agencies that linked them."""
         with self.connection() as db:
-            return read_links(db, relation)
+            return read_links(db, relation, sources)
 
     def repeated(self, hidden: Container[bytes] = (), *, marked: bool = True) -> set[bytes]:
         """Return the reports that statistics skip, because another report of the same event is counted."""
@@ -400,21 +414,38 @@ class Search(BoardTables):
 
     def counted_as(self, hidden: Container[bytes] = (), *, marked: bool = True) -> dict[bytes, bytes]:
         """Return, for each report that statistics skip, the report of the same event that they count."""
-        with self.connection() as db:
+        with self.snapshot() as db:
+            if isinstance(hidden, Collection) and not hidden:
+                return SeizureSelection(db, Query(marked=marked), 0, None, ("", [])).doubles().counted_as
             groups = group_events(db, hidden, marked=marked)
         return {record: counted for record, counted in groups.counted_as.items() if record != counted}
+
+    def doubles(
+        self, query: Query, *, now_ms: int, authors: frozenset[bytes] | None = None, hidden: Collection[bytes] = ()
+    ) -> DoubleReports:
+        """Return what `same_events` and `counted_as` say about the seizures that match `query`."""
+        with self._select_seizures(query, now_ms, authors, hidden, skips_closed=bool(query.exact)) as seizures:
+            return seizures.doubles()
+
+    def possibly_alike(
+        self,
+        query: Query,
+        most: int,
+        *,
+        now_ms: int,
+        authors: frozenset[bytes] | None = None,
+        hidden: Collection[bytes] = (),
+    ) -> tuple[list[SeizureFacts], bool]:
+        """Return the facts of the latest seizures that may be alike to another. `Index.possibly_alike` has details."""
+        with self._select_seizures(query, now_ms, authors, hidden, skips_closed=True) as seizures:
+            return seizures.possibly_alike(most)
 
     def seizure_facts(
         self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None
     ) -> list[SeizureFacts]:
         """Return the facts of the seizures that match `query`, latest first, without retracted or closed ones."""
-        closed, closed_values = self._build_not_closed_condition(now_ms)
-        with self.connection() as db:
-            # Build the conditions as if marked records were included, and exclude them afterwards: only then does
-            # SQLite use the index of times.
-            where, values = seizure_conditions(replace(query, marked=True), now_ms, authors, db, ("", []))
-            where += ([] if query.marked else ["d.marked_ms = 0"]) + ([closed] if closed else [])
-            return read_facts(db, where, [*values, *closed_values], limit)
+        with self._select_seizures(query, now_ms, authors, (), skips_closed=True) as seizures:
+            return seizures.facts(limit)
 
     def seizures(self, records: Iterable[bytes], *, marked: bool = True) -> dict[bytes, str]:
         """Return {record: agency} for those of the records that are valid, unretracted seizures."""
@@ -459,54 +490,40 @@ class Search(BoardTables):
 
         `Index.totals` has the details.
         """
-        key = {
-            "substance": "i.substance",
-            "region": "d.region",
-            "agency": "d.counting",
-            "unit": "(SELECT unit FROM authors WHERE number = d.author)",
-            "credit": "d.counting || ' ' || (SELECT agency FROM authors WHERE number = d.author)",
-            "month": "strftime('%Y-%m', (d.at_ms / 1000) + 18000, 'unixepoch')",
-        }[by]
-        closed = self._build_not_closed_condition(now_ms)
-        left_out = self.repeated(hidden, marked=query.marked).union(hidden)
-        with self.connection() as db:
-            where, values = seizure_conditions(query, now_ms, authors, db, closed)
-            if query.substances:
-                where.append(f"i.substance IN ({', '.join('?' * len(query.substances))})")
-                values += query.substances
-            db.execute("CREATE TEMP TABLE IF NOT EXISTS left_out (record BLOB PRIMARY KEY)")
-            db.execute("DELETE FROM temp.left_out")
-            db.executemany("INSERT INTO left_out VALUES (?)", [(record,) for record in left_out])
-            where.append("d.record NOT IN (SELECT record FROM left_out)")
-            from_clause = f"FROM docs d LEFT JOIN items i ON i.doc = d.arrival WHERE {' AND '.join(where)}"
-            sql = (
-                f"SELECT {key}, i.unit, sum(i.mass_g), sum(i.mass_ng),"
-                f" group_concat(CASE WHEN i.mass_g IS NULL THEN i.amount END, ' ') {from_clause} GROUP BY 1, 2"
-            )
-            mass_ng: dict[str, int] = {}
-            other: dict[str, dict[str, Decimal]] = {}
-            for name, unit, grams, rest_ng, amounts in db.execute(sql, values):
-                mass_ng[name or ""] = mass_ng.get(name or "", 0) + (grams or 0) * 10**9 + (rest_ng or 0)
-                for amount in (amounts or "").split():
-                    units = other.setdefault(name or "", {})
-                    units[unit] = units.get(unit, Decimal(0)) + Decimal(amount)
-            sql = f"SELECT {key}, count(DISTINCT d.arrival) {from_clause} GROUP BY 1"
-            counts = {str(name or ""): int(count) for name, count in db.execute(sql, values)}
-        totals = [
-            Total(name, count, Decimal(mass_ng.get(name, 0)).scaleb(-9), other.get(name, {}))
-            for name, count in counts.items()
-        ]
-        totals.sort(key=lambda total: (-total.mass_g, -total.count, total.key))
-        return sorted(totals, key=lambda total: total.key) if by == "month" else totals
+        with self._select_seizures(query, now_ms, authors, hidden, skips_closed=bool(query.exact)) as seizures:
+            return seizures.totals(by)
+
+    def heaviest(
+        self,
+        query: Query,
+        most: int,
+        *,
+        now_ms: int,
+        authors: frozenset[bytes] | None = None,
+        hidden: Collection[bytes] = (),
+    ) -> list[PlacedMatch]:
+        """Return the seizures with the largest mass among those that `totals` counts, except closed ones."""
+        with self._select_seizures(query, now_ms, authors, hidden, skips_closed=True) as seizures:
+            return seizures.heaviest(most)
 
     def counted(
         self, query: Query, *, now_ms: int, authors: frozenset[bytes] | None = None, marked_only: bool = True
     ) -> list[EntryId]:
         """Return the ids of the seizures that match `query`; with `marked_only`, only the marked ones."""
-        closed = self._build_not_closed_condition(now_ms)
-        with self.connection() as db:
-            where, values = seizure_conditions(query, now_ms, authors, db, closed)
-            if marked_only:
-                where.append("d.marked_ms > 0")
-            sql = f"SELECT d.record FROM docs d WHERE {' AND '.join(where)}"  # noqa: S608
-            return [EntryId(row[0]) for row in db.execute(sql, values)]
+        with self._select_seizures(query, now_ms, authors, (), skips_closed=bool(query.exact)) as seizures:
+            return seizures.ids(marked_only=marked_only)
+
+    @contextmanager
+    def _select_seizures(
+        self,
+        query: Query,
+        now_ms: int,
+        authors: frozenset[bytes] | None,
+        hidden: Collection[bytes],
+        *,
+        skips_closed: bool,
+    ) -> Iterator[SeizureSelection]:
+        """Select the seizures of a query. Closed ones stay in statistics, but must not be found by their words."""
+        closed: Condition = self._build_not_closed_condition(now_ms) if skips_closed else ("", [])
+        with self.snapshot() as db:
+            yield SeizureSelection(db, query, now_ms, authors, closed, hidden)

@@ -47,3 +47,4 @@ class MatchTableRequest(NodeRequest[MatchTableAnswer]):
     order: Annotated[str, _read_order] = "date"
     ascending: bool = False
     limit: int = 50
+    heaviest: bool = False  # list only the heaviest seizures that statistics count, and count nothing

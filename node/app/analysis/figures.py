@@ -124,7 +124,9 @@ def _load_months(session: Session, node: Node, days: Period, today: date) -> lis
 def _load_largest(session: Session, node: Node, days: Period) -> list[StateRow]:
     """Return the seizures with the largest mass among those that the figures count."""
     words = f"type:seizure {days.query}"
-    request = MatchTableRequest(words=words, order="amount", limit=3 * _LARGEST_SHOWN, **session.purpose())
+    request = MatchTableRequest(
+        words=words, order="amount", limit=3 * _LARGEST_SHOWN, heaviest=True, **session.purpose()
+    )
     ids = [match["id"] for match in send(node, request)["matches"] if match["key"] and not match["rank"]]
     rows = [row for row in load_linked(session, node, ids) if row["status"] == "ok" and "counted_as" not in row]
     return sorted(rows, key=lambda row: ids.index(row["id"]))[:_LARGEST_SHOWN]

@@ -6,6 +6,7 @@ are. A view of the past also hides the records that were marked since.
 """
 
 from collections.abc import Callable, Collection, Mapping, Sequence
+from itertools import islice
 from typing import Final
 
 from ledger.entries.in_memory import InMemory
@@ -13,8 +14,8 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.records.view import short_id
-from ledger.search.index import Hit, Index
-from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, find_alike_pairs
+from ledger.search.index import Hit, Index, MatchKind, PlacedMatch
+from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, SAME_EVENT, find_alike_pairs
 from ledger.search.marked_records import record_marks
 from ledger.search.matches import find_mixed_names, without_mixed_names
 from ledger.search.query import Query
@@ -24,6 +25,7 @@ from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
 
 _RECORDS_PER_REQUEST_MAX: Final = 50_000  # that makes a request of 2 MB
+_NAMES_CHECKED_MAX: Final = 1000
 Marks = Callable[[Collection[EntryId]], Mapping[EntryId, str]]
 Pair = tuple[bytes, bytes]
 Authors = frozenset[bytes] | None
@@ -59,12 +61,39 @@ class Searched:
                 return visible[:limit]
             fetch_limit *= 2
 
+    def match_kinds(self, query: Query, limit: int, authors: Authors, after: int = -1) -> dict[int, MatchKind]:
+        """Return the matches of `find` as `Index.match_kinds` does, for counting them.
+
+        Names are checked only in the first _NAMES_CHECKED_MAX matches, since some must be read for that.
+        """
+        search, may_hide = self._search, self._may_hide(query)
+        named_max = _NAMES_CHECKED_MAX if query.name_words else 0
+        fetch_limit = limit + named_max
+        while True:
+            kinds = search.match_kinds(query, fetch_limit, now_ms=self._now_ms(), authors=authors, after=after)
+            is_complete = len(kinds) < fetch_limit
+            if may_hide or named_max:
+                ids = search.ids_of(kinds if may_hide else islice(kinds, named_max))
+                hidden = self._find_hidden(query, [*ids.values()])
+                allowed_ids = [id_ for id_ in ids.values() if id_ not in hidden]
+                left_out = find_mixed_names(self._ledger, search, query, allowed_ids[:named_max]) | hidden
+                for number in [number for number, id_ in ids.items() if id_ in left_out]:
+                    del kinds[number]
+            if len(kinds) >= limit or is_complete:
+                return kinds if len(kinds) <= limit else dict(islice(kinds.items(), limit))
+            fetch_limit *= 2
+
+    def _may_hide(self, query: Query) -> bool:
+        """Return whether `_find_hidden` can find anything for this query."""
+        is_revealing = query.asks_content or query.since_ms is not None or query.until_ms is not None
+        return is_revealing and not query.marked and (self._marks is not None or isinstance(self._ledger, InMemory))
+
     def _find_hidden(self, query: Query, ids: Sequence[EntryId]) -> frozenset[EntryId]:
         """Return the matches that depend on the content of a record which this index does not know to be marked.
 
         Those are the records that were marked since a view of the past, and the sealed steps on marked plain records.
         """
-        if query.marked or not (query.asks_content or query.since_ms is not None or query.until_ms is not None):
+        if not self._may_hide(query):
             return frozenset()
         entries = map(self._ledger.opened, ids) if isinstance(self._ledger, InMemory) else ()
         steps = {entry.id: parse_step(entry.body or b"").record for entry in entries if entry and entry.kind == "step"}
@@ -89,25 +118,20 @@ class Searched:
         """
         search, now_ms = self._search, self._now_ms()
         query = without_mixed_names(self._ledger, search, query, now_ms, authors)
-        all_seizures = search.counted(Query(), now_ms=now_ms, marked_only=False) if self._marks is not None else []
-        marked_since = self._marked_by_now(all_seizures)
-        elsewhere = frozenset(self.elsewhere(query.marked))
-        hidden = elsewhere if query.marked else marked_since | elsewhere
-        groups, possible = search.same_events(hidden, marked=query.marked)
-        counted_as = search.counted_as(hidden, marked=query.marked) if groups else {}
-        repeated = counted_as.keys() | elsewhere
-        if repeated or possible:  # only those that the query is about
-            matching = set[bytes](search.counted(query, now_ms=now_ms, authors=authors, marked_only=False))
-            denied = self._find_denied_pairs()
-            possible = [pair for pair in possible if matching.issuperset(pair) and pair not in denied]
-            repeated &= matching
+        marked_since, elsewhere, hidden = self._find_hidden_seizures(query)
+        doubles = search.doubles(query, now_ms=now_ms, authors=authors, hidden=hidden)
+        repeated = set(doubles.counted_as)
+        if elsewhere:
+            repeated |= elsewhere.intersection(search.counted(query, now_ms=now_ms, authors=authors, marked_only=False))
+        denied = self._find_denied_pairs({record for pair in doubles.possible for record in pair})
+        possible = [pair for pair in doubles.possible if pair not in denied]
         comparison: dict[str, Value] = {}
         counted: set[EntryId] = set()
         if twins:
-            alike, is_cut = self.alike(query, authors, repeated | hidden)
+            alike, is_cut = self.alike(query, authors, hidden)
             comparison = {"alike": self._shorten_pairs(alike), "compared": CHECKED_MAX if is_cut else 0}
             comparison["repeated"] = [record.hex() for record in sorted(repeated)]
-            pairs = [(record, counted_as[record]) for record in sorted(repeated - elsewhere)]
+            pairs = [(record, doubles.counted_as[record]) for record in sorted(doubles.to_compare)]
             comparison["uncounted"], counted = self._find_uncounted_items(pairs, query)
             comparison["uncompared"] = len(repeated & elsewhere)
         totals = search.totals(by, query, now_ms=now_ms, authors=authors, hidden=hidden)
@@ -138,6 +162,19 @@ class Searched:
             "erased": self._ledger.erased_records(),
             "searched": search.marked("seizure") + len(marked_since) if query.marked else 0,
         }
+
+    def heaviest(self, query: Query, most: int, authors: Authors) -> list[PlacedMatch]:
+        """Return the seizures with the largest mass among those that `stats` counts."""
+        search, now_ms = self._search, self._now_ms()
+        query = without_mixed_names(self._ledger, search, query, now_ms, authors)
+        return search.heaviest(query, most, now_ms=now_ms, authors=authors, hidden=self._find_hidden_seizures(query)[2])
+
+    def _find_hidden_seizures(self, query: Query) -> tuple[frozenset[EntryId], frozenset[bytes], frozenset[bytes]]:
+        """Return those marked since a view of the past, those that count in another ledger, and all that are absent."""
+        is_past = self._marks is not None
+        all_seizures = self._search.counted(Query(), now_ms=self._now_ms(), marked_only=False) if is_past else []
+        marked_since, elsewhere = self._marked_by_now(all_seizures), frozenset(self.elsewhere(query.marked))
+        return marked_since, elsewhere, elsewhere if query.marked else marked_since | elsewhere
 
     def _list_credited(self, query: Query, authors: Authors, hidden: Collection[bytes]) -> Value:
         """Return the part of each agency's figures that another agency has reported, naming it `counting_agency`."""
@@ -176,19 +213,19 @@ class Searched:
                 )
         return rows, {report.record for report in reports.values() if document_mark(report)}
 
-    def alike(self, query: Query, authors: Authors, left_out: Collection[bytes]) -> tuple[list[Pair], bool]:
-        """Return the unlinked pairs of seizures that look like one, and whether older ones went uncompared."""
-        reports = self._search.seizure_facts(query, CHECKED_MAX + 1, now_ms=self._now_ms(), authors=authors)
-        counted = [report for report in reports[:CHECKED_MAX] if report.record not in left_out]
-        return find_alike_pairs(counted, [*self._search.said_same(), *self._find_denied_pairs()]), len(
-            reports
-        ) > CHECKED_MAX
+    def alike(self, query: Query, authors: Authors, hidden: Collection[bytes] = ()) -> tuple[list[Pair], bool]:
+        """Return the unlinked pairs of counted seizures that look like one, and whether older ones went uncompared."""
+        search, now_ms = self._search, self._now_ms()
+        reports, is_cut = search.possibly_alike(query, CHECKED_MAX, now_ms=now_ms, authors=authors, hidden=hidden)
+        records = [report.record for report in reports]
+        answered = [*search.said_same(SAME_EVENT, records), *self._find_denied_pairs(records)]
+        return find_alike_pairs(reports, answered), is_cut
 
-    def _find_denied_pairs(self) -> set[Pair]:
-        """Return the pairs of reports that the agency of either one says are two different seizures."""
+    def _find_denied_pairs(self, records: Collection[bytes]) -> set[Pair]:
+        """Return the pairs among these reports that the agency of either one says are two different seizures."""
         return {
             pair
-            for pair, agencies in self._search.said_same(OTHER_EVENT).items()
+            for pair, agencies in self._search.said_same(OTHER_EVENT, records).items()
             if any(document.agency in agencies for _, _, document in list(self._search.documents(self._ledger, pair)))
         }
 

@@ -58,7 +58,7 @@ def questions(sources: Sources, request: SeizureQuestionsRequest) -> SeizureQues
     ]
     is_cut = False
     if request.alike:
-        similar_pairs, is_cut = sources.searched.alike(Query(marked=False), None, index.repeated(marked=False))
+        similar_pairs, is_cut = sources.searched.alike(Query(marked=False), None)
         open_pairs += similar_pairs
     pairs: list[list[SeizureBrief]] = []
     for pair in open_pairs:

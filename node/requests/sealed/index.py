@@ -21,7 +21,7 @@ from ledger.entries.ledger import Arrived
 from ledger.hits.companions import find_entries_erased_together
 from ledger.records.document import Document
 from ledger.records.view import author_view, document_view, entry_view, short_id
-from ledger.search.index import HISTORY_MAX, Hit, Index, MatchFacts
+from ledger.search.index import HISTORY_MAX, Hit, Index
 from ledger.search.marked_records import record_marks
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
@@ -65,11 +65,6 @@ class _Index(MemoryIndex):
         hits = super().find(query, limit + late, now_ms=now_ms, authors=authors, after=after)
         renumbered = [replace(hit, arrival=self._memory.came[hit.arrival]) for hit in hits]
         return sorted(renumbered, key=lambda hit: -hit.arrival)[:limit] if late else renumbered
-
-    def match_facts(self, hits: Iterable[Hit], query: Query) -> dict[EntryId, MatchFacts]:
-        """Return what `Index.match_facts` does, for hits that have the arrival numbers of the real ledger."""
-        positions = {arrival: position for position, arrival in enumerate(self._memory.came)}
-        return super().match_facts((replace(hit, arrival=positions[hit.arrival]) for hit in hits), query)
 
     def came(self, after: int, most: int, except_author: bytes = b"") -> list[tuple[int, EntryId, EntryId]]:
         """Return what `Index.came` does, with the arrival numbers of the real ledger."""

@@ -1,4 +1,4 @@
-"""The search index refuses an SQLite that lacks what its tables need."""
+"""The search index refuses an SQLite that lacks what its tables need, and reuses its connections."""
 
 import sqlite3
 from pathlib import Path
@@ -7,6 +7,7 @@ import pytest
 
 from keys.errors import LocalError
 from ledger.search.sqlite.projection import Projection
+from tests.support.indexed_ledger import Book, follow, ledger_with
 
 
 def test_old_sqlite_is_refused_before_a_file_is_made(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -18,3 +19,15 @@ def test_old_sqlite_is_refused_before_a_file_is_made(tmp_path: Path, monkeypatch
     monkeypatch.setattr(sqlite3, "sqlite_version_info", (3, 37, 0))
     Projection(tmp_path / "index").close()
     assert (tmp_path / "index").exists()
+
+
+def test_a_query_that_is_not_read_to_its_end_gives_its_connection_back(tmp_path: Path) -> None:
+    book = Book()
+    records = [book.record(0, "intel", {"report_no": number}) for number in "12"]
+    ledger = ledger_with(book)
+    index = follow(tmp_path / "search.db", ledger)
+    with index.connection() as db:
+        first = db
+    assert next(index.documents(ledger, records))[0] == "intel"
+    with index.connection() as second:
+        assert second is first

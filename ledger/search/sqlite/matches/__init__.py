@@ -1,0 +1,1 @@
+"""The matches of a search: `finder.py` finds them, and `tally.py` sorts and counts them."""

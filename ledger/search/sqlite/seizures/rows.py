@@ -1,0 +1,222 @@
+"""Keeps the tables from which `selection.py` reads statistics, as entries arrive.
+
+| table             | a row for each                   | holds                                                         |
+|-------------------|----------------------------------|---------------------------------------------------------------|
+| `seized`          | item of a seizure that stands    | all that statistics need, in order of time                    |
+| `month_totals`    | month and combination of filters | the sums of those rows, in columns of the same names          |
+| `linked_reports`  | end of a `same_event` link       | its arrival, or NULL while it is not here                     |
+| `double_reports`  | view, report and other report    | that the other counts in its place, or may be the same event  |
+| `stale_seizures`  | changed seizure                  | under which time its old rows are; empty between transactions |
+| `stale_reports`   | report whose group may differ    | its id; empty between transactions                            |
+
+Marked reports are absent for a reader who has no purpose, so such a reader may get other groups. Both views are kept.
+
+Triggers note each change of `docs` and `links`, and `update_seizure_tables` works them off before the commit. Other
+triggers add each row of `seized` to the totals and subtract it when it is deleted, so that the two cannot drift apart.
+"""
+
+import json
+import sqlite3
+from collections.abc import Iterator, Mapping
+from typing import Final, NamedTuple
+
+from ledger.entries.ledger import Ledger
+from ledger.search.index import SeizureReport
+from ledger.search.likeness import SAME_EVENT
+from ledger.search.same_event import group_reports
+from ledger.search.sqlite.docs_table import doc_of
+
+UNMARKED_VIEW: Final = 1  # bits of the column `views`
+FULL_VIEW: Final = 2
+# The kinds of rows in `double_reports`. A possible pair has a row for each of its reports.
+REPEATED: Final = 0
+REPEATED_WITH_MORE: Final = 1  # it may name a drug that the counted report lacks, or one of the two is marked
+POSSIBLE: Final = 2
+_CODE_BYTES_MAX: Final = 64  # of a region or an agency, which is copied for each item
+# When the month of a time begins in Uzbekistan. A time beyond SQLite's calendar is a month by itself.
+MONTH_START: Final = (
+    "coalesce((strftime('%s', {0} / 1000.0 + 18000, 'unixepoch', 'start of month') - 18000) * 1000, {0})"
+)
+_ADD_TO_TOTALS: Final = f"""
+  INSERT INTO month_totals VALUES (
+    {MONTH_START.format("{row}.at_ms")}, {{row}}.author, {{row}}.views, {{row}}.region, {{row}}.counting,
+    {{row}}.substance, {{row}}.unit, {{sign}}{{row}}.billions, {{sign}}{{row}}.ones, {{sign}}{{row}}.billionths,
+    {{sign}}{{row}}.seizures, {{sign}}{{row}}.with_substance, {{sign}}1
+  ) ON CONFLICT DO UPDATE SET billions = billions + excluded.billions, ones = ones + excluded.ones,
+    billionths = billionths + excluded.billionths, seizures = seizures + excluded.seizures,
+    with_substance = with_substance + excluded.with_substance, items = items + excluded.items;
+"""  # noqa: S608  # the values are constants
+
+SCHEMA: Final = f"""
+CREATE TABLE seized (
+  at_ms INTEGER NOT NULL, doc INTEGER NOT NULL, n INTEGER NOT NULL, author INTEGER NOT NULL, views INTEGER NOT NULL,
+  region TEXT NOT NULL, counting TEXT NOT NULL, substance TEXT NOT NULL, unit TEXT NOT NULL,
+  billions INTEGER NOT NULL, ones INTEGER NOT NULL, billionths INTEGER NOT NULL,
+  seizures INTEGER NOT NULL, with_substance INTEGER NOT NULL,
+  is_marked INTEGER NOT NULL, plates TEXT, PRIMARY KEY (at_ms, doc, n)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE month_totals (
+  at_ms INTEGER NOT NULL, author INTEGER NOT NULL, views INTEGER NOT NULL, region TEXT NOT NULL, counting TEXT NOT NULL,
+  substance TEXT NOT NULL, unit TEXT NOT NULL,
+  billions INTEGER NOT NULL, ones INTEGER NOT NULL, billionths INTEGER NOT NULL,
+  seizures INTEGER NOT NULL, with_substance INTEGER NOT NULL, items INTEGER NOT NULL,
+  PRIMARY KEY (at_ms, author, views, region, counting, substance, unit)
+) STRICT, WITHOUT ROWID;
+CREATE TRIGGER item_counted AFTER INSERT ON seized WHEN new.views BEGIN {_ADD_TO_TOTALS.format(row="new", sign="")} END;
+CREATE TRIGGER item_uncounted AFTER DELETE ON seized WHEN old.views BEGIN
+  {_ADD_TO_TOTALS.format(row="old", sign="-")}
+  DELETE FROM month_totals WHERE items = 0 AND (at_ms, author, views, region, counting, substance, unit)
+    = ({MONTH_START.format("old.at_ms")}, old.author, old.views, old.region, old.counting, old.substance, old.unit);
+END;
+CREATE TABLE linked_reports (record BLOB PRIMARY KEY, doc INTEGER) STRICT, WITHOUT ROWID;
+CREATE INDEX linked_reports_missing ON linked_reports (doc) WHERE doc IS NULL;
+CREATE TABLE double_reports (
+  view INTEGER NOT NULL, at_ms INTEGER NOT NULL, doc INTEGER NOT NULL, other BLOB NOT NULL, record BLOB NOT NULL,
+  kind INTEGER NOT NULL, PRIMARY KEY (view, at_ms, doc, other)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX double_reports_record ON double_reports (record);
+CREATE TABLE stale_seizures (doc INTEGER PRIMARY KEY, at_ms INTEGER NOT NULL) STRICT;
+CREATE TABLE stale_reports (record BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
+CREATE TRIGGER seizure_changed AFTER UPDATE ON docs WHEN old.type = 'seizure' BEGIN
+  INSERT INTO stale_seizures VALUES (old.arrival, old.at_ms) ON CONFLICT DO NOTHING;
+  INSERT INTO stale_reports SELECT record FROM linked_reports WHERE record = old.record ON CONFLICT DO NOTHING;
+END;
+CREATE TRIGGER seizure_deleted AFTER DELETE ON docs WHEN old.type = 'seizure' BEGIN
+  INSERT INTO stale_seizures VALUES (old.arrival, old.at_ms) ON CONFLICT DO NOTHING;
+  INSERT INTO stale_reports SELECT record FROM linked_reports WHERE record = old.record ON CONFLICT DO NOTHING;
+END;
+CREATE TRIGGER reports_linked AFTER INSERT ON links WHEN new.relation = '{SAME_EVENT}' BEGIN
+  INSERT INTO stale_reports VALUES (new.source), (new.target) ON CONFLICT DO NOTHING;
+END;
+CREATE TRIGGER reports_unlinked AFTER DELETE ON links WHEN old.relation = '{SAME_EVENT}' BEGIN
+  INSERT INTO stale_reports VALUES (old.source), (old.target) ON CONFLICT DO NOTHING;
+END;
+"""  # noqa: S608  # the values are constants
+
+IS_FIRST_OF_SUBSTANCE: Final = (  # for a row `i` of `items`
+    "(i.n = 0 OR NOT EXISTS (SELECT 1 FROM items e WHERE e.doc = i.doc AND e.n < i.n AND e.substance = i.substance))"
+)
+_IS_FIRST: Final = "(i.n = 0 OR NOT EXISTS (SELECT 1 FROM items e WHERE e.doc = i.doc AND e.n < i.n))"
+_SHORTENED: Final = f"iif(length(CAST({{0}} AS BLOB)) > {_CODE_BYTES_MAX}, substr({{0}}, 1, {_CODE_BYTES_MAX}), {{0}})"
+_WHOLE_AMOUNT: Final = "coalesce(i.mass_g, CAST(i.amount AS INTEGER), 0)"
+_AMOUNT_BILLIONTHS: Final = "CAST(substr(i.amount || '000000000', nullif(instr(i.amount, '.'), 0) + 1, 9) AS INTEGER)"
+# The rows of `seized` for the records `d`. `unit` is empty for a mass in grams, and is otherwise a space and the item's
+# unit. The amount is split into three integers, so that sums are exact and do not overflow. `seizures` is 1 in a
+# seizure's first row, which alone has the plates, and `with_substance` is 1 in its first row of each substance.
+_ROWS: Final = f"""
+SELECT d.at_ms, d.arrival, coalesce(i.n, 0), d.author,
+  iif(d.marked_ms, {FULL_VIEW}, {UNMARKED_VIEW | FULL_VIEW})
+    & ~(SELECT total(view) FROM double_reports WHERE record = d.record AND kind != {POSSIBLE}),
+  {_SHORTENED.format("d.region")}, {_SHORTENED.format("d.counting")}, coalesce(i.substance, ''),
+  iif(i.mass_g IS NULL AND i.n >= 0, ' ' || i.unit, ''),
+  {_WHOLE_AMOUNT} / 1000000000, {_WHOLE_AMOUNT} % 1000000000, coalesce(i.mass_ng, {_AMOUNT_BILLIONTHS}, 0),
+  {_IS_FIRST}, {IS_FIRST_OF_SUBSTANCE}, d.marked_ms > 0,
+  iif(i.n >= 0 AND {_IS_FIRST}, d.plates, NULL)
+FROM docs d LEFT JOIN items i ON i.doc = d.arrival WHERE d.type = 'seizure' AND d.counts AND d.retracted = 0
+"""  # noqa: S608
+_LINKS_OF: Final = (
+    f"SELECT source, target, agency FROM links WHERE source = ?1 AND relation = '{SAME_EVENT}' UNION ALL"  # noqa: S608
+    f" SELECT source, target, agency FROM links WHERE target = ?1 AND relation = '{SAME_EVENT}'"
+)
+_REPORT: Final = (
+    "SELECT at_ms, marked_ms > 0, agency, retracted, counting = agency,"
+    " (SELECT json_group_array(iif(length(substance) BETWEEN 1 AND 59 AND n < 99, substance, NULL))"
+    " FROM items WHERE doc = arrival)"
+    " FROM docs JOIN authors ON number = author WHERE arrival = ? AND type = 'seizure' AND counts"
+)
+
+_Links = dict[tuple[bytes, bytes], set[str]]
+
+
+class _LinkedReport(NamedTuple):
+    doc: int
+    at_ms: int
+    is_marked: bool
+    standing: SeizureReport
+    substances: frozenset[str | None]  # None stands for any that the table `items` does not have in full
+
+
+def update_seizure_tables(db: sqlite3.Connection, ledger: Ledger, first_new: int = 2**63 - 1) -> None:
+    """Follow the changes of the open transaction, and add the records from the arrival number `first_new` on.
+
+    Cost: in proportion to the new and changed seizures, and to the reports that are linked with them.
+    """
+    if db.execute("SELECT 1 FROM linked_reports WHERE doc IS NULL LIMIT 1").fetchone():
+        db.execute(
+            "INSERT INTO stale_reports SELECT record FROM docs CROSS JOIN linked_reports USING (record)"
+            " WHERE arrival >= ? ON CONFLICT DO NOTHING",
+            (first_new,),
+        )
+    if stale_reports := [record for (record,) in db.execute("SELECT record FROM stale_reports")]:
+        _regroup(db, ledger, stale_reports)
+        db.execute("DELETE FROM stale_reports")
+    db.execute("DELETE FROM stale_seizures WHERE doc >= ?", (first_new,))
+    if db.execute("SELECT 1 FROM stale_seizures LIMIT 1").fetchone():
+        db.execute("DELETE FROM seized WHERE (at_ms, doc) IN (SELECT at_ms, doc FROM stale_seizures)")
+        db.execute(f"INSERT INTO seized {_ROWS} AND d.arrival IN (SELECT doc FROM stale_seizures)")  # noqa: S608
+        db.execute("DELETE FROM stale_seizures")
+    db.execute(f"INSERT INTO seized {_ROWS} AND d.arrival >= ?", (first_new,))
+
+
+def _regroup(db: sqlite3.Connection, ledger: Ledger, stale_reports: list[bytes]) -> None:
+    """Write the groups of these reports anew, and mark as stale those that start or stop counting."""
+    records, links = _follow_links(db, stale_reports)
+    reports = _read_reports(db, ledger, records, linked={record for pair in links for record in pair})
+    sql = "SELECT view, at_ms, doc, other, record, kind FROM double_reports WHERE record = ?"
+    old_rows = {row for record in records for row in db.execute(sql, (record,))}
+    unmarked_reports = {record: report for record, report in reports.items() if not report.is_marked}
+    new_rows = {*_list_doubles(FULL_VIEW, links, reports), *_list_doubles(UNMARKED_VIEW, links, unmarked_reports)}
+    sql = "DELETE FROM double_reports WHERE view = ? AND at_ms = ? AND doc = ? AND other = ?"
+    db.executemany(sql, [row[:4] for row in old_rows - new_rows])
+    db.executemany("INSERT INTO double_reports VALUES (?, ?, ?, ?, ?, ?)", new_rows - old_rows)
+    changed = [(doc, at_ms) for _view, at_ms, doc, *_ids, kind in old_rows ^ new_rows if kind != POSSIBLE]
+    db.executemany("INSERT INTO stale_seizures VALUES (?, ?) ON CONFLICT DO NOTHING", changed)
+
+
+def _follow_links(db: sqlite3.Connection, first_records: list[bytes]) -> tuple[set[bytes], _Links]:
+    """Return these records and all that `same_event` links connect with them, and the agencies of those links."""
+    records, unvisited, links = set(first_records), list(first_records), _Links()
+    while unvisited:
+        for source, target, agency in db.execute(_LINKS_OF, (unvisited.pop(),)):
+            if source != target:
+                links.setdefault((min(source, target), max(source, target)), set()).add(agency)
+                unvisited += {source, target} - records
+                records |= {source, target}
+    return records, links
+
+
+def _read_reports(
+    db: sqlite3.Connection, ledger: Ledger, records: set[bytes], linked: set[bytes]
+) -> dict[bytes, _LinkedReport]:
+    """Update the records' rows in `linked_reports`, and return those of the `linked` ones that are valid seizures."""
+    db.executemany("DELETE FROM linked_reports WHERE record = ?", [(record,) for record in records - linked])
+    known_sql = (
+        "SELECT doc FROM linked_reports l JOIN docs d ON arrival = doc WHERE l.record = ?1 AND d.record = l.record"
+    )
+    reports = {}
+    for record in linked:
+        if known := db.execute(known_sql, (record,)).fetchone():
+            arrival = known[0]
+        else:
+            arrival = doc.arrival if (doc := doc_of(db, ledger, record)) else None
+            db.execute("INSERT OR REPLACE INTO linked_reports VALUES (?, ?)", (record, arrival))
+        for at_ms, is_marked, agency, is_retracted, is_counting, substances in db.execute(_REPORT, (arrival,)):
+            standing = SeizureReport(agency, bool(is_retracted), bool(is_counting))
+            reports[record] = _LinkedReport(arrival, at_ms, is_marked, standing, frozenset(json.loads(substances)))
+    return reports
+
+
+def _list_doubles(
+    view: int, links: _Links, reports: Mapping[bytes, _LinkedReport]
+) -> Iterator[tuple[int, int, int, bytes, bytes, int]]:
+    """Yield the rows of `double_reports` for a view in which only these reports are present."""
+    groups = group_reports(links, {record: report.standing for record, report in reports.items()})
+    for record, counted in groups.counted_as.items():
+        report, other = reports[record], reports[counted]
+        if record != counted:
+            has_more = None in report.substances or not report.substances <= other.substances
+            kind = REPEATED_WITH_MORE if has_more or report.is_marked or other.is_marked else REPEATED
+            yield view, report.at_ms, report.doc, counted, record, kind
+    for pair in groups.possible:
+        for record, other_record in (pair, pair[::-1]):
+            yield view, reports[record].at_ms, reports[record].doc, other_record, record, POSSIBLE

@@ -1,0 +1,286 @@
+"""Reads statistics from the tables that `rows.py` keeps. `Index` specifies the results.
+
+Totals by period, region, drug and author come from the months' sums. Only the days that do not fill a month are added
+up from single items, or subtracted from their month if that is less work. A query with words costs what it matches.
+"""
+
+import json
+import sqlite3
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator
+from decimal import Decimal
+from functools import cached_property
+from itertools import groupby
+from typing import Final, NamedTuple
+
+from ledger.search.index import DoubleReports, PlacedMatch, Total
+from ledger.search.likeness import SeizureFacts, select_possibly_alike, sum_amounts
+from ledger.search.query import Query
+from ledger.search.same_event import SeizureGroups, group_events
+from ledger.search.sqlite.conditions import ENDLESS_MS, Condition, period_of, seizure_conditions
+from ledger.search.sqlite.seizures.rows import FULL_VIEW, MONTH_START, POSSIBLE, REPEATED_WITH_MORE, UNMARKED_VIEW
+from protocol.entry import EntryId
+
+_LONGEST_MONTH_MS: Final = 31 * 86_400_000
+_MONTH: Final = "coalesce(strftime('%Y-%m', s.at_ms / 1000.0 + 18000, 'unixepoch'), '')"
+_KEYS: Final = {  # the first column that rows are grouped by; the second is the author, if the key depends on it
+    "substance": "s.substance, 0",
+    "region": "s.region, 0",
+    "agency": "s.counting, 0",
+    "unit": "'', s.author",
+    "credit": "s.counting, s.author",
+    "month": f"{_MONTH}, 0",
+}
+_AMOUNT: Final = "(s.billions * 1e9 + s.ones + s.billionths / 1e9)"
+_FACTS: Final = (
+    "SELECT record, agency, a.unit, at_ms, region, plates, substance, i.unit, amount, mass_g, mass_ng"
+    " FROM json_each(?) j CROSS JOIN docs ON arrival = j.value JOIN authors a ON number = author"
+    " JOIN items i ON doc = arrival ORDER BY at_ms DESC, record, n"
+)
+
+
+class _Span(NamedTuple):
+    """The rows of a table from one time to before another, which are added if `sign` is 1 and subtracted if -1."""
+
+    table: str
+    since_ms: int
+    until_ms: int
+    sign: int = 1
+
+
+class SeizureSelection:
+    """The seizures that match one query. All its methods must be called within one read transaction.
+
+    `closed` is the condition that excludes closed records, or an empty one. The records in `hidden` are treated as
+    absent; then the kept groups and totals do not apply, and all reports that are linked or that match are read.
+    """
+
+    def __init__(
+        self,
+        db: sqlite3.Connection,
+        query: Query,
+        now_ms: int,
+        authors: frozenset[bytes] | None,
+        closed: Condition,
+        hidden: Collection[bytes] = (),
+    ) -> None:
+        self._db = db
+        self._query = query
+        self._now_ms = now_ms
+        self._authors = authors
+        self._closed = closed
+        self._hidden = hidden
+        self._view = FULL_VIEW if query.marked else UNMARKED_VIEW
+        self._period = _Span("seized", *period_of(query))
+        self._is_selective = bool(query.exact or query.near)  # then its matches are found first, and not the period
+        self._needs_records = bool(self._is_selective or query.statuses or query.excluded or hidden)
+
+    def ids(self, *, marked_only: bool) -> list[EntryId]:
+        """Return the ids of the seizures, including second reports."""
+        where, values = self._record_conditions()
+        index = "INDEXED BY docs_marked" if marked_only and not self._is_selective else ""
+        conditions = " AND ".join([*where, "d.marked_ms > 0"] if marked_only else where)
+        sql = f"SELECT d.record FROM docs d {index} WHERE {conditions}"  # noqa: S608
+        return [EntryId(row[0]) for row in self._db.execute(sql, values)]
+
+    # -- totals -----------------------------------------------------------------------------------
+
+    def totals(self, by: str) -> list[Total]:
+        """Sum up the seizures, each event once."""
+        counts, item_counts = Counter[str](), Counter[tuple[str, str]]()
+        billionths = Counter[tuple[str, str]]()
+        for key, unit, count, item_count, amount in self._read_sums(by):
+            counts[key] += count
+            item_counts[key, unit] += item_count
+            billionths[key, unit] += amount
+        amounts: dict[str, dict[str, Decimal]] = defaultdict(dict)
+        for key, unit in +item_counts:
+            amounts[key][unit] = Decimal(billionths[key, unit]).scaleb(-9)
+        totals = [
+            Total(key, counts[key], units.get("", Decimal(0)), {unit[1:]: units[unit] for unit in units if unit})
+            for key, units in amounts.items()
+        ]
+        return sorted(
+            totals, key=lambda total: total.key if by == "month" else (-total.mass_g, -total.count, total.key)
+        )
+
+    def _read_sums(self, by: str) -> Iterator[tuple[str, str, int, int, int]]:
+        """Yield parts of the totals: (key, unit as in `seized`, seizures, items, billionths of the amount)."""
+        substances = set(self._query.substances)
+        count = "s.with_substance" if substances or by == "substance" else "s.seizures"
+        # The months' sums cannot tell how many seizures have any of several drugs.
+        counts_any = len(substances) > 1 and by != "substance"
+        if counts_any:
+            count = (
+                "NOT EXISTS (SELECT 1 FROM seized e WHERE e.at_ms = s.at_ms AND e.doc = s.doc AND e.n < s.n"
+                " AND e.substance IN (SELECT value FROM json_each(?)))"
+            )
+        for span in [self._period] if self._needs_records or counts_any else self._split_period():
+            source, values = self._source(span, self._is_counted, self._has_substance, joins=self._needs_records)
+            sql = (
+                f"SELECT {_KEYS[by]}, s.unit, sum({count}), {'count(*)' if span.table == 'seized' else 'sum(s.items)'},"
+                f" sum(s.billions), sum(s.ones), sum(s.billionths) {source} GROUP BY 1, 2, 3"
+            )
+            values = [json.dumps(sorted(substances)), *values] if counts_any else values
+            for key, author, unit, seizures, items, billions, ones, rest in self._db.execute(sql, values):
+                amount = (billions * 10**9 + ones) * 10**9 + rest
+                yield self._name_key(by, key, author), unit, span.sign * seizures, span.sign * items, span.sign * amount
+
+    def _name_key(self, by: str, key: str, author: int) -> str:
+        if by == "unit":
+            return self._workplaces[author][1]
+        return f"{key} {self._workplaces[author][0]}" if by == "credit" else key
+
+    def _split_period(self) -> list[_Span]:
+        """Return whole months and as few days as possible that add up to the period."""
+        _table, since_ms, until_ms, _sign = self._period
+        first_ms, end_ms = self._round_to_month(since_ms), self._round_to_month(until_ms)
+        if until_ms - since_ms <= abs(first_ms - since_ms) + abs(until_ms - end_ms):
+            return [self._period]
+        spans = [_Span("month_totals", first_ms, end_ms)]
+        for start_ms, stop_ms in ((since_ms, first_ms), (end_ms, until_ms)):
+            if start_ms != stop_ms:
+                sign = 1 if start_ms < stop_ms else -1
+                spans.append(_Span("seized", min(start_ms, stop_ms), max(start_ms, stop_ms), sign))
+        return spans
+
+    def _round_to_month(self, time_ms: int) -> int:
+        """Return the nearest start of a month."""
+        if abs(time_ms) == ENDLESS_MS:
+            return time_ms
+        sql = f"SELECT {MONTH_START.format('?1')}"
+        (start_ms,) = self._db.execute(sql, (time_ms,)).fetchone()
+        (next_ms,) = self._db.execute(sql, (start_ms + _LONGEST_MONTH_MS,)).fetchone()
+        return int(start_ms if time_ms - start_ms <= next_ms - time_ms else next_ms)
+
+    def heaviest(self, most: int) -> list[PlacedMatch]:
+        """Return the counted seizures that have the largest mass and are not closed, the latest first among equals."""
+        conditions = self._is_counted, self._has_substance, self._closed, ("s.unit = ''", list[object]())
+        source, values = self._source(self._period, *conditions, joins=self._needs_records or bool(self._closed[0]))
+        sql = (
+            f"SELECT (SELECT record FROM docs WHERE arrival = doc), grams, time_ms FROM (SELECT s.doc, s.at_ms time_ms,"  # noqa: S608
+            f" total({_AMOUNT}) grams {source} GROUP BY s.at_ms, s.doc ORDER BY grams DESC, s.at_ms DESC LIMIT ?)"
+        )
+        rows = self._db.execute(sql, (*values, most))
+        return [PlacedMatch(record, 0, round(grams * 1000), at_ms) for record, grams, at_ms in rows]
+
+    # -- reports of one event ---------------------------------------------------------------------
+
+    def doubles(self) -> DoubleReports:
+        """Return the second reports among the seizures, and the pairs that only one side calls the same."""
+        if self._hidden:
+            matching, groups = set[bytes](self.ids(marked_only=False)), self._groups
+            counted_as = {record: first for record, first in self._repeated.items() if record in matching}
+            possible = [pair for pair in groups.possible if matching.issuperset(pair)]
+            return DoubleReports(counted_as, frozenset(counted_as), possible)
+        query = self._query
+        span = self._period._replace(table="double_reports")
+        is_filtered = bool(query.asks_content or query.excluded or self._authors is not None)
+        source, values = self._source(span, ("s.view = ?", [self._view]), joins=is_filtered)
+        rows = self._db.execute(f"SELECT s.record, s.other, s.kind {source}", values).fetchall()
+        sides = {(record, other) for record, other, kind in rows if kind == POSSIBLE}
+        return DoubleReports(
+            {record: other for record, other, kind in rows if kind != POSSIBLE},
+            frozenset(record for record, _other, kind in rows if kind == REPEATED_WITH_MORE),
+            sorted((record, other) for record, other in sides if record < other and (other, record) in sides),
+        )
+
+    def facts(self, limit: int) -> list[SeizureFacts]:
+        """Return the facts of the latest seizures that are not closed, including second reports."""
+        source, values = self._comparable_source()
+        sql = f"SELECT s.doc {source} AND s.plates IS NOT NULL ORDER BY s.at_ms DESC, s.doc DESC LIMIT ?"
+        return self._read_facts([doc for (doc,) in self._db.execute(sql, (*values, limit))])
+
+    def possibly_alike(self, most: int) -> tuple[list[SeizureFacts], bool]:
+        """Return the facts of those of the latest `most` seizures that may resemble another, and if there are older."""
+        source, values = self._comparable_source()
+        sql = (
+            f"SELECT s.at_ms, s.doc {source} AND s.plates IS NOT NULL"
+            " ORDER BY s.at_ms DESC, s.doc DESC LIMIT 1 OFFSET ?"
+        )
+        newest_left_out = self._db.execute(sql, (*values, most)).fetchone()
+        if newest_left_out is not None:
+            source, values = self._comparable_source(since_ms=newest_left_out[0])
+            source, values = f"{source} AND (s.at_ms, s.doc) > (?, ?)", [*values, *newest_left_out]
+        is_counted, more_values = self._is_counted
+        sql = (
+            f"SELECT s.doc, s.at_ms, s.plates, s.region || s.substance, iif(s.with_substance, {_AMOUNT}, NULL)"
+            f" {source} AND {is_counted} ORDER BY s.at_ms, s.doc, s.n"
+        )
+        docs = select_possibly_alike(self._db.execute(sql, (*values, *more_values)))
+        return self._read_facts(list(docs)), newest_left_out is not None
+
+    def _read_facts(self, docs: list[int]) -> list[SeizureFacts]:
+        return [
+            SeizureFacts(record, agency, unit, at_ms, region, plates.split(), sum_amounts(row[6:] for row in rows))
+            for (record, agency, unit, at_ms, region, plates), rows in groupby(
+                self._db.execute(_FACTS, (json.dumps(docs),)), key=lambda row: row[:6]
+            )
+        ]
+
+    # -- conditions -------------------------------------------------------------------------------
+
+    def _comparable_source(self, since_ms: int | None = None) -> Condition:
+        """Return the `_source` of all items of the seizures that are compared, from a time on."""
+        span = self._period if since_ms is None else self._period._replace(since_ms=since_ms)
+        is_visible: Condition = ("1" if self._query.marked else "NOT s.is_marked", [])
+        joins = bool(self._needs_records or self._query.substances or self._closed[0])
+        return self._source(span, is_visible, self._closed, joins=joins)
+
+    def _source(self, span: _Span, *conditions: Condition, joins: bool) -> Condition:
+        """Return FROM and WHERE for the matching rows `s` of a span that meet the conditions, and the parameters.
+
+        With `joins`, each row has its record as `d`, and the whole query applies. Otherwise only its types, regions
+        and authors do, which needs no record.
+        """
+        tables, query = f"{span.table} s", self._query
+        parts: list[Condition] = [("s.at_ms >= ? AND s.at_ms < ?", [span.since_ms, span.until_ms]), *conditions]
+        if joins:
+            where, values = self._record_conditions()
+            parts.append((" AND ".join(where), values))
+            if self._is_selective:
+                tables = f"docs d CROSS JOIN {tables} ON s.at_ms = d.at_ms AND s.doc = d.arrival"
+            else:
+                tables += " CROSS JOIN docs d ON d.arrival = s.doc"
+        else:
+            if query.types and not "seizure".startswith(query.types):
+                parts.append(("0", []))
+            if query.regions:
+                parts.append(_is_one_of("s.region", query.regions))
+            if self._authors is not None:
+                is_wanted, keys = _is_one_of("key", sorted(self._authors))
+                parts.append((f"s.author IN (SELECT number FROM authors WHERE {is_wanted})", keys))  # noqa: S608
+        sql = f"FROM {tables} WHERE {' AND '.join(condition for condition, _values in parts if condition)}"
+        return sql, [value for _condition, values in parts for value in values]
+
+    def _record_conditions(self) -> tuple[list[str], list[object]]:
+        return seizure_conditions(self._query, self._now_ms, self._authors, self._db, self._closed)
+
+    @cached_property
+    def _is_counted(self) -> Condition:
+        """The condition that a row's report is not hidden, and that no other counts in its place."""
+        if not self._hidden:
+            return "s.views & ?", [self._view]
+        self._db.create_function("is_left_out", 1, {*self._repeated, *self._hidden}.__contains__)
+        return "NOT is_left_out(d.record)", []
+
+    @cached_property
+    def _has_substance(self) -> Condition:
+        return _is_one_of("s.substance", self._query.substances) if self._query.substances else ("", [])
+
+    @cached_property
+    def _groups(self) -> SeizureGroups:
+        return group_events(self._db, self._hidden, marked=self._query.marked)
+
+    @cached_property
+    def _repeated(self) -> dict[bytes, bytes]:
+        return {record: first for record, first in self._groups.counted_as.items() if record != first}
+
+    @cached_property
+    def _workplaces(self) -> dict[int, tuple[str, str]]:
+        """The agency and unit of each author, by number."""
+        return {row[0]: row[1:] for row in self._db.execute("SELECT number, agency, unit FROM authors")}
+
+
+def _is_one_of(column: str, choices: Collection[object]) -> Condition:
+    return f"{column} IN ({', '.join('?' * len(choices))})", list(choices)
