@@ -47,7 +47,14 @@ def find_mixed_names(ledger: Ledger, index: Index, query: Query, records: Iterab
         return frozenset()
     check, mixed = NameCheck(query.name_words, is_name=query.is_name), set[bytes]()
     if not query.is_name:
-        records = [record for record, packed_names in index.several_names(records) if check.may_mix(packed_names)]
+        doubtful = []
+        for record, packed, has_steps in index.several_names(records):
+            is_mixed = check.judge_packed(packed)
+            if is_mixed and not has_steps:  # a remark may have the whole name
+                mixed.add(record)
+            elif is_mixed is not False:
+                doubtful.append(record)
+        records = doubtful
     for _type, entry, document in index.documents(ledger, records):
         fields = document.fields()
         if check.mixes_names(fields):

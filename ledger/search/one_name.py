@@ -5,7 +5,7 @@ nothing about a "Boboyev Botir". If in doubt, the match stays.
 """
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from collections.abc import Iterable, Mapping, Sequence, Set
 from functools import cache, lru_cache
 from itertools import takewhile
 from typing import Final
@@ -17,8 +17,10 @@ from protocol.codec import Value
 _PEOPLE_FIELDS: Final = ("suspects", "persons", "targets", "owner", "holder")  # each element is another person
 _OWN_NAME_FIELDS: Final = ("names", "aliases")  # all of these are one person's
 _NAME_FIELDS: Final = frozenset(_PEOPLE_FIELDS + _OWN_NAME_FIELDS)
-_BETWEEN_PEOPLE: Final = "\x1e"  # in `pack_names`; a name that contains it only makes its record be read in full
+_BETWEEN_PEOPLE: Final = "\x1e"  # in `pack_names`; a name that contains it makes its record be read in full
 _BETWEEN_TEXTS: Final = "\x1f"
+_BEFORE_OTHER_TEXTS: Final = "\x1d"
+_OTHER_CHARS_MAX: Final = 2000  # a record with more text is read in full
 _CACHED_NAMES_MAX: Final = 4096
 _CLAUSE_END: Final = re.compile(r"[,;:()/\n]|(?<=\w\w)[.!?]")
 _CONJUNCTIONS: Final = frozenset({"va", "hamda", "bilan", "i", "s", "and", "with"})  # they part two names
@@ -41,12 +43,19 @@ class NameCheck:
         self._find_in_person = lru_cache(_CACHED_NAMES_MAX)(self._compare_person)
         self._are_apart = cache(self._judge_people)
 
-    def may_mix(self, packed_names: str) -> bool:
-        """Return False if a record's names, as `pack_names` gives them, are enough to tell that it mixes none.
+    def judge_packed(self, packed: str) -> bool | None:
+        """Return what `mixes_names` would for the fields that `pack_names` has packed, or None if they must be read.
 
         This does not apply to a check with `is_name`, which judges the record's other texts too.
         """
-        return self._are_apart(frozenset(map(self._find_in_person, packed_names.split(_BETWEEN_PEOPLE))))
+        names, _, other_texts = packed.partition(_BEFORE_OTHER_TEXTS)
+        in_people = frozenset(map(self._find_in_person, names.split(_BETWEEN_PEOPLE)))
+        if not self._are_apart(in_people):
+            return False
+        if not other_texts:
+            return None
+        in_other_texts = self._find_in(word for word in words_of(fold(other_texts)) if not word[0].isdigit())
+        return None if all(words <= in_other_texts for words in in_people) else True
 
     def _judge_people(self, in_people: frozenset[frozenset[str]]) -> bool:
         return not self._is_harmless(frozenset[str]().union(*in_people), [*in_people])
@@ -59,7 +68,7 @@ class NameCheck:
 
         `remarks` are the fields of its comments and replies.
         """
-        people = list(_list_people(fields))
+        people = _list_people(fields)
         if len(people) < 2 and not self._is_name:
             return False
         in_people = [self._find_in(_words_in(person)) for person in people]
@@ -108,32 +117,45 @@ class NameCheck:
         )
 
 
-def pack_names(fields: Mapping[str, Value]) -> str:
-    """Return the names in a record as the index keeps them, or "" if it names fewer than two people."""
-    if _NAME_FIELDS.isdisjoint(fields) or len(people := list(_list_people(fields))) < 2:
+def pack_names(fields: Mapping[str, Value], *, with_other_texts: bool = True) -> str:
+    """Return the names in a record as the index keeps them, or "" if it names fewer than two people.
+
+    Its other texts follow if they are short, because they may have a name that no field has.
+    """
+    if len(people := _list_people(fields)) < 2:
         return ""
-    return _BETWEEN_PEOPLE.join(
+    names = _BETWEEN_PEOPLE.join(
         [person if isinstance(person, str) else _BETWEEN_TEXTS.join(_list_texts(person)) for person in people]
-    )
+    ).replace(_BEFORE_OTHER_TEXTS, " ")
+    if not with_other_texts or names.count(_BETWEEN_PEOPLE) >= len(people):
+        return names
+    other_texts = " ".join(_list_texts([value for name, value in fields.items() if name not in _NAME_FIELDS]))
+    return f"{names}{_BEFORE_OTHER_TEXTS} {other_texts}" if len(other_texts) <= _OTHER_CHARS_MAX else names
 
 
-def _list_people(fields: Mapping[str, Value]) -> Iterator[Value]:
-    """Yield, for each person whom the fields name, everything that they say of that person."""
+def _list_people(fields: Mapping[str, Value]) -> list[Value]:
+    """Return, for each person whom the fields name, everything that they say of that person."""
+    people: list[Value] = []
     for name in _PEOPLE_FIELDS:
-        if value := fields.get(name):
-            yield from value if isinstance(value, list) else [value]
-    if own_names := [fields[name] for name in _OWN_NAME_FIELDS if name in fields]:
-        yield own_names
+        if name in fields and (value := fields[name]):
+            people += value if isinstance(value, list) else [value]
+    if not fields.keys().isdisjoint(_OWN_NAME_FIELDS):
+        people.append([fields[name] for name in _OWN_NAME_FIELDS if name in fields])
+    return people
 
 
 def _words_in(value: Value) -> list[str]:
     return [word for text in _list_texts(value) for word in words_of(fold(text))]
 
 
-def _list_texts(value: Value) -> Iterator[str]:
-    """Yield every text in a value, at any depth."""
-    if isinstance(value, str):
-        yield value
-    elif isinstance(value, (list, dict)):
-        for element in value.values() if isinstance(value, dict) else value:
-            yield from _list_texts(element)
+def _list_texts(value: Value) -> list[str]:
+    """Return every text in a value, at any depth."""
+    if not isinstance(value, (list, dict)):
+        return [value] if isinstance(value, str) else []
+    texts = []
+    for element in value.values() if isinstance(value, dict) else value:
+        if isinstance(element, str):
+            texts.append(element)
+        else:
+            texts += _list_texts(element)
+    return texts

@@ -113,6 +113,8 @@ def table(head: Sequence[str], rows: Iterable[Sequence[object]], kinds: Sequence
 def cleaned(value: object) -> str:
     """Return a value as text, without characters that could reverse its direction or hide in it."""
     text = "" if value is None else str(value)
+    if text.isprintable():
+        return text
     return "".join(
         letter if letter.isprintable() or letter == "\n" else " " if letter.isspace() else "\ufffd" for letter in text
     )

@@ -154,7 +154,7 @@ class SearchSuite:
         assert [one.id for one in index.owed("alert", "post", START_WALL_MS, 5).records] == [in_force]
         assert index.board("alert", START_WALL_MS, 0, 5) == (([], 1), [expired])
         assert (index.open_records("operation", START_WALL_MS), index.count_listed("operation")) == ([], 1)
-        assert [record for record, _names in index.several_names([in_force, expired])] == [in_force]
+        assert [record for record, _names, _has_steps in index.several_names([in_force, expired])] == [in_force]
         entry = office.ledger.entry(office.case)
         assert entry is not None
         stored = index.documents_of(office.ledger, [entry])[entry.id]

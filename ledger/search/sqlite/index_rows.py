@@ -227,7 +227,7 @@ def add_doc(item: StoredEntry, content: Record, ledger: Ledger, batch: Batch, au
             seizure_plates(fields),
         )
     )
-    add_field_rows(batch, item.arrival, item.id, content.type, fields)
+    add_field_rows(batch, item.arrival, item.id, content.type, fields, counts=bool(counts))
     batch.items += [(item.arrival, *item_row) for item_row in items]
     if counts:
         batch.work.add_new_record(item.arrival, content.type, author)
@@ -246,13 +246,15 @@ def add_doc(item: StoredEntry, content: Record, ledger: Ledger, batch: Batch, au
     return [row[1], *[item_row[1] for item_row in items]]
 
 
-def add_field_rows(batch: Batch, arrival: int, record: bytes, type_name: str, fields: Mapping[str, Value]) -> None:
+def add_field_rows(
+    batch: Batch, arrival: int, record: bytes, type_name: str, fields: Mapping[str, Value], *, counts: bool = True
+) -> None:
     """Add a record's rows in the tables `terms`, `expiries` and `people`. Most records have none."""
     if (terms := terms_of(type_name, fields)) is not None:
         batch.terms.append((arrival, *terms))
     if (end_ms := expiry_ms(type_name, fields)) is not None:
         batch.expiries.append((arrival, end_ms))
-    if packed_names := pack_names(fields):
+    if packed_names := pack_names(fields, with_other_texts=counts):  # a void record is never judged
         batch.people.append((record, packed_names))
 
 

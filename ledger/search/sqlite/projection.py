@@ -18,7 +18,7 @@ cannot be read is counted as malformed, and no search finds it.
 | `spots`     | record with a place  | R*Tree                                                                       |
 | `terms`     | `retention` record   | how soon an agency must review its records of a type                         |
 | `expiries`  | record that expires  | when                                                                         |
-| `people`    | record that names    | their names, by which `one_name.py` knows which matches it must read         |
+| `people`    | record that names    | their names and short texts, by which `one_name.py` judges most matches      |
 |             | several people       |                                                                              |
 | `named`     | id that a step names | the step's arrival: used if that id arrives after the step                   |
 | `consulted` | record that was read | in which consultation; `consultations` holds when, by which officer, account |

@@ -147,14 +147,14 @@ class Search(BoardTables):
             rows = db.execute(f"{sql} ORDER BY arrival DESC LIMIT ?", values).fetchall()
         return [Listed(arrival, EntryId(record), *rest) for arrival, record, *rest in rows]
 
-    def several_names(self, records: Iterable[bytes]) -> list[tuple[bytes, str]]:
-        """Return (record, its names from `one_name.pack_names`) for those of the records that name several people."""
-        ids, rows = list(records), list[tuple[bytes, str]]()
+    def several_names(self, records: Iterable[bytes]) -> list[tuple[bytes, str, bool]]:
+        """Return (record, `one_name.pack_names` of it, whether it has steps) for those that name several people."""
+        ids, rows = list(records), list[tuple[bytes, str, bool]]()
+        sql = "SELECT record, names, EXISTS (SELECT 1 FROM steps s WHERE s.record = p.record) FROM people p"
         with self.connection() as db:
             for start in range(0, len(ids), _IDS_PER_LOOKUP):
                 part = ids[start : start + _IDS_PER_LOOKUP]
-                sql = f"SELECT record, names FROM people WHERE record IN ({', '.join('?' * len(part))})"  # noqa: S608
-                rows += db.execute(sql, part)
+                rows += db.execute(f"{sql} WHERE record IN ({', '.join('?' * len(part))})", part)
         return rows
 
     def steps_of(self, record: bytes, limit: int = STEPS_MAX) -> list[EntryId]:

@@ -64,6 +64,7 @@ class FindRequest(NodeRequest[FindAnswer]):
     links: bool = False  # include each record's links
     earlier: bool = True  # also list the records that have the words only in values that do not count now
     is_name: bool = False  # the words are one person's name, so they must stand together
+    unexpired_alerts: bool = False  # list only alerts, and skip those that are known to have expired or been retracted
 
 
 class IndexLag(TypedDict):

@@ -86,7 +86,8 @@ def search(
 def _find_older_alerts(session: Session, node: Node, query: str, matches: Sequence[SearchMatch]) -> list[SearchMatch]:
     """Return the matching alerts in force that `matches` lacks. A list without them would suggest there are none."""
     listed_ids = {match["id"] for match in matches}
-    alerts = send(node, FindRequest(words=f"type:alert {query}", limit=LIMIT_MAX, **session.purpose()))["hits"]
+    request = FindRequest(words=f"type:alert {query}", limit=LIMIT_MAX, unexpired_alerts=True, **session.purpose())
+    alerts = send(node, request)["hits"]
     return [alert for alert in alerts if alert["id"] not in listed_ids and is_alert_in_force(alert)]
 
 

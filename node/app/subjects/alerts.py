@@ -20,5 +20,6 @@ def find_alerts_about(session: Session, node: Node, about: str, text: str) -> li
     words = re.sub(r'[\d":@,.]', " ", text).strip() if about == "name" else f"{about}:{text}"
     if not words:
         return []
-    matches = send(node, FindRequest(words=f"type:alert {words}", limit=_ALERTS_MAX, **session.purpose()))["hits"]
+    request = FindRequest(words=f"type:alert {words}", limit=_ALERTS_MAX, unexpired_alerts=True, **session.purpose())
+    matches = send(node, request)["hits"]
     return [match for match in matches if is_alert_in_force(match) and not match.get("alike")]

@@ -22,7 +22,6 @@ from ledger.search.query import Query
 from protocol.body import parse_step
 from protocol.codec import Value
 from protocol.entry import EntryId
-from protocol.limits import SEQ_MAX
 
 _RECORDS_PER_REQUEST_MAX: Final = 50_000  # that makes a request of 2 MB
 _NAMES_CHECKED_MAX: Final = 1000
@@ -45,18 +44,16 @@ class Searched:
         # In an index of sealed records: returns the report that counts for each one that is joined to a plain report.
         self.elsewhere: Callable[[bool], Mapping[bytes, bytes]] = lambda _: {}
 
-    def find(self, query: Query, limit: int, authors: Authors, after: int, *, named_max: int = SEQ_MAX) -> list[Hit]:
-        """Return the matches of `Index.find`, without those that must stay hidden or that only mix two names.
-
-        Names are checked in the first `named_max` matches, since each must be read for that.
-        """
-        fetch_limit = limit
+    def find(self, query: Query, limit: int, authors: Authors, after: int) -> list[Hit]:
+        """Return the matches of `Index.find`, without those that must stay hidden or that only mix two names."""
+        fetch_limit, is_visible = limit, dict[EntryId, bool]()
         while True:
             hits = self._search.find(query, fetch_limit, now_ms=self._now_ms(), authors=authors, after=after)
-            hidden = self._find_hidden(query, [hit.id for hit in hits])
-            allowed_ids = [hit.id for hit in hits if hit.id not in hidden]
-            mixed = find_mixed_names(self._ledger, self._search, query, allowed_ids[:named_max])
-            visible = [hit for hit in hits if hit.id not in hidden and hit.id not in mixed]
+            new_ids = [hit.id for hit in hits if hit.id not in is_visible]
+            hidden = self._find_hidden(query, new_ids)
+            mixed = find_mixed_names(self._ledger, self._search, query, [id_ for id_ in new_ids if id_ not in hidden])
+            is_visible |= {id_: id_ not in hidden and id_ not in mixed for id_ in new_ids}
+            visible = [hit for hit in hits if is_visible[hit.id]]
             if len(visible) >= limit or len(hits) < fetch_limit:
                 return visible[:limit]
             fetch_limit *= 2

@@ -17,13 +17,14 @@ from node.api.arguments import COUNTED_MAX, LIMIT_MAX
 from node.requests.handlers.record import marked_views
 from node.requests.views.alert_chain import later_alerts_of, validity_of
 from node.requests.views.caveats import add_caveats
-from node.requests.views.rows import author_row, document_state, entry_row
+from node.requests.views.rows import author_row, document_state, entry_row, header_row
 from protocol.limits import SEQ_MAX
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Iterator
 
     from ledger.records.document import Document
+    from ledger.records.state import RecordState
     from ledger.search.best_fit import PartialMatch
     from ledger.search.current import CurrentStates
     from ledger.search.index import Hit
@@ -33,7 +34,9 @@ if TYPE_CHECKING:
     from node.api.calls.seizures import StatsAnswer, StatsRequest
     from node.api.calls.upkeep import ConflictRow, ConflictsRequest
     from node.requests.views.sources import Sources
-    from protocol.entry import EntryId
+    from protocol.entry import Entry, EntryId
+
+    _Preloaded = tuple[Entry, RecordState]
 
 _REMARK_STEPS: Final = frozenset({"reply", "refuse", "delay", "comment", "ack"})
 _REMARKS_MAX: Final = 3
@@ -43,13 +46,13 @@ _RECORD_ID: Final = re.compile("[0-9a-f]{64}")
 def find(sources: Sources, request: FindRequest) -> FindAnswer:
     """Return the records that match a query, newest first, followed by any partial matches that were asked for."""
     query, authors = _parse_words(sources, request)
-    query = replace(query, earlier=request.earlier, is_name=request.is_name)
+    query = replace(query, earlier=request.earlier, is_name=request.is_name, unexpired_alerts=request.unexpired_alerts)
     cursor = sources.index.cursor()  # read this first, so that an entry that arrives meanwhile is repeated, not missed
     after = request.after if request.after is not None and -1 <= request.after <= SEQ_MAX else -1
     search = partial(sources.searched.find, authors=authors, after=after)
     hits = search(query, request.limit)
     is_cut = request.total and len(hits) == request.limit < COUNTED_MAX
-    total = len(search(query, COUNTED_MAX, named_max=LIMIT_MAX)) if is_cut else len(hits)
+    total = len(sources.searched.match_kinds(query, COUNTED_MAX, authors, after)) if is_cut else len(hits)
     if after >= 0:
         hits += _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})
     partial_fits: dict[EntryId, PartialMatch] = {}
@@ -60,9 +63,9 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     rows: list[SearchMatch] = []
     unreadable = 0
     current_states = sources.current_states(marked=query.marked)
-    for hit in hits:
+    for hit, preloaded in _preload_records(current_states, hits):
         try:
-            row = _match_row(sources, current_states, hit, with_links=request.links)
+            row = _match_row(sources, current_states, hit, preloaded, with_links=request.links)
         except DamagedError:
             unreadable += 1
             continue
@@ -116,9 +119,30 @@ def _parse_words(sources: Sources, request: FindRequest | StatsRequest) -> tuple
     return query, wanted_authors(query, sources.ledger.authority)
 
 
-def _match_row(sources: Sources, current_states: CurrentStates, hit: Hit, *, with_links: bool) -> SearchMatch | None:
+def _preload_records(current_states: CurrentStates, hits: list[Hit]) -> Iterator[tuple[Hit, _Preloaded | None]]:
+    """Yield each hit with its record's entry and state, which cost half as much when many are read together."""
+    for start in range(0, len(hits), LIMIT_MAX):
+        batch = hits[start : start + LIMIT_MAX]
+        try:
+            states = {state.id: (entry, state) for entry, state in current_states.with_entries(hit.id for hit in batch)}
+        except DamagedError:  # they are then read one by one, and the damaged ones are counted
+            states = {}
+        yield from ((hit, states.get(hit.id)) for hit in batch)
+
+
+def _match_row(
+    sources: Sources,
+    current_states: CurrentStates,
+    hit: Hit,
+    preloaded: _Preloaded | None,
+    *,
+    with_links: bool,
+) -> SearchMatch | None:
     """Return the row of a match, or None if its entry is not here."""
-    stored = sources.index.document(sources.ledger, hit.id)
+    stored, current = None, None
+    if preloaded is not None and (document := preloaded[1].document) is not None:
+        stored, current = (preloaded[0], document), preloaded[1]
+    stored = stored or sources.index.document(sources.ledger, hit.id)
     matched = [step_id.hex() for step_id in hit.matched]
     row: SearchMatch
     if stored is None:
@@ -129,8 +153,9 @@ def _match_row(sources: Sources, current_states: CurrentStates, hit: Hit, *, wit
         row = {**view, "arrival": hit.arrival, "matched": matched, "summary": summary(view["fields"])}
     else:
         entry, document = stored
-        view, state = entry_row(sources.ledger, entry), document_state(sources.ledger, document)
-        current = current_states.of_document(view["type"], document)
+        view = header_row(sources.ledger, entry, current.type) if current else entry_row(sources.ledger, entry)
+        current = current or current_states.of_document(view["type"], document)
+        state = document_state(sources.ledger, document)
         row = {
             **view,
             "arrival": hit.arrival,

@@ -1,10 +1,11 @@
 """Searches and statistics go by what a record says now, and a name is never put together from two people."""
 
+from random import Random
 from typing import Any
 
 import pytest
 
-from ledger.search.one_name import NameCheck
+from ledger.search.one_name import NameCheck, pack_names
 from ledger.search.query import find_name_words
 from protocol.entry import EntryId
 from tests.support.changing_ledger import ChangingLedger, drug
@@ -144,3 +145,36 @@ def test_figures_by_agency_say_what_another_agency_has_reported(world: ChangingL
     answer = world.ask("stats", by="agency")
     assert [(row["key"], row["mass_g"]) for row in answer["rows"]] == [("mia", "905")]
     assert answer["credited"] == [{"agency": "mia", "reported_by": "scc", "count": 1, "mass_g": "900"}]
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_the_packed_names_are_judged_as_the_record_would_be(seed: int) -> None:
+    rng, verdicts = Random(seed), set()
+    words = ["Boboyev", "Бобоев", "Botir", "Rasulov", "Tohir", "va", "01A777BC", ",", "\x1d", "\x1e", "yuk"]
+
+    def draw_text() -> str:
+        return " ".join(rng.choices(words, k=rng.randint(1, 3)))
+
+    for _ in range(300):
+        fields: Any = {"suspects": [draw_text(), draw_text()], "place": draw_text(), "items": [{"form": draw_text()}]}
+        check = NameCheck(find_name_words([rng.choice(["Boboyev Botir", "Bobo Tohir", "Rasulov Tohir yuk"])]))
+        verdict = check.judge_packed(pack_names(fields))
+        verdicts.add(verdict)
+        if "\x1e" not in "".join(fields["suspects"]):
+            assert verdict in (None, check.mixes_names(fields)), fields
+        else:
+            assert verdict is not True
+    assert verdicts == {True, False, None}
+
+
+def test_only_unexpired_alerts_are_listed_on_request_also_by_the_words_of_their_steps(world: ChangingLedger) -> None:
+    def add_alert(valid_until: str) -> EntryId:
+        return world.add(world.mia, "alert", kind="alert", instruction="tekshiring", valid_until=valid_until)
+
+    expired, in_force, retracted = (add_alert(f"{year}-01-01T00:00:00Z") for year in (2020, 2999, 2999))
+    world.step(world.mia, retracted, "retract", reason="a mistake")
+    world.add(world.mia, "intel", narrative="tekshiring Denov")
+    for alert in (expired, in_force):
+        world.step(world.scc, alert, "comment", text="Denov")
+    for words in ("tekshiring", "Denov", "since:2020"):
+        assert found(world, words, unexpired_alerts=True) == [(in_force, "")]

@@ -83,6 +83,8 @@ def test_only_seizures_whose_names_may_be_mixed_are_read(world: ChangingLedger, 
     add_seizure(10, "Boboyev Botir", "Rasulov Tohir")
     mixed = add_seizure(100, "Boboyev Tohir", "Rasulov Botir")
     assert (counted_grams("yuk mashina"), read_ids) == (["111"], [])
+    assert (counted_grams("Boboyev Botir"), read_ids) == (["11"], [])
+    world.step(world.mia, mixed, "comment", text="Boboyev was the driver")
     assert (counted_grams("Boboyev Botir"), read_ids) == (["11"], [mixed])
     world.step(world.mia, alone, "amend", set={"suspects": ["Boboyev Olim", "Karimov Botir"]})
     world.step(world.mia, mixed, "amend", set={"suspects": ["Boboyev Botir"]})

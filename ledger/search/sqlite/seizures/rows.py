@@ -98,6 +98,7 @@ IS_FIRST_OF_SUBSTANCE: Final = (  # for a row `i` of `items`
 )
 _IS_FIRST: Final = "(i.n = 0 OR NOT EXISTS (SELECT 1 FROM items e WHERE e.doc = i.doc AND e.n < i.n))"
 _SHORTENED: Final = f"iif(length(CAST({{0}} AS BLOB)) > {_CODE_BYTES_MAX}, substr({{0}}, 1, {_CODE_BYTES_MAX}), {{0}})"
+_SKIPPING_VIEWS: Final = f"(SELECT total(view) FROM double_reports WHERE record = d.record AND kind != {POSSIBLE})"  # noqa: S608
 _WHOLE_AMOUNT: Final = "coalesce(i.mass_g, CAST(i.amount AS INTEGER), 0)"
 _AMOUNT_BILLIONTHS: Final = "CAST(substr(i.amount || '000000000', nullif(instr(i.amount, '.'), 0) + 1, 9) AS INTEGER)"
 # The rows of `seized` for the records `d`. `unit` is empty for a mass in grams, and is otherwise a space and the item's
@@ -106,7 +107,7 @@ _AMOUNT_BILLIONTHS: Final = "CAST(substr(i.amount || '000000000', nullif(instr(i
 _ROWS: Final = f"""
 SELECT d.at_ms, d.arrival, coalesce(i.n, 0), d.author,
   iif(d.marked_ms, {FULL_VIEW}, {UNMARKED_VIEW | FULL_VIEW})
-    & ~(SELECT total(view) FROM double_reports WHERE record = d.record AND kind != {POSSIBLE}),
+    & ~iif((SELECT 1 FROM double_reports), {_SKIPPING_VIEWS}, 0),
   {_SHORTENED.format("d.region")}, {_SHORTENED.format("d.counting")}, coalesce(i.substance, ''),
   iif(i.mass_g IS NULL AND i.n >= 0, ' ' || i.unit, ''),
   {_WHOLE_AMOUNT} / 1000000000, {_WHOLE_AMOUNT} % 1000000000, coalesce(i.mass_ng, {_AMOUNT_BILLIONTHS}, 0),

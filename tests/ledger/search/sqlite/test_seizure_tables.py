@@ -280,6 +280,7 @@ def add_many(world: ChangingLedger, officer: SigningKey, count: int, type_name: 
         ("stats", {"words": "Boboyev Botir", "by": "region", "twins": True}),
         ("find", {"words": "since:2025-03 until:2025-03"}),
         ("find", {"words": "type:case"}),
+        ("find", {"words": "type:alert geroin", "unexpired_alerts": True}),
         ("match_table", {"words": "type:seizure since:2025-03 until:2025-03", "heaviest": True}),
     ],
 )
