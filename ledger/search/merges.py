@@ -1,25 +1,23 @@
 """Works out what accepting a proposal would write, from the steps that the index lists for its record."""
 
 from functools import cache
+from typing import Final
 
 from ledger.entries.ledger import Ledger
-from ledger.records.document import Document, Operation
+from ledger.records.document import FIELD, Document, Operation, OperationReader, changes, fold
 from ledger.search.index import HISTORY_MAX, Index
 from ledger.search.operations import step_operations
 from protocol.codec import Value
 from protocol.entry import EntryId
+
+_DESCRIBED_MAX: Final = 50  # open proposals of one record; each costs a walk through the steps that it names
 
 
 def proposal_merges(ledger: Ledger, index: Index, document: Document) -> dict[EntryId, dict[str, Value]]:
     """Return `Document.merge_proposal` for each open proposal, with each merge packed."""
     if not document.proposals:
         return {}
-    own_ids = {document.record, *index.steps_of(document.record, HISTORY_MAX)}
-
-    @cache
-    def read_operation(op: EntryId) -> Operation | None:
-        return next(iter(step_operations(ledger, [op])), None) if op in own_ids else None
-
+    read_operation = _operation_reader(ledger, index, document)
     return {
         proposal: {
             name: None if merged is None else merged.pack()
@@ -27,3 +25,47 @@ def proposal_merges(ledger: Ledger, index: Index, document: Document) -> dict[En
         }
         for proposal in document.proposals
     }
+
+
+def replaced_by_proposals(ledger: Ledger, index: Index, document: Document) -> dict[EntryId, dict[str, Value]]:
+    """Return, for each open proposal, the values from which its own change starts.
+
+    A list or map is given as the proposal's writer saw it, because accepting applies only the difference. Any other
+    field has its current value, which accepting overwrites.
+    """
+    if not document.proposals:
+        return {}
+    read_operation = _operation_reader(ledger, index, document)
+    creation, current = read_operation(document.record), document.fields()
+    replaced = {}
+    for proposal in filter(None, map(read_operation, sorted(document.proposals)[:_DESCRIBED_MAX])):
+        seen = fold(creation, _named_steps(proposal, read_operation)).fields() if creation else current
+        sources = {
+            slot.removeprefix(FIELD): seen if isinstance(value, list | dict) else current
+            for slot, value in changes(proposal)
+            if slot.startswith(FIELD)
+        }
+        replaced[proposal.id] = {name: fields[name] for name, fields in sources.items() if name in fields}
+    return replaced
+
+
+def _named_steps(step: Operation, read_operation: OperationReader) -> list[Operation]:
+    """Return the operations that a step names, directly or through others."""
+    found: dict[EntryId, Operation] = {}
+    unread = [*step.refs]
+    while unread:
+        if (ref := unread.pop()) not in found and (named := read_operation(ref)) is not None:
+            found[ref] = named
+            unread += named.refs
+    return [*found.values()]
+
+
+def _operation_reader(ledger: Ledger, index: Index, document: Document) -> OperationReader:
+    """Return a function that reads each operation on this record once, and gives None for any other id."""
+    own_ids = {document.record, *index.steps_of(document.record, HISTORY_MAX)}
+
+    @cache
+    def read_operation(op: EntryId) -> Operation | None:
+        return next(iter(step_operations(ledger, [op])), None) if op in own_ids else None
+
+    return read_operation

@@ -46,6 +46,7 @@ def write_deb(folder: Path, out: Path, version: str, machine: str) -> Path:
         copytree(folder, root / "opt/hamkor", copy_function=os.link)
         _put(_DEBIAN / "hamkor.service", root / "usr/lib/systemd/system/hamkor.service")
         _move_share(root, version)
+        _put(_DEBIAN / "hamkor.desktop", root / "usr/share/applications/hamkor.desktop")
         files = sorted(file for file in root.rglob("*") if file.is_file())
         (root / "usr/bin").mkdir()
         (root / "usr/bin/hamkor").symlink_to("/opt/hamkor/hamkor")

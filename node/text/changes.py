@@ -3,13 +3,16 @@
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
+from node.text.audience import shows_codes
 from node.text.i18n import _, noted
 from node.text.labels import (
     code_label,
     describe_item,
     describe_set_fields,
     format_amount_for_reader,
+    is_bookkeeping,
     label,
+    label_beside,
     step_sentence,
     value_text,
 )
@@ -17,7 +20,7 @@ from protocol.codec import Value
 
 if TYPE_CHECKING:
     from node.api.calls.news import NewsStep
-    from node.api.calls.rows import EntryView, Fields, RecordRow, StepCaveat
+    from node.api.calls.rows import EntryView, Fields, ProposedChange, RecordRow, StepCaveat
     from node.api.calls.teamwork import CustodyStep
 
 _DERIVED: Final = frozenset({"mass_g", "mass_from"})  # these fields are computed from the amount
@@ -35,6 +38,7 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
         old_value = before.get(name)
         if old_value == new_value:
             continue
+        title = label_beside(name, new_value or old_value)
         if name == "items" and isinstance(new_value, list):
             yield from _describe_item_changes(old_value if isinstance(old_value, list) else [], new_value)
         elif isinstance(old_value, list) and isinstance(new_value, list):
@@ -44,13 +48,30 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
             additions = [
                 f"+ {text}" for element in new_value if element not in old_value and (text := value_text(element))
             ]
-            yield f"{label(name)}: " + (", ".join([*removals, *additions]) or _("another order"))
+            yield f"{title}: " + (", ".join([*removals, *additions]) or _("another order"))
         elif old_value is None:
-            yield f"{label(name)}: {_format_value(name, new_value)}"
+            yield f"{title}: {_format_value(name, new_value)}"
         elif new_value is None:
-            yield f"{label(name)}: " + _("{value} taken out").format(value=_format_value(name, old_value))
+            yield f"{title}: " + _("{value} taken out").format(value=_format_value(name, old_value))
         else:
-            yield f"{label(name)}: {_format_change(_format_value(name, old_value), _format_value(name, new_value))}"
+            yield f"{title}: {_format_change(_format_value(name, old_value), _format_value(name, new_value))}"
+
+
+def proposal_lines(proposal: "ProposedChange") -> list[str]:
+    """Say what an open proposal changes. Of a list, only the elements that it touches are named."""
+    if is_retraction(proposal):
+        return [f"{_('this proposes to take the record back')}: {proposal['set']['retracted']}"]
+    return _own_change_lines(proposal.get("replaces", {}), proposal["set"])
+
+
+def is_retraction(proposal: "ProposedChange") -> bool:
+    """Return whether a proposal is to retract its record. That cannot be accepted, only done or declined."""
+    return bool(proposal["set"].get("retracted"))
+
+
+def _own_change_lines(replaced: "Fields", proposed: "Fields") -> list[str]:
+    shown = {name: value for name, value in proposed.items() if not is_bookkeeping(name)} or proposed
+    return [*change_lines(replaced, shown)] or [_("the record says this already")]
 
 
 def _format_value(name: str, value: Value) -> str:
@@ -65,7 +86,11 @@ def _format_change(old_text: str, new_text: str) -> str:
 
 
 def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> Iterator[str]:
-    """Yield a line for each change in a list of seized drugs. The two lists are compared position by position."""
+    """Yield a line for each change in a list of seized drugs. Those that differ are paired in their order."""
+    old_items = [*old_items]
+    new_items = [drug for drug in new_items if not _take_out(old_items, drug)]
+    if not old_items and not new_items:
+        yield f"{label('items')}: " + _("another order")
     for position, drug in enumerate(new_items):
         old_drug = old_items[position] if position < len(old_items) else None
         if not isinstance(drug, dict) or not isinstance(old_drug, dict):
@@ -84,6 +109,14 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
             for name in sorted(changed_names):
                 yield f"{describe_item(drug)}: {label(name)} {old_drug.get(name, '-')} → {drug.get(name, '-')}"
     yield from (f"− {describe_item(drug)}" for drug in old_items[len(new_items) :])
+
+
+def _take_out(values: list[Value], value: Value) -> bool:
+    """Remove one occurrence of a value from a list, and return whether there was one."""
+    is_there = value in values
+    if is_there:
+        values.remove(value)
+    return is_there
 
 
 def dropped(before: Mapping[str, Value], after: Mapping[str, Value]) -> dict[str, int]:
@@ -105,6 +138,8 @@ def describe_step(step: "EntryView", record: "RecordRow") -> str:
     Another agency's correction or retraction is marked as proposed (SPEC.md 10.1).
     """
     agencies = {entry["author"]["agency"] for entry in (step, record)}
+    if "replaces" in step and isinstance(proposed := step["fields"].get("set"), dict) and not shows_codes():
+        return f"[{_('proposed')}] {'; '.join(_own_change_lines(step['replaces'], proposed))}"
     if step["type"] in ("amend", "retract") and len(agencies) > 1:
         return f"[{_('proposed')}] {describe_set_fields(step['fields']) or step_sentence(step['type'], step['fields'])}"
     return with_caveat(step, step_sentence(step["type"], step["fields"]))

@@ -152,6 +152,7 @@ _AMOUNT: Final = re.compile(r"(?<![^ ])([a-z0-9_-]+) ([0-9.]+) ([a-z]+)(?=,|$)")
 _LIKE_THOUSANDS: Final = re.compile(r"([1-9][0-9]{0,2})\.([0-9]{3})")
 THOUSANDTHS: Final = {"kg": "g", "g": "mg", "l": "ml"}
 _PLURALS: Final = {"tablet": "tablets", "package": "packages"}  # Russian abbreviates them, and Uzbek counts without
+_UNTITLED: Final = re.compile("[a-z_]+=.*, [a-z_]+=")  # the summary of a record without a title lists all its fields
 _DERIVED: Final = frozenset({"mass_g", "mass_from"})  # these fields are computed from the amount
 
 
@@ -178,6 +179,13 @@ def entry_type_text(row: "AnyTypedRow") -> str:
     if row.get("kind") == "step":
         return step_label(name)
     return type_label(name) if name in TYPES else _(name)
+
+
+def label_beside(name: str, value: Value) -> str:
+    """Return the label of a field that has this value. "from" and "to" bound a period if it is a time or a day."""
+    if name in ("from", "to") and isinstance(value, str) and re.match("[0-9]{4}(-[0-9]{2}|$)", value):
+        return label(name) if language() == "en" else _("begins") if name == "from" else _("ends")
+    return label(name)
 
 
 def relation_label(name: str) -> str:
@@ -308,10 +316,14 @@ def value_text(value: Value) -> str:
         return ", ".join(
             text
             if name in ("text", "name")
-            else f"{label(name)} {format_amount_for_reader(text) if name == 'net_mass_g' else text}"
+            else f"{label_beside(name.rpartition('.')[2], text)} {_part_text(name, text)}"
             for name, text in sorted(lines_of(value, ""), key=lambda line: line[0] != "name")
         )
     return str(value)
+
+
+def _part_text(name: str, text: str) -> str:
+    return format_amount_for_reader(text) if name == "net_mass_g" else value_text(text)
 
 
 def gist(fields: Mapping[str, Value]) -> str:
@@ -354,7 +366,15 @@ def summary_text(hit: "AnyRecordRow") -> str:
     summary = in_words(str(hit.get("summary") or "")).removeprefix(f"{type_name}, ")
     kinds = () if shows_codes() else _kind_codes(type_name)
     parts = [code_label("kind", part) if part in kinds else part for part in summary.split(", ") if part not in plates]
+    if not shows_codes() and _UNTITLED.match(summary) and summary.partition("=")[0] in LABELS:
+        parts = [*map(_describe_assignment, parts)]
     return ", ".join([*plates, *parts])
+
+
+def _describe_assignment(part: str) -> str:
+    """Put a part of a summary, such as "period=2025-03-14T08:00:00+05:00", into words."""
+    name, _equals, text = part.partition("=")
+    return f"{label(name)} {value_text(text)}" if text and name in LABELS else value_text(part)
 
 
 @lru_cache(maxsize=64)
@@ -372,7 +392,7 @@ def page_lines(field: str, value: Value) -> str:
         if [*value] == ["text"]:
             return value_text(value)
         if not _is_item(value):
-            return "\n".join(f"{label(name)}: {value_text(element)}" for name, element in value.items())
+            return "\n".join(f"{label_beside(name, element)}: {value_text(element)}" for name, element in value.items())
         named_parts = {"substance", "amount", "unit", "form"} | _DERIVED
         other_parts = [
             f"{label(name)} {value_text(element)}" for name, element in value.items() if name not in named_parts

@@ -19,6 +19,7 @@ from typing import Final
 from keys.errors import LocalError
 from keys.files import replace_file
 from node.app.core.session import Session
+from node.app.enrolment.first_start import has_node
 from node.system.accounts import account_folder
 from node.system.subprocesses import python_line
 from node.text.i18n import language
@@ -143,9 +144,11 @@ def report_on_desktop(text: str) -> None:
 
 def install_icon(session: Session) -> Path:
     """Write a desktop entry that opens the page with this home, key and language; returns its path."""
-    Workplace(session).officers()  # a missing key shows now: an icon has no terminal to complain on
     key = named_key(session)
-    words = ["--home", str(session.home.path.resolve()), "--lang", language(), "page"]
+    if key is not None:  # without one, the page finds the officers' keys or begins with the first start
+        Workplace(session).officers()  # a wrong key shows now: an icon has no terminal to complain on
+    home_path = session.home.path if key is not None or has_node(session) else session.home_path
+    words = ["--home", str(home_path.resolve()), "--lang", language(), "page"]
     command = python_line("node.cli", *words, *(["--key", str(key)] if key else []))
     entry = {
         "Type": "Application",

@@ -61,6 +61,24 @@ def test_search_is_narrowed_sorted_and_exported(units: Units, officer: Officer) 
     assert [path.suffix for path in (units.folder / "hamkor-saved").iterdir()] == [".xlsx"]
 
 
+def test_selected_record_is_tagged_and_linked(units: Units, officer: Officer) -> None:
+    officer.click("#hits tbody input")
+    officer.click("#tag-selected")
+    officer.fill("dialog input", "konvoy north")
+    officer.press_on("Enter")
+    until(lambda: len(units.run("karimov", "find", "tag:konvoy")["hits"]) == 1, 60, "the other node has the tag")
+    officer.follow("#hits tbody .day a")
+    officer.follow("#tags [value=north]")
+    officer.click("#add-link summary")
+    officer.fill("#add-link [name=words]", "75A128BB")
+    officer.inspect("tags-and-links")
+    officer.click("#add-link button")
+    officer.follow("dialog button", "hashish")
+    officer.see("#fields", "Remove the link")
+    assert officer.see("#tags").split() == ["konvoy"]
+    officer.search("type:seizure substance:heroin")
+
+
 def test_chart_is_widened_to_a_path_and_narrowed_in_time(officer: Officer) -> None:
     officer.follow("#to-chart")
     officer.follow("#widen")

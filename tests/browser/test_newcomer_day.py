@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.browser import open_window
 from tests.support.cluster import until
-from tests.support.inviting_admin import InvitingAdmin, empty_machine
+from tests.support.inviting_admin import InvitingAdmin, newcomers_page
 from tests.support.page_world import PASSPHRASE, running_units
 
 pytestmark = pytest.mark.browser
@@ -15,8 +15,8 @@ pytestmark = pytest.mark.browser
 def test_first_record_reaches_the_agency(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
     with (
         running_units(tmp_path_factory.mktemp("agency"), 1) as units,
-        empty_machine(tmp_path) as served,
-        open_window(served.server.gate.issue_ticket(), "chromium", tmp_path) as newcomer,
+        newcomers_page(tmp_path) as address,
+        open_window(address, "chromium", tmp_path) as newcomer,
     ):
         admin = InvitingAdmin(units.nodes["tosheva"].home)
         newcomer.see("#code")
@@ -48,4 +48,5 @@ def test_first_record_reaches_the_agency(tmp_path: Path, tmp_path_factory: pytes
         newcomer.follow("#new-case")
         newcomer.fill("[name=title]", "Jartepa")
         newcomer.follow("#writing .primary")
+        newcomer.see("#record", "D. Yusupova")
         until(lambda: bool(units.run("karimov", "find", "Jartepa")["hits"]), 120, "the agency's node has it")

@@ -108,6 +108,13 @@ TASKS = {
     "comment on a sealed record": Task(
         ("comment", "{0}", "Seen again"), "/r/{0}/step/comment", {"text": "Seen again"}, [SEALED_CASE]
     ),
+    "tag": Task(("tag", "{0}", "konvoy", "north"), "/r/{0}/tag", {"tags": "konvoy, north"}, [OTHERS_CASE]),
+    "link": Task(
+        ("link", "{0}", "{1}", "--relation=paid_by"),
+        "/r/{0}/link",
+        {"words": "{1}", "relation": "Paid by"},
+        [CASE, OTHERS_CASE],
+    ),
     "retract": Task(("retract", "{0}", "Mistaken"), "/r/{0}/step/retract", {"reason": "Mistaken"}, [CASE]),
     "retract another agency's record": Task(
         ("retract", "{0}", "Mistaken"), "/r/{0}/step/retract", {"reason": "Mistaken"}, [OTHERS_CASE]

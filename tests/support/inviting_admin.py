@@ -20,7 +20,7 @@ from protocol.card import Card, decode_card_file, encode_card_file
 from protocol.invitation import encode_invitation
 from protocol.spoken_words import to_words
 from tests.support.cluster import Cluster, seeded, sign_run, until
-from tests.support.page_world import Served, serving_home, stop_node
+from tests.support.page_world import Served, account_page, serving_home, stop_node
 
 
 class InvitingAdmin:
@@ -75,3 +75,16 @@ def empty_machine(folder: Path) -> Iterator[Served]:
         finally:
             if home.path.exists():
                 stop_node(home)
+
+
+@contextmanager
+def newcomers_page(folder: Path) -> Iterator[str]:
+    """`hamkor page` as a process of an account without a node or a key. Yields its first address."""
+    home = Home(folder / "node")
+    try:
+        words = ("--home", str(home.path), "page", "--no-window")
+        with account_page(folder, "tests.support.loopback_hamkor", *words) as (_pid, address):
+            yield address
+    finally:
+        if home.path.exists():
+            stop_node(home)

@@ -248,11 +248,17 @@ def serving_home(home: Home, key: Path | None, folder: Path) -> Iterator[Served]
 @contextmanager
 def page_process(units: Units) -> Iterator[tuple[int, str]]:
     """`hamkor page` as Tosheva starts it, with folders of its own: its process id and its first address."""
-    home, folder = units.nodes["tosheva"].home.path, str(units.folder)
-    command, environment = python(
-        "node.cli", "--home", str(home), "page", "--no-window", f"--key={units.key('tosheva')}"
-    )
-    own = {**environment, "XDG_RUNTIME_DIR": folder, "TMPDIR": folder, "HOME": folder, "LC_ALL": "C.UTF-8"}
+    home, key = units.nodes["tosheva"].home.path, units.key("tosheva")
+    with account_page(units.folder, "node.cli", "--home", str(home), "page", "--no-window", f"--key={key}") as started:
+        yield started
+
+
+@contextmanager
+def account_page(folder: Path, module: str, *words: str) -> Iterator[tuple[int, str]]:
+    """Run a page as an account whose folder this is. Yields its process id and its first address."""
+    command, environment = python(module, *words)
+    own = {name: value for name, value in environment.items() if name not in ("HAMKOR_HOME", "HAMKOR_KEY")}
+    own |= dict.fromkeys(("XDG_RUNTIME_DIR", "TMPDIR", "HOME"), str(folder)) | {"LC_ALL": "C.UTF-8"}
     with subprocess.Popen(command, env=own, stdout=subprocess.PIPE, text=True) as process:
         try:
             yield process.pid, process.stdout.readline().strip()

@@ -119,6 +119,7 @@ class StepCaveat(TypedDict):
     # "completes_nothing": it takes an exhibit, but is not the addressee's first take.
     # "given_twice", "not_held": it gives an exhibit that its unit has also given to another, or has never held.
     caveat: NotRequired[str]
+    replaces: NotRequired[Fields]  # of an open proposal; see `ProposedChange`
 
 
 class EntryView(RecordRow, StepCaveat):
@@ -150,6 +151,8 @@ class ProposedChange(FieldVersion):
     """An amendment by another agency that the record's own agency has not accepted yet."""
 
     set: Fields
+    # Those fields without the proposal: a list or map as its writer saw it, and any other value as it is now.
+    replaces: NotRequired[Fields]
 
 
 class LinkRow(TypedDict):

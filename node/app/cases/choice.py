@@ -32,13 +32,14 @@ def choose_case(session: Session, question: str) -> str:
     return options[choose(question, labels)]["id"]
 
 
-def choose_record(session: Session, words: str) -> str:
+def choose_record(session: Session, words: str, *, with_cases: bool = False) -> str:
     """Return the id that was typed, or ask for one of the records that match the words. Raises UsageError."""
     if re.fullmatch("(?=.*[a-f])[0-9a-f]{7,64}|[0-9]{7}", words):
         return words
     with open_reading(session) as node:
         matches = send(node, FindRequest(words=words, limit=_OPTIONS_MAX, **session.purpose()))["hits"]
-    events = [describe_event(match) for match in matches if match["type"] != "case" and not match.get("retracted")]
+    standing = (match for match in matches if not match.get("retracted"))
+    events = [describe_event(match) for match in standing if with_cases or match["type"] != "case"]
     if not events:
         raise UsageError("{what}: not known here", what=words)
     texts = (f"{event.row['short']} {event.day} {event.title}: {event.text}" for event in events)

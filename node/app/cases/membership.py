@@ -52,3 +52,10 @@ def add_to_case(session: Session, record_id: str, case_id: str, *, remove: bool 
         written = write_link(session, record_id, case_id, PART_OF, remove=remove)
     text = _("{id} was taken out of the case {case}.") if remove else _("{id} is now in the case {case}.")
     return written.with_notices(Notice(text.format(id=record_id[:7], case=case_id[:7])))
+
+
+def link_records(session: Session, record_id: str, other_id: str, relation: str) -> WriteResult:
+    """Link a record to another. If that puts it into a case, the link is as protected as the case."""
+    if relation == PART_OF and target_of(session, other_id).type == "case":
+        return add_to_case(session, record_id, other_id)
+    return write_link(session, record_id, other_id, relation, remove=False)

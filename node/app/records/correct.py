@@ -54,11 +54,14 @@ def current_answers(type_name: str, fields: Mapping[str, Value], questions: Sequ
     form_fields |= {"region"} if type_name == "seizure" else set()
     other_fields = {name: value for name, value in fields.items() if name not in form_fields}
     answers = Answers(type_name, given=other_fields, kept=False)
+    names = {question.name for question in questions}
     for question in questions:
         value = _get_nested(fields, question.name)
         if question.name == "place" and type_name == "seizure":
             value = {name: fields[name] for name in ("region", "place") if name in fields}
-        values = value if question.many and isinstance(value, list) else [value] if value else []
+        elif isinstance(value, dict):  # a part with a question of its own, such as a point's accuracy, is not repeated
+            value = {part: inner for part, inner in value.items() if f"{question.name}.{part}" not in names}
+        values = value if question.many and isinstance(value, list) else [] if value in (None, "", {}) else [value]
         answers.values[question.name] = list(values)
         answers.lines[question.name] = [*map(question.show, values)]
     return answers

@@ -13,7 +13,7 @@ from node.app.reading.purpose import read_one
 from node.client import Node
 from node.text.changes import change_lines, describe_handover_differences, with_caveat
 from node.text.i18n import _
-from node.text.labels import GIST, code_label, describe_tag_or_link, gist, label, step_sentence, value_text
+from node.text.labels import GIST, code_label, describe_tag_or_link, gist, label_beside, step_sentence, value_text
 from node.text.notices import Notice
 from protocol.codec import Value
 
@@ -76,7 +76,7 @@ def _describe_creation(row: HistoryRow) -> str:
         elif name in GIST:
             summary_fields[name] = value
         elif name not in _ONLY_FOR_LISTS and not name.endswith(("_as_written", "import_id")):
-            other_texts.append(f"{label(name)} {code_label(name, value)}")
+            other_texts.append(f"{label_beside(name, value)} {code_label(name, value)}")
     content = "; ".join(filter(None, (gist(summary_fields), *other_texts)))
     return f"{_('written')}: {content}" if content else _("written")
 

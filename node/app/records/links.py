@@ -6,7 +6,7 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.document import LINK
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT
-from node.api.calls.records import ShowRequest
+from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.seizures import SeizureBrief, SeizureQuestionsAnswer, SeizureQuestionsRequest
 from node.api.request import send
 from node.app.core.results import WriteResult
@@ -37,9 +37,27 @@ def _find_ends(session: Session, prefix: str, other: str, relation: str, *, cont
     target = target_of(session, other, sealed="" if source.mine is not None else refusal)
     if source.record == target.record:
         raise UsageError("a record cannot be linked to itself")
-    if relation == SAME_EVENT and {source.type, target.type} != {"seizure"}:
-        raise UsageError("only seizures are counted, so only two seizures can be the same event")
+    check_relation(relation, source.type, target.type)
     return source, target
+
+
+def check_relation(relation: str, *type_names: str) -> None:
+    """Raise UsageError if records of these types cannot be related in this way."""
+    if relation == SAME_EVENT and set(type_names) != {"seizure"}:
+        raise UsageError("only seizures are counted, so only two seizures can be the same event")
+
+
+def removable_links(record: ShowAnswer, agency: str) -> set[tuple[str, str]]:
+    """Return (relation, id) for the links that an agency can remove: all on its own record, and elsewhere its own.
+
+    The link by which an alert ends another is not among them.
+    """
+    is_own = record["author"]["agency"] == agency
+    return {
+        (link["relation"], link["to"])
+        for link in record["links"]
+        if (is_own or agency in link["by"]) and link["relation"] not in ("cancels", "updates")
+    }
 
 
 def declare_same_seizure(session: Session, *, id_: str, other: str, remove: bool, no: bool = False) -> WriteResult:

@@ -1,8 +1,12 @@
-"""Comments on a record, retracts it or restores it."""
+"""Comments on a record, tags it, retracts it or restores it."""
+
+from collections.abc import Sequence
 
 from keys.errors import UsageError
 from keys.translatable import translatable, with_advice
-from ledger.records.document import RETRACTED
+from ledger.records.document import RETRACTED, TAG
+from ledger.records.field_values import names
+from node.api.calls.records import ShowAnswer
 from node.app.core.interaction import can_ask
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -76,3 +80,18 @@ def retract(
     from node.app.sealing.withdrawal import withdrawal_notices  # imported late: most records are plain
 
     return written.with_notices(*withdrawal_notices(session, target.mine, target.record))
+
+
+def change_tags(session: Session, id_: str, *, add: Sequence[str] = (), remove: Sequence[str] = ()) -> WriteResult:
+    """Write the step that adds and removes a record's tags."""
+    target = target_of(session, id_, content=bool(remove))
+    fields: dict[str, Value] = {name: [*tags] for name, tags in (("add", add), ("remove", remove)) if tags}
+    return write_step(session, target, "tag", fields, target.refs([TAG + name for name in remove]))
+
+
+def removable_tags(record: ShowAnswer, agency: str) -> set[str]:
+    """Return the tags that an agency can remove: all on its own record, and elsewhere only those that it added."""
+    if record["author"]["agency"] == agency:
+        return set(record["tags"])
+    own_steps = (step for step in record["steps"] if step["type"] == "tag" and step["author"]["agency"] == agency)
+    return {tag for step in own_steps for tag in names(step["fields"].get("add"))}.intersection(record["tags"])

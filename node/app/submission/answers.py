@@ -10,17 +10,16 @@ from node.app.core.session import Session
 from node.app.forms.defaults import implied_answers
 from node.app.forms.fields import put_field
 from node.app.forms.normalize import derive
-from node.app.forms.parse_values import parse_item_with_checks
 from node.app.forms.questions import DAY_ONLY_FIELDS, Answers, Question
 from node.app.forms.split_answers import split_items, split_people, split_plate_and_words, split_plates
 from node.app.reading.record_ids import resolve_plate_or_phone, whole_ids
 from node.app.records.addressees import ADDRESSED, check_units
+from node.app.submission.item_lines import parse_item_line
 from node.text.i18n import _
 from protocol.codec import Value
 from protocol.schema import record_problems, type_schema
 
 _DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
-_PURITY: Final = re.compile(r",? (100|[0-9]{1,2}(?:[.,][0-9]{1,2})?) ?%$")
 
 
 def split_line(question: Question, text: str) -> list[str]:
@@ -45,7 +44,7 @@ def read_answer(
     text, _words = _split_plate(type_name, question, text)
     if question.name == "record":
         text = resolve_plate_or_phone(session, text)
-    value = _read_item(text, earlier) if question.name == "items" else question.read(text)
+    value = parse_item_line(text, earlier) if question.name == "items" else question.read(text)
     if not question.many:
         value = whole_ids(session, type_name, {question.name: value})[question.name]
     _check_against_schema(type_name, question, value)
@@ -53,13 +52,6 @@ def read_answer(
         with session.node() as node:
             check_units(node, {"to": [value]})
     return value
-
-
-def _read_item(text: str, earlier: Sequence[Value]) -> Value:
-    """Parse a seized drug. A percentage at the end is its purity."""
-    purity = _PURITY.search(text)
-    drug = parse_item_with_checks(text[: purity.start()] if purity else text, choose, earlier)
-    return drug | {"purity_pct": purity[1].replace(",", ".")} if purity else drug
 
 
 def _check_against_schema(type_name: str, question: Question, value: Value) -> None:

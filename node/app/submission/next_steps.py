@@ -9,17 +9,22 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.records.field_values import names
+from ledger.search.likeness import SAME_EVENT
 from node.api.calls.records import RecordRequest, ShowAnswer
 from node.api.calls.rows import Fields
 from node.api.request import send
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
 from node.app.forms.questions import Answers
+from node.app.records.links import check_relation
+from node.app.records.write import target_of
 from node.app.subjects.dossier import Dossier
+from node.app.submission.link_lines import link_text
 from node.text.entities import entities_in
 from node.text.i18n import _
 from node.text.labels import amount_text, describe_item
 from node.text.record_state import sender_name
+from protocol.codec import Value
 
 _SEIZURE_FIELDS: Final = {"Vehicle": "vehicles", "Phone": "phones", "Person": "suspects"}
 
@@ -74,11 +79,33 @@ def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> Form
     return start if is_exhibit else replace(start, source=record["id"])
 
 
-def link_to_source(session: Session, answers: Answers, source: str, readers: Readers) -> None:
-    """Add to a new record's fields the link to the record that it follows from. Raises UsageError."""
-    if not is_sealed(answers.given, readers=readers) and is_sealed_record(session, source):
-        raise UsageError("{id} is sealed, and this link would reveal it in plain", id=source[:7])
-    answers.given["links"] = [{"to": source, "relation": "mentions"}]
+def complete_links(session: Session, answers: Answers, source: str, readers: Readers) -> None:
+    """Add to a new record's links the one to `source`, from which it follows, if any. Then check them all.
+
+    Raises UsageError.
+    """
+    source_link: Value = {"to": source, "relation": "mentions"}
+    if source and source_link not in answers.values.get("links", ()):
+        answers.values.setdefault("links", []).append(source_link)
+        answers.lines.setdefault("links", []).append(link_text(source_link))
+    is_plain = not is_sealed(answers.given, readers=readers)
+    for relation, other in _typed_links(answers):
+        if is_plain and is_sealed_record(session, other):
+            raise UsageError("{id} is sealed, and this link would reveal it in plain", id=other[:7])
+        if relation == SAME_EVENT:
+            check_relation(relation, answers.type, target_of(session, other).type)
+
+
+def names_sealed_record(session: Session, answers: Answers) -> bool:
+    """Return whether a form refers to a sealed record, as an exhibit's seizure or in a link."""
+    ids = [*map(str, answers.values.get("record", ())), *(other for _relation, other in _typed_links(answers))]
+    return any(is_sealed_record(session, record_id) for record_id in ids)
+
+
+def _typed_links(answers: Answers) -> list[tuple[str, str]]:
+    """Return (relation, id) for each link of a form."""
+    links = answers.values.get("links", ())
+    return [(str(link["relation"]), str(link["to"])) for link in links if isinstance(link, dict)]
 
 
 def is_sealed_record(session: Session, record_id: str) -> bool:

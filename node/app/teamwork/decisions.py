@@ -4,15 +4,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from keys.keyfile import KeyOwner
-from node.api.arguments import LIMIT_MAX
-from node.api.calls.states import StatesRequest
 from node.api.calls.teamwork import ProcedureRow, ProceduresRequest
 from node.api.calls.upkeep import ConflictRow, ConflictsRequest
 from node.api.request import send
 from node.client import Node
-from node.text.changes import change_lines
-from node.text.i18n import _
-from node.text.labels import is_bookkeeping
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,16 +29,3 @@ def load_decisions(node: Node, officer: KeyOwner) -> PendingDecisions:
         if row["author"]["key"] != key and any(person["key"] == key for person in row["missing"])
     ]
     return PendingDecisions(unsettled, procedures)
-
-
-def describe_proposals(node: Node, rows: Sequence[ConflictRow]) -> dict[str, list[str]]:
-    """Return, by the id of each proposal on these records, how it differs from what the record says now."""
-    ids = [bytes.fromhex(row["id"]) for row in rows if row["proposals"]][:LIMIT_MAX]
-    fields = {row["id"]: row["fields"] for row in send(node, StatesRequest(records=ids))["rows"]} if ids else {}
-    lines = {}
-    for row in rows:
-        for proposal in row["proposals"]:
-            new_values = {name: value for name, value in proposal["set"].items() if not is_bookkeeping(name)}
-            changes = [*change_lines(fields.get(row["id"], {}), new_values)]
-            lines[proposal["op"]] = changes if proposal["set"] else [_("this proposes to take the record back")]
-    return lines

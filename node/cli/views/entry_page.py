@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from textwrap import wrap
 
 from node.api.calls.records import ShowAnswer
-from node.api.calls.rows import EntryView, Fields, FieldVersion, ProposedChange, SealedAccess
+from node.api.calls.rows import EntryView, Fields, FieldVersion, SealedAccess
 from node.app.merging.conflict_choices import worded_conflicts
 from node.cli.terminal.output import (
     _STYLES,
@@ -23,6 +23,8 @@ from node.cli.terminal.output import (
 )
 from node.system.clock import wall_ms
 from node.text.access import reader_lines
+from node.text.audience import shows_codes
+from node.text.changes import proposal_lines
 from node.text.field_lines import lines_of
 from node.text.formatting import _one_line, entry_note, fit, format_author_unit, masked_text, shorten_ids, when, who_of
 from node.text.i18n import _
@@ -169,16 +171,13 @@ def _print_conflicts(entry: ShowAnswer, indent: str) -> None:
             _print_value(text, version, indent)
     proposals = entry.get("proposals")
     for proposal in proposals if isinstance(proposals, list) else ():
-        for name, value in proposed_values(proposal).items():
-            say(indent + "  " + _one_line(_("{field}: proposed").format(field=format_field_name(name))))
-            _print_value(_("removed") if value is None else format_field_value(name, value), proposal, indent)
-
-
-def proposed_values(proposal: ProposedChange) -> Fields:
-    """Return the fields that a proposal sets. A terminal does not get the words as typed if it gets their value."""
-    new_values = proposal["set"]
-    typed_words = {f"{name}_as_written" for name in new_values if sys.stdout.isatty()}
-    return {name: value for name, value in new_values.items() if name not in typed_words}
+        if shows_codes():
+            for name, value in proposal["set"].items():
+                say(indent + "  " + _one_line(_("{field}: proposed").format(field=format_field_name(name))))
+                _print_value(_("removed") if value is None else format_field_value(name, value), proposal, indent)
+        else:
+            say(f"{indent}  {_('Proposed correction')}")
+            _print_value("; ".join(proposal_lines(proposal)), proposal, indent)
 
 
 def _print_value(text: str, version: FieldVersion, indent: str) -> None:

@@ -16,7 +16,7 @@ from ledger.search.merges import proposal_merges
 from ledger.search.operations import operation, step_operations
 from node.requests.views.alert_chain import validity, validity_of
 from node.requests.views.boards import amendment_ids
-from node.requests.views.caveats import add_caveats
+from node.requests.views.caveats import add_caveats, add_replaced
 from node.requests.views.erasures import check_there, erasure_view, gone_view
 from node.requests.views.rows import author_row, document_state, entry_row, history_rows
 from protocol.body import parse_record
@@ -58,6 +58,7 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
         if state.counted_as is not None:
             answer["counted_as"] = state.counted_as.hex()
         add_caveats(ledger, sources.index, row["type"], document, steps)
+        add_replaced(ledger, sources.index, document, answer["proposals"])
         if row["type"] in CONTENT_FIELDS:
             answer["amendments"] = _amendments_of(sources, row["type"], document)
     if "record" in answer and ledger.entry(bytes.fromhex(answer["record"])) is None:

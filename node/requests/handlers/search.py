@@ -16,7 +16,7 @@ from ledger.search.query import parse_query, wanted_authors
 from node.api.arguments import COUNTED_MAX, LIMIT_MAX
 from node.requests.handlers.record import marked_views
 from node.requests.views.alert_chain import later_alerts_of, validity_of
-from node.requests.views.caveats import add_caveats
+from node.requests.views.caveats import add_caveats, add_replaced
 from node.requests.views.rows import author_row, document_state, entry_row, header_row
 from protocol.limits import SEQ_MAX
 
@@ -216,6 +216,7 @@ def conflicts(sources: Sources, request: ConflictsRequest) -> list[ConflictRow]:
             continue
         _entry, document = stored
         state = document_state(sources.ledger, document)
+        add_replaced(sources.ledger, sources.index, document, state["proposals"])
         rows.append(
             {
                 "id": listed.record.hex(),

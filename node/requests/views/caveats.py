@@ -1,24 +1,32 @@
 """Finds the steps that a reader must not take at face value, so that every list of steps can say so.
 
+An open proposal gets the values that it would replace, so that only its own change is shown.
 The values of "caveat" are those of `EntryView`.
 The rules are in `ledger/records/amendments.py` and `ledger/records/exhibits.py`.
 """
 
 from collections.abc import Iterable
+from typing import cast
 
 from ledger.entries.ledger import Ledger
 from ledger.records.amendments import CONTENT_FIELDS, outdated_responses
 from ledger.records.document import Document
 from ledger.records.exhibits import Receivers, compute_possession, custody
+from ledger.records.view import plain_map
 from ledger.search.index import Index
 from ledger.search.language.folding import fold
+from ledger.search.merges import replaced_by_proposals
 from ledger.search.operations import step_operations
-from node.api.calls.rows import StepCaveat
+from node.api.calls.rows import Fields, ProposedChange, StepCaveat
 
 
 def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document, rows: Iterable[StepCaveat]) -> None:
-    """Set "caveat" in those of the rows of a record's steps that have one."""
+    """Set "caveat" in those of the rows of a record's steps that have one, and "replaces" in open proposals."""
     rows = list(rows)
+    replaced = _replaced_fields(ledger, index, document) if rows else {}
+    for row in rows:
+        if row["id"] in replaced:
+            row["replaces"] = replaced[row["id"]]
     if not rows or (type_name != "evidence" and type_name not in CONTENT_FIELDS):
         return
     steps = step_operations(ledger, index.steps_of(document.record))
@@ -33,3 +41,17 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
     for row in rows:
         if row["id"] in by_hex_id:
             row["caveat"] = by_hex_id[row["id"]]
+
+
+def _replaced_fields(ledger: Ledger, index: Index, document: Document) -> dict[str, Fields]:
+    """Return the value of "replaces" for the open proposals, by their ids."""
+    replaced = replaced_by_proposals(ledger, index, document)
+    return {proposal.hex(): cast("Fields", plain_map(fields)) for proposal, fields in replaced.items()}
+
+
+def add_replaced(ledger: Ledger, index: Index, document: Document, proposals: Iterable[ProposedChange]) -> None:
+    """Set "replaces" in the rows of a record's open proposals."""
+    replaced = _replaced_fields(ledger, index, document)
+    for proposal in proposals:
+        if proposal["op"] in replaced:
+            proposal["replaces"] = replaced[proposal["op"]]

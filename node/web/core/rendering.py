@@ -21,7 +21,13 @@ from node.reports.html import cleaned
 from node.system.clock import wall_ms
 from node.text.access import reader_lines
 from node.text.audience import TextAudience
-from node.text.changes import describe_handover_differences, describe_step, describe_take_differences
+from node.text.changes import (
+    describe_handover_differences,
+    describe_step,
+    describe_take_differences,
+    is_retraction,
+    proposal_lines,
+)
 from node.text.formatting import entry_note, moment, shorten_ids, span, time_left, when, who_of
 from node.text.i18n import _, language
 from node.text.labels import (
@@ -128,6 +134,7 @@ def _environment() -> Environment:
         missing_entry_sentences,
         history_sentences,
         is_bookkeeping,
+        is_retraction,
         label,
         language,
         moment,
@@ -137,6 +144,7 @@ def _environment() -> Environment:
         describe_owing_units,
         page_lines,
         printable_fields,
+        proposal_lines,
         question_title,
         reader_lines,
         relation_label,

@@ -30,7 +30,7 @@ from node.app.teamwork.steps import unauthorised_step_warnings
 from node.web.core.request import PageCall, Responder
 
 _SETTLED_MAX: Final = 5  # rows that need nobody any more, until the officer asks for all
-_REVIEWS_MAX: Final = 20
+_PRESSING_MAX: Final = 20  # rows of any other list, likewise
 _SHIFTS: Final = ("12h", "8h", "24h")  # the first is the default
 
 
@@ -44,7 +44,9 @@ def board(call: PageCall) -> Response:
     """Show each asked unit's time left, how far each alert has come, and which operations overlap."""
     questions, alerts = send(call, RfisRequest()), send(call, AlertsRequest())
     operations = send(call, OperationsRequest())
-    open_questions = sorted(filter(units_owing, questions["rows"]), key=lambda row: row["due_ms"] or 0)
+    open_questions = sorted(
+        filter(units_owing, questions["rows"]), key=lambda row: (not row["due_ms"], row["due_ms"] or 0)
+    )
     return call.screen(
         "board",
         questions=_list_board(call, questions, open_questions),
@@ -77,7 +79,7 @@ def review(call: PageCall) -> Response:
         answer = load_due_records(call.session, node)
     for notice in unread_notices(answer):
         notify(notice)
-    return call.screen("review", due=_shorten(call, answer["rows"], answer["rows"][:_REVIEWS_MAX], answer["count"]))
+    return call.screen("review", due=_shorten(call, answer["rows"], answer["rows"], answer["count"]))
 
 
 def handover(call: PageCall) -> Response:
@@ -89,7 +91,13 @@ def handover(call: PageCall) -> Response:
         standing, _more = standing_alerts(node, summary.unit, 1000)
     for notice in unheard_notices(status.get("not_heard") or ()):
         notify(notice)
-    return call.screen("handover", summary=summary, standing=standing, since=since)
+    return call.screen(
+        "handover",
+        summary=summary,
+        standing=standing,
+        since=since,
+        shown_max=None if call.part("all") else _PRESSING_MAX,
+    )
 
 
 def _list_board(
@@ -102,10 +110,13 @@ def _list_board(
 
 
 def _shorten(call: PageCall, rows: Sequence[SummaryRow], pressing: Sequence[SummaryRow], total: int) -> _ShortList:
-    """Return all pressing rows followed by a few of the others, or by all of them if the officer asked for that."""
+    """Return the first pressing rows followed by a few of the others, or all rows if the officer asked for that."""
     pressing_ids = {row["id"] for row in pressing}
     settled = [row for row in rows if row["id"] not in pressing_ids]
-    listed = [*pressing, *settled[: None if call.part("all") else _SETTLED_MAX]]
+    if call.part("all"):
+        listed = [*pressing, *settled]
+    else:  # nothing that is settled is listed while something pressing is not
+        listed = [*pressing[:_PRESSING_MAX], *settled[: 0 if pressing[_PRESSING_MAX:] else _SETTLED_MAX]]
     return _ShortList(listed, cut_sentence(len(listed), total, counted=True))
 
 

@@ -8,9 +8,9 @@ from starlette.responses import Response
 from keys.errors import UsageError
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
-from node.app.forms.all_fields import all_questions
 from node.app.records.correct import changed_fields, correct_record, current_answers
 from node.app.records.write import target_of
+from node.app.submission.all_fields import all_questions
 from node.app.submission.answers import move_plate_words
 from node.system.clock import wall_ms
 from node.web.core.form_view import parse_lines, refuse_open_line, render_form

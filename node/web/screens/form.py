@@ -16,7 +16,6 @@ from node.api.calls.search import SearchMatch
 from node.app.cases.membership import add_to_case
 from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
-from node.app.forms.all_fields import POINT_FIELDS, all_questions, as_draft
 from node.app.forms.defaults import answer_menu, implied_answers
 from node.app.forms.points import describe_point
 from node.app.forms.questions import Answers, Question, summarize_answers
@@ -26,8 +25,9 @@ from node.app.records.correct import current_answers
 from node.app.records.drafts import drop, keep, list_drafts
 from node.app.records.show import load_entry
 from node.app.subjects.alerts import find_alerts_about
+from node.app.submission.all_fields import POINT_FIELDS, all_questions, as_draft
 from node.app.submission.answers import add_implied_answers, describe_plate_words
-from node.app.submission.next_steps import FormStart, is_sealed_record, link_to_source, start_from_record
+from node.app.submission.next_steps import FormStart, complete_links, names_sealed_record, start_from_record
 from node.app.submission.readers import EVERY_AGENCY, must_choose_readers, reader_choices
 from node.app.submission.submit import submit_form
 from node.system.clock import wall_ms
@@ -137,9 +137,9 @@ def keep_draft(call: PageCall) -> Response:
     """Save what was typed beside the officer's key. A record that is or may be sealed or marked leaves no draft."""
     questions = _list_questions(call, call.part("type"))
     answers, _lines = _parse_form(call, questions)
-    readers, seizures = _named_readers(call), answers.values.get("record", ())
+    readers = _named_readers(call)
     is_secret = call.field(":sealed") or call.field(":origin") or must_choose_readers(answers, readers)
-    is_secret = is_secret or any(is_sealed_record(call.session, str(seizure)) for seizure in seizures)
+    is_secret = is_secret or names_sealed_record(call.session, answers)
     if names := [file.name for file in listed_uploads(call, call.fields(":file"))]:
         answers.open_texts["photos"] = names  # the files themselves are held only in memory
     is_sent = call.shift.sent_forms.get(str(answers.began_ms))
@@ -167,8 +167,7 @@ def write(call: PageCall) -> Response:
     def sign() -> WriteResult:
         nonlocal record
         readers = _require_readers(call, answers)
-        if source:
-            link_to_source(session, answers, source, readers)
+        complete_links(session, answers, source, readers)
         with open_uploads(call) as files:
             written = submit_form(session, questions, answers, readers=readers, files=files).written
         record, session.has_written = written.ids[0].hex(), True

@@ -14,7 +14,7 @@ from node.app.forms.points import describe_vicinity
 from node.app.reading.gaps import unread_notices
 from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.reading.overlaps import load_overlaps
-from node.app.teamwork.decisions import describe_proposals, load_decisions
+from node.app.teamwork.decisions import load_decisions
 from node.app.teamwork.inbox import InboxRow, load_inbox, mark_read, must_wait_for_node
 from node.app.teamwork.news import reader_list_notices
 from node.app.teamwork.waiting import ScreenLimits, load_duties, own_unit, receiver_names
@@ -42,7 +42,6 @@ def now(call: PageCall) -> Response:
         list_notices = reader_list_notices(session, node, status, inbox)
         decisions = load_decisions(node, call.shift.owner)
         shown_max = None if call.part("all") else _DECISIONS_MAX
-        proposed_changes = describe_proposals(node, decisions.unsettled[:shown_max])
     for notice in unread_notices(inbox.answer) if must_wait_for_node(inbox) else ():
         notify(notice)
     # The oldest first: a new alert must not slide under the pointer of somebody who acknowledges another.
@@ -60,7 +59,6 @@ def now(call: PageCall) -> Response:
         decisions=decisions,
         unsettled=decisions.unsettled[:shown_max],
         procedures=decisions.procedures[:shown_max],
-        proposed_changes=proposed_changes,
         unfinished=_list_unfinished(call),
         describe_vicinity=describe_vicinity,
         seized=seized,

@@ -17,11 +17,15 @@ from node.api.signed_reading import check_purpose
 from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
 from node.app.cases.linked import load_linked
 from node.app.cases.membership import INCLUDES, PART_OF
+from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts
 from node.app.records.duplicates import TwinCheck
 from node.app.records.history import AUTOMATIC_STEPS, handover_warnings
+from node.app.records.links import removable_links
 from node.app.records.show import displayed_fields, load_entry
+from node.app.records.steps import removable_tags
 from node.app.subjects.identity import mentions_in
+from node.app.submission.link_lines import USUAL_RELATIONS
 from node.app.teamwork.exhibits import can_give, takeable_gives
 from node.web.core.request import PageCall, Responder
 from node.web.screens.case import case_values
@@ -68,6 +72,10 @@ def record(call: PageCall) -> Response:
         linked=_load_linked(call, view),
         subjects={mention.text: mention.subject for mention in mentions_in(view["fields"])},
         case_relations=(PART_OF, INCLUDES),
+        usual_relations=USUAL_RELATIONS,
+        removable_links=removable_links(view, call.shift.owner.agency),
+        removable_tags=removable_tags(view, call.shift.owner.agency),
+        describe_vicinity=describe_vicinity,
         twin=_find_twin(call, view) if is_ours else None,
         progress=send(call, progress)["rows"] if view["type"] == "alert" else [],
         has_form=view["type"] in type_names(),

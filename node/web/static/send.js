@@ -51,7 +51,7 @@ async function send(form, button) {
   }
   for (let answer = []; answer; ) {
     fields.push(...answer);
-    const reply = await post(form.getAttribute("action"), new URLSearchParams(fields));
+    const reply = await post(button?.getAttribute("formaction") ?? form.getAttribute("action"), new URLSearchParams(fields));
     if (reply.go) return reply.locked ? location.assign(reply.go) : leave(form, reply.go);
     if (reply.line) return form.dispatchEvent(new CustomEvent("refused", { detail: reply }));
     answer = reply.dialog && (await ask(reply.dialog));

@@ -77,6 +77,7 @@ def test_deb_has_the_docs_man_page_completion_and_licences_where_debian_looks(tm
     licences = (share / "doc/hamkor/copyright").read_text()
     for text in ("The terms of hamkor.", "a 1\nLicense-Expression: MIT", "The terms of a.", "b 2\nLicense: BSD"):
         assert text in licences
+    assert "Exec=hamkor page\n" in (share / "applications/hamkor.desktop").read_text()
     assert "-F _hamkor hamkor" in (share / "bash-completion/completions/hamkor").read_text()
     assert (share / "zsh/vendor-completions/_hamkor").read_text().startswith("#compdef hamkor\n")
 

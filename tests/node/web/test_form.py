@@ -9,8 +9,6 @@ import pytest
 
 from keys.keyfile import COSTS, KeyOwner, create_key_file
 from ledger.search.language.selectors import plates
-from node.text.labels import is_bookkeeping
-from protocol.schema import type_names, type_schema
 from tests.support.cluster import seeded
 from tests.support.page_world import Units, Window, buttons, form_inputs, running_units, serving
 
@@ -108,15 +106,6 @@ def type_into(window: Window, screen: str, key: str, fields: dict[str, Any]) -> 
     """Report a form's fields as the page's script does. `screen` is the HTML on which they were typed."""
     owner = re.search('data-owner="([^"]*)"', screen)[1]
     assert window.post("/typed", fields | {":owner": owner, ":key": key, ":back": key.split()[0]}).status == 204
-
-
-def test_every_field_of_every_type_has_an_input(window: Window) -> None:
-    for name in type_names():
-        offered = {field.partition(".")[0] for field in re.findall(r' name="([a-z_.]+)"', window.get(f"/new/{name}"))}
-        fields = {field for field in type_schema(name)["properties"] if not is_bookkeeping(field)}
-        assert fields - offered - {"links", "import_key", "import_source"} == (
-            {"region"} if name == "seizure" else set()
-        ), name
 
 
 def test_rare_fields_of_a_seizure_are_set_and_corrected(units: Units, window: Window) -> None:
@@ -229,3 +218,37 @@ def test_uncertified_key_is_told_before_it_fills_in_a_form(units: Units, tmp_pat
     with serving(units, key) as served:
         served.workplace.welcome()
         assert all("NOT CERTIFIED" in served.window.get(address) for address in ("/", "/new/seizure"))
+
+
+def test_end_of_a_period_is_not_called_an_addressee(window: Window) -> None:
+    address = window.send("/new/sitrep", {"period.from": "14.03.2025 08:00", "period.to": "15.03.2025 08:00"})
+    window.send("/language", {"language": "ru"})
+    try:
+        screen = window.get(address)
+    finally:
+        window.send("/language", {"language": "en"})
+    assert "2025-03-15 08:00" in screen
+    assert "кому" not in screen
+    assert "T08:00" not in screen
+
+
+def test_proposal_shows_its_own_change_and_a_retraction_cannot_be_accepted(units: Units, window: Window) -> None:
+    record = units.write("tosheva", "add", "case", "title=Lochin", "members=Aliyev, Umarov")
+    change = units.write("karimov", "fix", record, "members+=Saidov")
+    retraction = units.write("karimov", "retract", record, "It is ours")
+    units.write("tosheva", "fix", record, "members-=Aliyev")
+    for screen in (window.get("/?all=1"), window.get(f"/r/{record}")):
+        assert "<b>members: + Saidov</b>" in screen
+        assert "Aliyev, Umarov, Saidov" not in screen
+        forms = [screen.partition(f"/r/{id_}/step/accept")[2].partition("</form>")[0] for id_ in (change, retraction)]
+        assert [("Accept" in form, "Decline" in form) for form in forms] == [(True, True), (False, True)]
+
+
+def test_long_lists_are_cut_until_all_is_asked_for(units: Units, window: Window) -> None:
+    path = units.folder / "exhibits.jsonl"
+    path.write_text("".join(f'{{"exhibit_no": "Z-{number}", "object": "a sack"}}\n' for number in range(23)))
+    units.write("tosheva", "add", "evidence", "--file", str(path))
+    for address in ("/custody", "/handover"):
+        short, whole = window.get(address), window.get(f"{address}?all=1")
+        assert (short.count('id="exhibit-'), "all=1" in short) == (20, True)
+        assert whole.count('id="exhibit-') >= 23

@@ -225,6 +225,14 @@ def test_icon_names_home_and_key(units: Units, tmp_path: Path, monkeypatch: pyte
     assert f'"--home" "{home}" "--lang" "uz" "page" "--key" "{tmp_path}/my \\\\$100%%.key"\n' in entry
 
 
+def test_icon_can_be_made_before_the_first_start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
+    monkeypatch.delenv("HAMKOR_KEY", raising=False)
+    assert main(["--home", str(tmp_path / "node"), "page", "--icon"]) == 0
+    assert f'"--home" "{tmp_path}/node"' in (tmp_path / "applications" / "hamkor.desktop").read_text()
+    assert not (tmp_path / "node").exists()
+
+
 @pytest.mark.browser
 def test_second_command_opens_the_same_page(units: Units) -> None:
     with page_process(units) as (_pid, first), page_process(units) as (_other, second):

@@ -4,6 +4,7 @@ import shlex
 
 from keys.errors import UsageError
 from node.api.arguments import LIMIT_MAX
+from node.api.calls.rows import ProposedChange
 from node.api.calls.status import StatusRequest
 from node.api.calls.upkeep import ConflictRow, ConflictsRequest
 from node.api.request import send
@@ -15,8 +16,10 @@ from node.app.reading.reader import open_reading
 from node.app.records.proposals import settle
 from node.cli.parsing.arguments import Parser, add_key, add_why, runs
 from node.cli.terminal.output import format_field_name, format_field_value, format_type, note, print_json, say, say_row
-from node.cli.views.entry_page import print_competing_value, proposed_values
+from node.cli.views.entry_page import print_competing_value
 from node.cli.views.gaps import print_masked_notice, print_truncation_notice
+from node.text.audience import shows_codes
+from node.text.changes import proposal_lines
 from node.text.formatting import masked_text, when, who_of
 from node.text.i18n import _
 from node.text.labels import in_words
@@ -59,9 +62,8 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
                     id=proposal["short"], who=who_of(proposal), time=when(proposal["time_ms"])
                 )
             )
-            for name, value in proposed_values(proposal).items():
-                after = _("removed") if value is None else format_field_value(name, value)
-                say_row(f"        {format_field_name(name)}: {after}")
+            for line in _proposed_fields(proposal) if shows_codes() else proposal_lines(proposal):
+                say_row(f"        {line}")
     print_masked_notice(rows)
     if rows:
         note(_("settle with: hamkor conflicts ID --take FIELD=NUMBER; answer a proposal with: hamkor accept PROPOSAL"))
@@ -70,6 +72,14 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
     else:
         note(_("nothing is in conflict here"))
     return 0 if rows else 1
+
+
+def _proposed_fields(proposal: ProposedChange) -> list[str]:
+    """Return a line with the whole value of each field that a proposal sets, as scripts expect it."""
+    return [
+        f"{format_field_name(name)}: {_('removed') if value is None else format_field_value(name, value)}"
+        for name, value in proposal["set"].items()
+    ]
 
 
 def _element_example(row: ConflictRow) -> str:

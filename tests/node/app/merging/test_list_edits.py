@@ -9,6 +9,7 @@ import pytest
 
 from keys.errors import LocalError
 from node.cli.commands.write import fix
+from node.text.changes import proposal_lines
 from tests.support.sealed_town import answering
 from tests.support.two_correctors import HERE, ITEMS, OTHER_AGENCY, Correctors
 
@@ -104,6 +105,16 @@ def test_accepted_proposal_changes_only_what_it_proposed(town: Correctors) -> No
     town.ok(f"accept {record}", *HERE)
     assert town.fields(record)["suspects"] == ["Choriev", "Boboev"]
     assert town.amounts(record) == ["300", "2"]
+
+
+def test_open_proposal_shows_only_its_own_change(town: Correctors) -> None:
+    record = town.new_seizure()
+    town.ok(f"fix {record} suspects+=Boboev items-=geroin place=Olot", *OTHER_AGENCY)
+    town.ok(f"fix {record} suspects+=Choriev items[2].amount=9 place=Kogon", *HERE)
+    for request in (town.json(f"show {record}"), town.json(f"conflicts {record}")[0]):
+        [proposal] = request["proposals"]
+        assert sorted(proposal_lines(proposal)) == ["place: Kogon → Olot", "suspects: + Boboev", "− heroin 2 kg powder"]
+    town.ok(f"accept {record}", *HERE)
 
 
 def test_accepting_does_not_settle_another_conflict(town: Correctors) -> None:

@@ -232,10 +232,10 @@ def test_what_another_agency_proposes_is_not_told_as_corrected(sit, office):
     office.indexed(0)
     for words in (("show", record), ("news",)):
         screen = sit(0, *words)
-        assert "[proposed] seized: opium 4 kg liquid" in screen
+        assert "[proposed] opium 3 → 4 kg" in screen
         assert "[proposed] retracted: it was tea" in screen
         assert not re.search("corrected: seized|as written|[{]", screen)
-    assert "изъято: опий 4 кг" in sit(0, "--lang", "ru", "conflicts", record)
+    assert "опий 3 → 4 кг" in sit(0, "--lang", "ru", "conflicts", record)
 
 
 def test_reader_gets_words_for_grades_and_relations_and_no_whole_ids(sit):

@@ -1,11 +1,11 @@
 """A question for every field of a type, for a form that shows them all at once.
 
-`questions.py` has the questions that a terminal asks in turn. Drafts are saved in terms of those, so that either front
-end can continue them.
+`node.app.forms.questions` has those that a terminal asks in turn. Drafts are saved in terms of them, so that either
+front end can continue them.
 """
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Final
@@ -15,33 +15,36 @@ from node.app.core.session import Session
 from node.app.forms.fields import put_field
 from node.app.forms.points import parse_point, point_text
 from node.app.forms.questions import Answers, Question, field_questions, questions_of
-from node.text.labels import amount_text, describe_item, label
+from node.app.submission.item_lines import item_line
+from node.app.submission.link_lines import link_text, parse_link
+from node.text.labels import code_label, label
 from protocol.codec import Value
 from protocol.schema import type_schema
 
 POINT_FIELDS: Final = ("area.point", "position")
 _COUNT: Final = re.compile(r"\s*(\S.*?)[\s:=]+([0-9]{1,9})\s*")
-_RARE_FIELDS: Final = ("position", "counting_agency", "participating_agencies", "counts", "tags", "handling")
+_SCRIPTS: Final = ("latin", "cyrillic", "arabic", "other")
+_RARE_FIELDS: Final = ("position", "counting_agency", "participating_agencies", "counts", "tags", "links", "handling")
 
 
 def all_questions(session: Session, type_name: str, now_ms: int, *, is_correction: bool = False) -> list[Question]:
     """Return the type's usual questions, followed by one for each remaining field. A point is one question.
 
-    Photos and links are not typed. Tags are changed by a step of their own, so a correction lacks them; a new record
+    Photos are not typed. Tags and links are changed by steps of their own, so a correction lacks them; a new record
     lacks the TLP level, which is chosen together with its readers.
     """
     questions = [question for question in questions_of(type_name, now_ms) if question.name != "photos"]
-    covered = {question.name.partition(".")[0] for question in questions} | {"links"}
+    covered = {question.name.partition(".")[0] for question in questions}
     covered |= {"import_id", "import_file", "import_key", "import_source"}
     covered |= {"region"} if type_name == "seizure" else set()
     names = [name for name in type_schema(type_name)["properties"] if name not in covered]
     for name in sorted(names, key=lambda name: _RARE_FIELDS.index(name) if name in _RARE_FIELDS else -1):
         questions += field_questions(type_name, name, now_ms)
-    left_out = "tags" if is_correction else "handling.tlp"
+    left_out = ("tags", "links") if is_correction else ("handling.tlp",)
     return [
         _adapt(session, question)
         for question in questions
-        if question.name != left_out and not question.name.endswith(".longitude")
+        if question.name not in left_out and not question.name.endswith(".longitude")
     ]
 
 
@@ -70,7 +73,11 @@ def _adapt(session: Session, question: Question) -> Question:
         return Question(name, label("place"), partial(parse_point, session), point_text, needed=question.needed)
     if question.name == "counts":
         return replace(question, read=_parse_counts, show=_counts_text)
-    return replace(question, show=_item_with_purity) if question.name == "items" else question
+    if question.name == "links":
+        return replace(question, read=partial(parse_link, session), show=link_text)
+    if question.name == "names":
+        return replace(question, read=partial(_parse_name, question.read), show=_name_text)
+    return replace(question, show=item_line) if question.name == "items" else question
 
 
 def _parse_counts(text: str) -> Value:
@@ -84,6 +91,16 @@ def _counts_text(counts: Value) -> str:
     return "; ".join(f"{name} {count}" for name, count in counts.items()) if isinstance(counts, dict) else str(counts)
 
 
-def _item_with_purity(item: Value) -> str:
-    purity = item.get("purity_pct") if isinstance(item, dict) else None
-    return f"{describe_item(item)} {amount_text(str(purity))}%" if purity else describe_item(item)
+def _parse_name(read_name: Callable[[str], Value], text: str) -> Value:
+    """Parse a person's name, after which its script may stand in brackets."""
+    name, _bracket, rest = text.rpartition("(")
+    for script in _SCRIPTS:
+        if name.strip() and rest.casefold() in (f"{script})", f"{code_label('script', script)})".casefold()):
+            return {"name": name.strip(), "script": script}
+    return read_name(text)
+
+
+def _name_text(name: Value) -> str:
+    if not isinstance(name, dict):
+        return str(name)
+    return f"{name.get('name')} ({code_label('script', name['script'])})" if "script" in name else str(name.get("name"))

@@ -1,0 +1,41 @@
+"""Reads a seized drug with its rarer parts, which follow it on the line: "tramadol 500 tablets = 120 g (scale) 80%"."""
+
+import re
+from collections.abc import Sequence
+from typing import Final
+
+from node.app.core.interaction import choose
+from node.app.forms.parse_values import parse_item_with_checks
+from node.app.forms.questions import parse_grams
+from node.text.labels import amount_text, describe_item
+from protocol.codec import Value
+
+_PURITY: Final = re.compile(r",? (100|[0-9]{1,2}(?:[.,][0-9]{1,6})?) ?%$")
+_STATED_MASS: Final = re.compile(r"=([^=()]{1,40})(?:\(([^=]{1,500})\))?$")
+
+
+def parse_item_line(text: str, earlier: Sequence[Value] = ()) -> Value:
+    """Parse a seized drug. A percentage at the end is its purity. "=" gives its mass, and brackets how that is known.
+
+    `earlier` holds the drugs that this line corrects. Raises UsageError.
+    """
+    rare_parts: dict[str, Value] = {}
+    if purity := _PURITY.search(text):
+        text, rare_parts["purity_pct"] = text[: purity.start()], purity[1].replace(",", ".")
+    if mass := _STATED_MASS.search(text):
+        text, rare_parts["mass_g"] = text[: mass.start()], parse_grams(mass[1])
+        rare_parts |= {"mass_from": mass[2]} if mass[2] else {}
+    return parse_item_with_checks(text.strip(), choose, earlier) | rare_parts
+
+
+def item_line(drug: Value) -> str:
+    """Return the line from which `parse_item_line` reads this drug."""
+    if not isinstance(drug, dict):
+        return describe_item(drug)
+    parts = [describe_item({name: drug[name] for name in ("substance", "form", "amount", "unit") if name in drug})]
+    source = str(drug.get("mass_from", ""))
+    if "mass_g" in drug and not source.startswith("amount in "):
+        parts += ["=", amount_text(str(drug["mass_g"]), "g"), f"({source})" if source else ""]
+    if "purity_pct" in drug:
+        parts.append(f"{amount_text(str(drug['purity_pct']))}%")
+    return " ".join(filter(None, parts))
