@@ -30,6 +30,7 @@ from node.requests.status.facts import requires_attention
 from node.system.clock import wall_ms
 from node.text.coverage import coverage_warning
 from node.text.i18n import _, translate
+from node.text.labels import label
 from node.text.notices import notice_of
 from node.text.record_state import clock_time
 from node.web.core.dialogue import Dialogue, UnansweredError
@@ -90,10 +91,10 @@ class PageCall:
         """Return the last value of a form field, or an empty string."""
         return "".join(self.fields(name)[-1:])
 
-    def required(self, name: str, title: str) -> str:
-        """Return `field(name)`. Raises UsageError, which calls the field `title`, if it is empty."""
+    def required(self, name: str, title: str = "") -> str:
+        """Return `field(name)`. If it is empty, raise a UsageError that calls it `title`, or else by its label."""
         if not (text := self.field(name)):
-            raise UsageError("{field}: this is needed", field=title)
+            raise UsageError("{field}: this is needed", field=title or label(name))
         return text
 
     def number(self, name: str) -> int:

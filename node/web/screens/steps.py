@@ -85,13 +85,6 @@ def _build_questions(type_name: str, step: str) -> list[Question]:
     return [question for question in step_questions(type_name, step) if question.name not in _ID_FIELDS]
 
 
-def _require(call: PageCall, name: str) -> str:
-    """Return a field of the form. Raises UsageError if it is empty."""
-    if not call.field(name):
-        raise UsageError("{field}: this is needed", field=label(name))
-    return call.field(name)
-
-
 def _seen(call: PageCall) -> str | None:
     """Return the amendments of the text that the form showed, or None if the form does not say."""
     return call.field(":amendments") if call.fields(":amendments") else None
@@ -102,7 +95,7 @@ def _read_fields(call: PageCall, type_name: str, step: str) -> dict[str, Value]:
     names = [
         question.name for question in step_questions(type_name, step) if question.needed or call.field(question.name)
     ]
-    return {name: _require(call, name) for name in names}
+    return {name: call.required(name) for name in names}
 
 
 def _write_other_step(call: PageCall, id_: str) -> WriteResult:
@@ -123,14 +116,14 @@ def _follow_alert(call: PageCall, text: str, *, replaces: str | None = None, can
 
 
 def _give(call: PageCall, id_: str) -> WriteResult:
-    receiver, seal_no, mass = (_require(call, name) for name in ("to", "seal_no", "net_mass_g"))
+    receiver, seal_no, mass = (call.required(name) for name in ("to", "seal_no", "net_mass_g"))
     exhibit = find_held_exhibit(call.session, id_)
     fields = stated_fields(reason=call.field("reason"))
     return give_exhibit(call.session, exhibit, ExhibitCondition(seal_no, parse_grams(mass)), to=receiver, fields=fields)
 
 
 def _take(call: PageCall, id_: str) -> WriteResult:
-    seal_no, mass = _require(call, "seal_no"), _require(call, "net_mass_g")
+    seal_no, mass = call.required("seal_no"), call.required("net_mass_g")
     handover = begin_taking(call.session, id_)
     fields = stated_fields(remark=call.field("remark"))
     return take_exhibit(call.session, handover, ExhibitCondition(seal_no, parse_grams(mass)), fields)
@@ -154,31 +147,31 @@ def _settle(call: PageCall, id_: str) -> WriteResult:
 
 def _review(call: PageCall, id_: str) -> WriteResult:
     if call.field("erase"):
-        return erase_texts(call.session, ids=[id_], reason=_require(call, "reason"))
-    return keep_records(call.session, [id_], _require(call, "reason"))
+        return erase_texts(call.session, ids=[id_], reason=call.required("reason"))
+    return keep_records(call.session, [id_], call.required("reason"))
 
 
 _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "attach": attach_uploads,
     "settle": _settle,
     "review": _review,
-    "comment": lambda call, id_: comment(call.session, id_=id_, text=[_require(call, "text")]),
-    "retract": lambda call, id_: retract(call.session, id_=id_, reason=[_require(call, "reason")], undo=False),
+    "comment": lambda call, id_: comment(call.session, id_=id_, text=[call.required("text")]),
+    "retract": lambda call, id_: retract(call.session, id_=id_, reason=[call.required("reason")], undo=False),
     "restore": lambda call, id_: retract(call.session, id_=id_, reason=[], undo=True),
     "accept": lambda call, id_: accept(call.session, id_=id_, decline="" if call.field("no") else None),
     "same": lambda call, id_: declare_same_seizure(
-        call.session, id_=id_, other=_require(call, "other"), remove=False, no=bool(call.field("no"))
+        call.session, id_=id_, other=call.required("other"), remove=False, no=bool(call.field("no"))
     ),
-    "tell": lambda call, id_: share_records(call.session, ids=[id_], to=[_require(call, "recipients")]),
+    "tell": lambda call, id_: share_records(call.session, ids=[id_], to=[call.required("recipients")]),
     "ack": lambda call, id_: acknowledge(
         call.session, id_, fields=stated_fields(text=call.field("text")), seen=_seen(call)
     ),
     "reply": _reply,
     "reply-sealed": _reply,
-    "delay": lambda call, id_: delay(call.session, id_, _require(call, "reason"), until=_require(call, "until")),
-    "refuse": lambda call, id_: refuse(call.session, id_, _require(call, "reason"), seen=_seen(call)),
-    "update": lambda call, id_: _follow_alert(call, _require(call, "instruction"), replaces=id_),
-    "cancel": lambda call, id_: _follow_alert(call, _require(call, "reason"), cancels=id_),
+    "delay": lambda call, id_: delay(call.session, id_, call.required("reason"), until=call.required("until")),
+    "refuse": lambda call, id_: refuse(call.session, id_, call.required("reason"), seen=_seen(call)),
+    "update": lambda call, id_: _follow_alert(call, call.required("instruction"), replaces=id_),
+    "cancel": lambda call, id_: _follow_alert(call, call.required("reason"), cancels=id_),
     "give": _give,
     "take": _take,
     "move": lambda call, id_: move_asset(call.session, id_, _read_fields(call, "asset", "move")),
