@@ -221,6 +221,8 @@ class Search(BoardTables):
         """Return the authors of the records of these types that are dated `since_ms` or later."""
         sql = "SELECT DISTINCT key FROM docs JOIN authors ON number = author WHERE at_ms >= ?"
         sql += f" AND type IN ({', '.join('?' * len(types))})"
+        if "seizure" not in types:
+            sql += " AND (type != 'seizure' OR retracted)"  # so that SQLite can use the index of dates
         with self.connection() as db:
             return frozenset(PublicKey(key) for (key,) in db.execute(sql, (since_ms, *types)))
 
@@ -354,13 +356,17 @@ class Search(BoardTables):
     def due(self, now_ms: int, agency: str = "", limit: int = 1000) -> list[Due]:
         """Return the records of an agency ("" for all) that are due for review, in order of arrival."""
         terms = self.terms()
-        condition, values = terms.are_due(now_ms, closed=False)
-        sql = (
-            "SELECT d.arrival, d.record, agency, d.type, d.review_ms FROM docs d JOIN authors ON number = d.author"  # noqa: S608
-            f" WHERE {condition} AND d.counts AND (? = '' OR agency = ?) ORDER BY d.arrival LIMIT ?"
-        )
         with self.connection() as db:
-            rows = db.execute(sql, (*values, agency, agency, limit)).fetchall()
+            arrivals = [
+                row
+                for source, values in _list_due_sources(db, terms, now_ms, agency, closed=False)
+                for row in db.execute(f"SELECT arrival FROM {source} ORDER BY arrival LIMIT ?", (*values, limit))  # noqa: S608
+            ]
+            sql = (
+                "SELECT arrival, record, agency, type, review_ms FROM docs JOIN authors ON number = author"
+                " WHERE arrival = ?"
+            )
+            rows = [row for arrival in sorted(arrivals)[:limit] for row in db.execute(sql, arrival)]
         due_records = []
         for arrival, record, record_agency, type_name, review_ms in rows:
             due_ms = terms.due_ms(review_ms, record_agency, type_name)
@@ -373,13 +379,12 @@ class Search(BoardTables):
 
         Cost: O(records counted).
         """
-        condition, values = self.terms().are_due(now_ms, closed=closed)
-        sql = (
-            "SELECT count(*) FROM docs d JOIN authors ON number = d.author"  # noqa: S608
-            f" WHERE {condition} AND d.counts AND (? = '' OR agency = ?)"
-        )
+        terms = self.terms()
         with self.connection() as db:
-            return int(db.execute(sql, (*values, agency, agency)).fetchone()[0])
+            return sum(
+                db.execute(f"SELECT count(*) FROM {source}", values).fetchone()[0]  # noqa: S608
+                for source, values in _list_due_sources(db, terms, now_ms, agency, closed=closed)
+            )
 
     def _build_not_closed_condition(self, now_ms: int) -> Condition:
         """Return an SQL condition that excludes closed records, or an empty one if no record can be closed."""
@@ -527,3 +532,25 @@ class Search(BoardTables):
         closed: Condition = self._build_not_closed_condition(now_ms) if skips_closed else ("", [])
         with self.snapshot() as db:
             yield SeizureSelection(db, query, now_ms, authors, closed, hidden)
+
+
+def _list_due_sources(
+    db: sqlite3.Connection, terms: Terms, now_ms: int, agency: str, *, closed: bool
+) -> list[Condition]:
+    """Return what follows FROM in the queries for the due or `closed` records of an agency ("" for all).
+
+    There is one query for each type and term, so that none looks at a record which is not due yet.
+    """
+    agencies = [agency] if agency else [name for (name,) in db.execute("SELECT DISTINCT agency FROM authors")]
+    sources: list[Condition] = []
+    for (type_name,) in db.execute("SELECT type FROM type_counts WHERE count > 0").fetchall():
+        agencies_by_range: dict[tuple[int, int], list[str]] = {}
+        for name in agencies:
+            agencies_by_range.setdefault(terms.due_range(name, type_name, now_ms, closed=closed), []).append(name)
+        for due_range, names in agencies_by_range.items():
+            source = (
+                "docs INDEXED BY docs_due WHERE counts AND type = ? AND review_ms BETWEEN ? AND ?"  # noqa: S608
+                f" AND +author IN (SELECT number FROM authors WHERE agency IN ({', '.join('?' * len(names))}))"
+            )
+            sources.append((source, [type_name, *due_range, *names]))
+    return sources

@@ -86,6 +86,7 @@ class NewsRequest(NodeRequest[NewsAnswer]):
     by: bytes | None = None  # the caller's key
     limit: int | None = None  # rows that concern the caller are listed beyond it
     brief: bool = False  # count the other latest records in "groups"
+    latest: int = NEWS_MAX  # with `brief`: how many records are listed or in groups; older ones are only in "total"
     also: Sequence[bytes] = ()  # with `brief`: list these records instead of counting them
     author: bytes | None = None  # with `brief`: leave out the new records of all other keys
     closed: Sequence[int] = ()  # arrivals of sealed entries that are to be counted

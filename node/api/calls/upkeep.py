@@ -55,3 +55,4 @@ class ReviewRequest(NodeRequest[ReviewAnswer]):
 
     op = "review"
     agency: str | None = None  # "*" for all agencies; by default the node's own
+    limit: int | None = None  # rows at most; "count" still counts all

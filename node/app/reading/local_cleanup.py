@@ -53,7 +53,7 @@ def clean_mark(session: Session, node: Node) -> None:
     officer = officer_of(session)
     if officer is None or not mark_path(officer[0]).exists():
         return
-    from node.client.marks import forget_erased  # imported late: it loads the storage code
+    from node.client.marks import forget_erased  # imported late: it loads the formats of entries
 
     try:
         forget_erased(node, officer[1].public, officer[0])

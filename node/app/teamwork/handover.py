@@ -22,6 +22,7 @@ from node.app.teamwork.alerts import is_in_force
 from node.app.teamwork.inbox import InboxRow, inbox_row, period_start_ms
 from node.app.teamwork.waiting import (
     ScreenLimits,
+    brevity_of,
     count_older_news,
     count_uncounted_work,
     load_waiting,
@@ -60,8 +61,8 @@ def load_shift_summary(
     """
     purpose, unit = session.purpose(), own_unit(session, status)
     receivers = receiver_names(session, unit)
-    news_max, owed_max, own_max = (limits.news, limits.owed, limits.own) if limits else (None, None, None)
-    news = send(node, NewsRequest(since=since, brief=limits is not None, limit=news_max, **purpose))
+    owed_max, own_max = (limits.owed, limits.own) if limits else (None, None)
+    news = send(node, NewsRequest(since=since, **brevity_of(limits), **purpose))
     request = WaitingRequest(unit=unit, exhibits=True, given=receivers, owed_max=owed_max, own_max=own_max, **purpose)
     waiting = load_waiting(node, request)
     operations = send(node, OperationsRequest(all=False, **purpose))

@@ -6,7 +6,7 @@ What waits stays until the unit has acted (see waiting.py). Everything else is n
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import Final, TypedDict, cast
+from typing import Final, cast
 
 from keys.errors import UsageError
 from ledger.search.language.moments import span
@@ -44,6 +44,7 @@ from node.app.reading.overlaps import load_overlaps
 from node.app.reading.reader import ReadingNode
 from node.app.teamwork.waiting import (
     ScreenLimits,
+    brevity_of,
     count_older_news,
     count_uncounted_work,
     is_duty,
@@ -96,14 +97,6 @@ class InboxRow(SummaryRow, total=False):
     net_mass_g: FieldValue
 
 
-class _Brevity(TypedDict, total=False):
-    """The arguments of a `NewsRequest` for a screen."""
-
-    brief: bool
-    limit: int
-    also: Sequence[bytes]
-
-
 def inbox_row(row: Mapping[str, object], **more: object) -> InboxRow:
     """Return a copy of a row of the news or of a board, with further keys."""
     return cast("InboxRow", {**row, **more})
@@ -141,10 +134,6 @@ class OfficerInbox:
         """Return the alerts, questions, exhibits and overlapping operations on which the unit must act."""
         alerts = [alert for alert in self.alerts if alert.get("waits")]
         return [*alerts, *self.questions, *self.exhibits, *map(inbox_row, self.overlaps)]
-
-    def count_unlisted_duties(self) -> int:
-        """Return how many more alerts and questions wait for the unit than `duties` has."""
-        return self.unlisted_work["owed_alerts"] + self.unlisted_work["owed_questions"]
 
     def has_new_alert(self) -> bool:
         """Return whether an alert to the unit has come or changed since the officer last looked."""
@@ -297,8 +286,9 @@ def _load_news(
         return send(node, NewsRequest(after=arrival, by=officer_key, **purpose))["rows"]
 
     def ask(also: Sequence[bytes] = ()) -> NewsAnswer:
-        brevity: _Brevity = {"brief": True, "limit": limits.news, "also": also} if limits else {}
-        return send(node, NewsRequest(after=cursor, since=since, closed=unread, by=officer_key, **brevity, **purpose))
+        brevity = brevity_of(limits)
+        request = NewsRequest(after=cursor, since=since, closed=unread, by=officer_key, also=also, **brevity, **purpose)
+        return send(node, request)
 
     answer = ask()
     search_names = _match_saved_searches(session, node, answer.get("start", cursor))

@@ -26,11 +26,13 @@ from protocol.frame import Draft
 from protocol.schema import step_problems, type_names
 
 
-def load_due_records(session: Session, node: Node, *, of_all_agencies: bool = False) -> ReviewAnswer:
+def load_due_records(
+    session: Session, node: Node, *, of_all_agencies: bool = False, limit: int | None = None
+) -> ReviewAnswer:
     """Return the records that the officer's agency must review now, and delete local copies of erased ones."""
     officer = officer_of(session)
     agency = "*" if of_all_agencies else officer[1].agency if officer else None
-    answer = send(node, ReviewRequest(agency=agency, **session.purpose()))
+    answer = send(node, ReviewRequest(agency=agency, limit=limit, **session.purpose()))
     forget_erased_locally(session, node)
     return answer
 

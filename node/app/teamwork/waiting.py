@@ -4,10 +4,10 @@ These wait until the unit has acted, however often they were listed.
 """
 
 from dataclasses import dataclass
-from typing import cast
+from typing import TypedDict, cast
 
 from keys.errors import UsageError
-from node.api.calls.news import NewsAnswer
+from node.api.calls.news import NEWS_MAX, NewsAnswer
 from node.api.calls.status import StatusAnswer
 from node.api.calls.teamwork import (
     AlertsRequest,
@@ -33,6 +33,19 @@ class ScreenLimits:
     news: int  # that does not concern the officer
     owed: int  # alerts, and questions, that wait for the unit
     own: int  # alerts, questions and exhibits that the unit has sent or holds
+    latest: int = NEWS_MAX  # news whose kinds the screen names; older news is only counted
+
+
+class Brevity(TypedDict, total=False):
+    """The arguments of a `NewsRequest` for a screen."""
+
+    brief: bool
+    limit: int
+    latest: int
+
+
+def brevity_of(limits: ScreenLimits | None) -> Brevity:
+    return {} if limits is None else {"brief": True, "limit": limits.news, "latest": limits.latest}
 
 
 def own_unit(session: Session, status: StatusAnswer) -> str:
@@ -78,6 +91,10 @@ def unlisted_work(answer: WaitingAnswer | None = None) -> UnlistedWork:
     """Return how many records of each kind an answer has counted and not listed; all 0 without an answer."""
     none = UnlistedWork(owed_alerts=0, owed_questions=0, awaited_alerts=0, awaited_questions=0, held_exhibits=0)
     return none if answer is None else answer.get("unlisted", none)
+
+
+def count_unlisted_duties(unlisted: UnlistedWork) -> int:
+    return unlisted["owed_alerts"] + unlisted["owed_questions"]
 
 
 def count_uncounted_work(answer: WaitingAnswer) -> int:

@@ -51,7 +51,7 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
             **row,
             **document_state(ledger, document),
             "linked_from": _back_links(sources, document),
-            **sources.reviews.of(row["type"], document),
+            **sources.reviews.of(row["type"], document, state),
             **validity_of(ledger, sources.index, state),
             "steps": steps,
         }

@@ -15,7 +15,7 @@ from node.api.calls.news import IMPORTED_ROWS_MIN, NEWS_MAX, NewsGroup, NewsRequ
 from node.requests.views.rows import author_row
 from protocol.entry import EntryId
 
-_STEPS_MAX: Final = 4000  # that are looked at for one answer
+_STEPS_PER_RECORD: Final = 8  # bounds the steps that are looked at for one answer
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,13 +46,14 @@ def select_news(
     now_ms: int,
     is_other_person: Callable[[PublicKey], bool],
 ) -> BriefNews:
-    """Divide up the latest NEWS_MAX records with news after `start`, and list older ones that concern the reader.
+    """Divide up the latest records with news after `start`, and list older ones that concern the reader.
 
     A record is counted only if it is new, and if the index knows all that a screen would say of it in a count.
     """
-    reader = request.by or b""
-    new_records = {record.id: record for record in index.new_records(start, reader, unit, now_ms, NEWS_MAX)}
-    steps = index.new_steps(start, reader, _STEPS_MAX)
+    reader, latest_max = request.by or b"", min(max(1, request.latest), NEWS_MAX)
+    steps_max = latest_max * _STEPS_PER_RECORD
+    new_records = {record.id: record for record in index.new_records(start, reader, unit, now_ms, latest_max)}
+    steps = index.new_steps(start, reader, steps_max)
     persons = {author for author in {step.author for step in steps} if is_other_person(author)}
     last_arrivals = {record.id: record.arrival for record in new_records.values()}
     arrivals, remarked_ids = last_arrivals.copy(), set[EntryId]()
@@ -62,9 +63,11 @@ def select_news(
             last_arrivals[step.record] = max(step.arrival, last_arrivals.get(step.record, 0))
             if step.type != "retract":
                 remarked_ids.add(step.record)
-    latest_ids = sorted(last_arrivals, key=last_arrivals.__getitem__, reverse=True)[:NEWS_MAX]
+    latest_ids = sorted(last_arrivals, key=last_arrivals.__getitem__, reverse=True)[:latest_max]
 
-    concerning = index.concerning(start, reader, unit, now_ms, _STEPS_MAX) if request.author is None else {}
+    concerning = (
+        index.concerning(start, reader, unit, now_ms, NEWS_MAX * _STEPS_PER_RECORD) if request.author is None else {}
+    )
     listed = dict([*concerning.items()][:NEWS_MAX])
     must_list = {*listed, *request.also, *late_marks(ledger, index, latest_ids)}
     quota, counts = _Quota(NEWS_MAX if request.limit is None else request.limit), Counter[_Kind]()
@@ -82,7 +85,7 @@ def select_news(
         listed,
         {record_id for record_id in listed if record_id in new_records and new_records[record_id].is_owed},
         [_build_group(ledger, kind, count) for kind, count in counts.items()],
-        is_cut=len(latest_ids) == NEWS_MAX or len(steps) == _STEPS_MAX,
+        is_cut=len(latest_ids) == latest_max or len(steps) == steps_max,
     )
 
 

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from keys.signing import PublicKey
     from ledger.entries.ledger import Ledger
     from ledger.records.document import Document
+    from ledger.records.state import RecordState
     from ledger.search.index import Due, Index
     from node.api.calls.records import ReviewState
     from node.api.calls.upkeep import ReviewAnswer, ReviewRequest, ReviewRow
@@ -40,8 +41,9 @@ class Reviews:
         now_ms = self._clock()
         agency = "" if request.agency == "*" else request.agency or self._own_agency()
         due_records = sorted(self._search.due(now_ms, agency, _ROWS_MAX), key=lambda due: due.due_ms)
+        rows_max = _ROWS_MAX if request.limit is None else request.limit
         return {
-            "rows": [row for due in due_records if (row := self._review_row(due)) is not None],
+            "rows": [row for due in due_records[: max(0, rows_max)] if (row := self._review_row(due)) is not None],
             "now_ms": now_ms,
             "count": self._search.count_due(now_ms, agency),
             "months": dict(review_months()),
@@ -60,12 +62,15 @@ class Reviews:
         """Return how many records searches leave out, because their review is long overdue."""
         return self._search.count_due(self._clock(), closed=True)
 
-    def of(self, type_name: str, document: Document) -> ReviewState:
-        """Return when a record is due for review, whether it is closed or expired, and who last reviewed it."""
+    def of(self, type_name: str, document: Document, current: RecordState | None = None) -> ReviewState:
+        """Return when a record is due for review, whether it is closed or expired, and who last reviewed it.
+
+        `current` is its state, if the caller has computed that already.
+        """
         now_ms, terms = self._clock(), self._search.terms()
         due_ms = terms.due_ms(review_ms(document, self._ledger.charter.founded_ms), document.agency, type_name)
         state: ReviewState = {"review_ms": due_ms}
-        current = CurrentStates(self._ledger, self._search, now_ms).of_document(type_name, document)
+        current = current or CurrentStates(self._ledger, self._search, now_ms).of_document(type_name, document)
         if current.expired_ms is not None:
             state["ended_ms"] = current.expired_ms
         if due_ms <= now_ms:

@@ -8,7 +8,7 @@ import socket
 import subprocess
 import sys
 from pathlib import Path
-from threading import Thread
+from threading import Lock, Thread
 from typing import Final
 
 from keys.errors import HamkorError, KeyFileError
@@ -21,6 +21,18 @@ from node.text.i18n import language, translate, use
 
 _READY: Final = b"="
 _WAIT_S: Final = 120.0  # enough for the most expensive key derivation on a slow machine
+
+
+class _SharedKey(OpenedKey):
+    """A handle that all requests of the page use. They take turns, or one would receive the answer to another."""
+
+    def __init__(self, stream: socket.socket) -> None:
+        self._turn = Lock()
+        super().__init__(stream)
+
+    def _request(self, request: bytes) -> bytes:
+        with self._turn:
+            return super()._request(request)
 
 
 def open_privately(path: Path, passphrase: bytes) -> OpenedKey:
@@ -40,7 +52,7 @@ def open_privately(path: Path, passphrase: bytes) -> OpenedKey:
     if answer != _READY:
         page_socket.close()
         raise KeyFileError(answer.decode() or "its process ended at once")
-    return OpenedKey(page_socket)
+    return _SharedKey(page_socket)
 
 
 def _serve(stream: socket.socket, path: Path) -> None:

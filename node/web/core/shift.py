@@ -13,6 +13,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
+from threading import Lock
 
 from keys.errors import KeyFileError
 from keys.keyfile import COSTS, KeyOwner, read_cost, read_owner
@@ -58,13 +59,19 @@ class Shift:
     purpose: str = ""
     purpose_address: str = ""  # the screen for which the purpose was given
     waiting: list[str] = field(default_factory=list)  # ids of what needs an answer
+    waiting_unlisted: int = 0  # how much more does
     alerts_seen: set[str] = field(default_factory=set)  # those that the screen "Now" showed last
     has_alarms: bool = False  # other alerts have come since
     is_certified: bool = False  # the key is known to have a certificate
+    cleaned_moment: tuple[int, int] | None = None  # the arrivals and the minute at which erased texts were removed
     hit_views: dict[str, HitsAnswer] = field(default_factory=dict)  # see `read_hit_news`
     status: StatusAnswer | None = None  # these three: see `PageCall.status`
     unsent: str = ""
     status_moment: tuple[int, float] | None = None
+
+    @property
+    def waiting_count(self) -> int:
+        return len(self.waiting) + self.waiting_unlisted
 
     def key(self) -> OpenedKey | None:
         """Return a handle on the officer's key, or None if the shift is over or `hamkor lock` has locked the key."""
@@ -86,6 +93,7 @@ class Workplace:
         self.shift: Shift | None = None
         self.unsent: dict[bytes, UnsentInput] = {}  # by the officer's public key
         self._started_keeper = False
+        self._ending = Lock()
 
     @cached_property
     def home(self) -> Home:
@@ -149,16 +157,24 @@ class Workplace:
 
         An officer who has logged in again gets back what they had typed.
         """
-        key = self.shift.key() if self.shift is not None else None
-        if key is None and self.shift is not None:
-            self.lock()
-        elif self.shift is not None:
-            self.shift.typed = self.unsent.setdefault(self.shift.owner.public, self.shift.typed)
+        if (shift := self.shift) is None:
+            return None
+        key = shift.key()
+        if key is None:
+            self.lock(only=shift)
+        else:
+            shift.typed = self.unsent.setdefault(shift.owner.public, shift.typed)
         return key
 
-    def lock(self) -> None:
-        """Lock the key, and forget everything about the login except what was typed and not sent."""
-        shift, self.shift, self._started_keeper = self.shift, None, False
+    def lock(self, *, only: Shift | None = None) -> None:
+        """Lock the key, and forget everything about the login except what was typed and not sent.
+
+        With `only`, do nothing if another request has already ended that login.
+        """
+        with self._ending:
+            if only is not None and only is not self.shift:
+                return
+            shift, self.shift, self._started_keeper = self.shift, None, False
         if shift is not None:
             shift.typed.forget_untyped()
         if shift is not None and (key := shift.private_key or shift.key()) is not None:

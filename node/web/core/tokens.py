@@ -1,6 +1,7 @@
 """Random tokens that stand for things in addresses and forms."""
 
 from collections.abc import Container
+from threading import Lock
 from typing import Final, Generic, TypeVar
 
 from keys.entropy import system_entropy
@@ -14,13 +15,15 @@ class Tokens(Generic[_Item]):
 
     def __init__(self) -> None:
         self._items: dict[str, _Item] = {}
+        self._lock = Lock()  # several requests may be answered at once
 
     def add(self, item: _Item, token: str = "") -> str:
         """Remember an item under `token` or a new random one, and return the token. The oldest item may be dropped."""
         token = token or str(int.from_bytes(system_entropy(6)))
-        self._items[token] = item
-        if len(self._items) > _REMEMBERED_MAX:
-            del self._items[next(iter(self._items))]
+        with self._lock:
+            self._items[token] = item
+            if len(self._items) > _REMEMBERED_MAX:
+                del self._items[next(iter(self._items))]
         return token
 
     def get(self, token: str) -> _Item | None:
@@ -29,4 +32,5 @@ class Tokens(Generic[_Item]):
 
     def keep_only(self, tokens: Container[str]) -> None:
         """Forget the items of all other tokens."""
-        self._items = {token: item for token, item in self._items.items() if token in tokens}
+        with self._lock:
+            self._items = {token: item for token, item in self._items.items() if token in tokens}

@@ -1,7 +1,7 @@
 """What an officer has typed or chosen and not yet signed. It is held in memory only, as it may be sealed or marked.
 
 It outlasts the login, so a key that closes loses nothing, and it is shown only to the officer who typed it.
-`static/typed.js` reports each change of a form.
+`static/typed.js` reports each change of a form. Several requests may use it at once, so loops go over copies.
 """
 
 from collections.abc import Sequence
@@ -44,18 +44,20 @@ class UnsentInput:
     def keep(self, key: str, form: TypedForm) -> None:
         """Remember a form, or forget it if it has no fields. The oldest gives way, an untouched one first."""
         self.forms.pop(key, None)
-        if len(self.forms) >= _FORMS_MAX:
-            del self.forms[min(self.forms, key=lambda other: self.forms[other].is_touched)]
+        if len(forms := self.forms.copy()) >= _FORMS_MAX:
+            self.forms.pop(min(forms, key=lambda other: forms[other].is_touched), None)
         if form.fields:
             self.forms[key] = form
 
     def small_forms(self, path: str) -> dict[str, Sequence[tuple[str, str]]]:
         """Return the fields of the forms that the browser fills in again on a screen, by their actions."""
-        return {key.partition(" ")[2]: form.fields for key, form in self.forms.items() if key.startswith(f"{path} ")}
+        forms = self.forms.copy()
+        return {key.partition(" ")[2]: form.fields for key, form in forms.items() if key.startswith(f"{path} ")}
 
     def forget_untyped(self) -> None:
         """Forget all that the officer has not typed, and that no typed form refers to."""
-        self.forms = {key: form for key, form in self.forms.items() if form.is_touched}
-        tokens = {text for form in self.forms.values() for name, text in form.fields if name in (":file", ":seen")}
+        forms = {key: form for key, form in self.forms.copy().items() if form.is_touched}
+        tokens = {text for form in forms.values() for name, text in form.fields if name in (":file", ":seen")}
+        self.forms = forms
         self.uploads = {token: upload for token, upload in self.uploads.items() if token in tokens}
         self.corrections.keep_only(tokens)

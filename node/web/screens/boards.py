@@ -3,10 +3,11 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Final
+from typing import Final, TypedDict
 
 from starlette.responses import Response
 
+from node.api.arguments import LIMIT_MAX
 from node.api.calls.rows import SummaryRow
 from node.api.calls.teamwork import (
     AlertsAnswer,
@@ -27,10 +28,13 @@ from node.app.teamwork.handover import load_shift_summary, standing_alerts
 from node.app.teamwork.operations import describe_overlaps
 from node.app.teamwork.reviews import load_due_records
 from node.app.teamwork.steps import unauthorised_step_warnings
+from node.app.teamwork.waiting import ScreenLimits
 from node.web.core.request import PageCall, Responder
 
 _SETTLED_MAX: Final = 5  # rows that need nobody any more, until the officer asks for all
 _PRESSING_MAX: Final = 20  # rows of any other list, likewise
+_HANDOVER_MAX: Final = 12  # rows of each of its many lists, likewise
+_HANDOVER_LIMITS: Final = ScreenLimits(news=_HANDOVER_MAX, owed=_HANDOVER_MAX, own=_HANDOVER_MAX, latest=100)
 _SHIFTS: Final = ("12h", "8h", "24h")  # the first is the default
 
 
@@ -40,9 +44,14 @@ class _ShortList:
     cut: str  # "shown: N of M", or "" if the list is complete
 
 
+class _BoardLimits(TypedDict):
+    settled_max: int
+    open_max: int
+
+
 def board(call: PageCall) -> Response:
     """Show each asked unit's time left, how far each alert has come, and which operations overlap."""
-    questions, alerts = send(call, RfisRequest()), send(call, AlertsRequest())
+    questions, alerts = send(call, RfisRequest(**_limits_of(call))), send(call, AlertsRequest(**_limits_of(call)))
     operations = send(call, OperationsRequest())
     open_questions = sorted(
         filter(units_owing, questions["rows"]), key=lambda row: (not row["due_ms"], row["due_ms"] or 0)
@@ -60,7 +69,7 @@ def board(call: PageCall) -> Response:
 
 def custody(call: PageCall) -> Response:
     """Show the exhibits with both sides of every handover. Pending ones come first, then those that the unit holds."""
-    answer = send(call, CustodyRequest(by=call.shift.owner.public))
+    answer = send(call, CustodyRequest(by=call.shift.owner.public, held_by=call.shift.owner.unit, **_limits_of(call)))
     pending = [row for row in answer["rows"] if pending_gives(row)]
     in_hand = [row for row in answer["rows"] if is_held_by(row, call.shift.owner.unit) and not pending_gives(row)]
     return call.screen(
@@ -76,7 +85,7 @@ def custody(call: PageCall) -> Response:
 def review(call: PageCall) -> Response:
     """Show the records that this agency must review."""
     with call.reading() as node:
-        answer = load_due_records(call.session, node)
+        answer = load_due_records(call.session, node, limit=None if call.part("all") else _PRESSING_MAX)
     for notice in unread_notices(answer):
         notify(notice)
     return call.screen("review", due=_shorten(call, answer["rows"], answer["rows"], answer["count"]))
@@ -85,19 +94,27 @@ def review(call: PageCall) -> Response:
 def handover(call: PageCall) -> Response:
     """Show the summary for the next shift."""
     since = call.part("since") if call.part("since") in _SHIFTS else _SHIFTS[0]
-    status = call.status
+    status, limits = call.status, None if call.part("all") else _HANDOVER_LIMITS
     with call.reading() as node:
-        summary = load_shift_summary(call.session, node, status, since)
-        standing, _more = standing_alerts(node, summary.unit, 1000)
+        summary = load_shift_summary(call.session, node, status, since, limits)
+        standing, more_standing = standing_alerts(node, summary.unit, limits.own if limits else LIMIT_MAX)
     for notice in unheard_notices(status.get("not_heard") or ()):
         notify(notice)
     return call.screen(
         "handover",
         summary=summary,
         standing=standing,
+        more_standing=more_standing,
         since=since,
-        shown_max=None if call.part("all") else _PRESSING_MAX,
+        shown_max=_HANDOVER_MAX if limits else None,
     )
+
+
+def _limits_of(call: PageCall) -> _BoardLimits:
+    """Return the arguments by which the node builds only the rows of a board that will be shown."""
+    if call.part("all"):
+        return {"settled_max": LIMIT_MAX, "open_max": LIMIT_MAX}
+    return {"settled_max": _SETTLED_MAX, "open_max": _PRESSING_MAX}
 
 
 def _list_board(

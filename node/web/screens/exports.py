@@ -1,6 +1,7 @@
 """Saves the records of a search, a period or a chart as a file, in the folder that the login screen offers to empty."""
 
 from collections.abc import Sequence
+from threading import Lock
 from typing import Final
 
 from keys.errors import UsageError
@@ -17,14 +18,16 @@ EXPORTS: Final = {  # a format of `hamkor export` -> its name and its file's suf
     "i2": ("i2", ".xlsx"),
     "unodc": ("UNODC", ".xlsx"),
 }
+_SAVING: Final = Lock()  # two exports at once would choose the same name for their files
 
 
 def save_export(call: PageCall, format_: str, query: str, only: Sequence[EntryId] | None = None) -> None:
     """Export without sealed records. The next screen says where the file is, and what it lacks."""
     if format_ not in EXPORTS:
         raise UsageError("{what}: not known here", what=format_[:20])
-    path = new_saved_path(format_ if format_ in ("i2", "unodc") else "records", EXPORTS[format_][1])
-    export = export_records(call.session, path, query, format_, only=only)
+    with _SAVING:
+        path = new_saved_path(format_ if format_ in ("i2", "unodc") else "records", EXPORTS[format_][1])
+        export = export_records(call.session, path, query, format_, only=only)
     call.shift.notices = [
         (_("Saved as {path}. Records in it: {count}.").format(path=path, count=export.records), False),
         *((notice.text, False) for notice in export.notices if notice.text),

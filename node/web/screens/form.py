@@ -194,7 +194,7 @@ def _list_questions(call: PageCall, type_name: str) -> list[Question]:
 
 def _list_unsaved(call: PageCall, type_name: str, own_key: str) -> dict[int, str]:
     """Return the other forms of this type that are held in memory, without their texts, which may be sealed."""
-    keys = [key for key, form in call.shift.typed.forms.items() if form.is_touched and key != own_key]
+    keys = [key for key, form in call.shift.typed.forms.copy().items() if form.is_touched and key != own_key]
     begun = (re.fullmatch(rf"/new/{type_name}\?draft=([0-9]{{1,15}})", key) for key in keys)
     return {int(match[1]): _("not saved; it is lost when hamkor ends") for match in begun if match}
 

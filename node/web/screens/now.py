@@ -17,7 +17,16 @@ from node.app.reading.overlaps import load_overlaps
 from node.app.teamwork.decisions import load_decisions
 from node.app.teamwork.inbox import InboxRow, load_inbox, mark_read, must_wait_for_node
 from node.app.teamwork.news import reader_list_notices
-from node.app.teamwork.waiting import ScreenLimits, load_duties, own_unit, receiver_names
+from node.app.teamwork.waiting import (
+    ScreenLimits,
+    count_unlisted_duties,
+    is_duty,
+    load_waiting,
+    own_unit,
+    receiver_names,
+    unlisted_work,
+)
+from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.web.core.request import PageCall, Responder
@@ -26,7 +35,8 @@ from node.web.screens.hit_cards import hit_cards, mark_hits_seen
 from node.web.screens.picture import figures
 
 _NEWS_ROWS_MAX: Final = 12  # until the officer asks for all
-_LIMITS: Final = ScreenLimits(news=_NEWS_ROWS_MAX, owed=1000, own=1000)
+_AWAITED_MAX: Final = 6  # likewise
+_LIMITS: Final = ScreenLimits(news=_NEWS_ROWS_MAX, owed=10, own=_AWAITED_MAX, latest=100)
 _DECISIONS_MAX: Final = 3  # of each kind, likewise
 _ALARMS_MAX: Final = 3  # new alerts that are shown over another screen
 
@@ -35,7 +45,9 @@ def now(call: PageCall) -> Response:
     """Show the Now screen."""
     session, status = call.session, call.status  # first, because a stopped node's store opens only once
     with call.reading() as node:
-        forget_erased_locally(session, node)
+        if call.shift.cleaned_moment != (moment := (status["arrived"], wall_ms() // 60_000)):
+            forget_erased_locally(session, node)  # it reads all that the key signed last, which may be a whole import
+            call.shift.cleaned_moment = moment
         inbox = load_inbox(session, node, status, limits=None if call.part("all") else _LIMITS)
         seized = figures(send(node, StatsRequest(words="since:24h", by="substance")), "substance")
         hits = hit_cards(call, node, inbox.now_ms)
@@ -49,6 +61,7 @@ def now(call: PageCall) -> Response:
     settled = [row for row in inbox.alerts if not row.get("waits")]
     call.shift.waiting = [inject["short"] for inject in inbox.happens] + [row["short"] for row in inbox.duties()]
     call.shift.waiting += decisions.short_ids()
+    call.shift.waiting_unlisted = count_unlisted_duties(inbox.unlisted_work)
     call.shift.alerts_seen, call.shift.has_alarms = {_version_of(row) for row in alerts}, False
     others = [*(row for row in settled if not row["steps"]), *(row for _name, row in inbox.watched), *inbox.others]
     shown_others = others[: None if call.part("all") else len(others) - len(inbox.others) + _NEWS_ROWS_MAX]
@@ -66,7 +79,7 @@ def now(call: PageCall) -> Response:
         list_changes=[notice.text for notice in list_notices if notice.text],
         review_due=status.get("review_due"),
         answers=[*(row for row in settled if row["steps"]), *inbox.answers, *inbox.mine],
-        awaited=inbox.awaited[: None if call.part("all") else _NEWS_ROWS_MAX],
+        awaited=inbox.awaited[: None if call.part("all") else _AWAITED_MAX],
         others=shown_others,
         unlisted=inbox.unlisted + sum(group["count"] for group in inbox.groups) + len(others) - len(shown_others),
     )
@@ -80,10 +93,13 @@ def frame(call: PageCall) -> Response:
     shift, alarms = call.shift, []
     if not (call.workplace.home.exercise and call.part("hidden")):
         unit = own_unit(call.session, call.status)
+        request = WaitingRequest(unit=unit, given=receiver_names(call.session, unit), owed_max=_LIMITS.owed, own_max=0)
         with call.reading() as node:
-            duties = load_duties(node, WaitingRequest(unit=unit, given=receiver_names(call.session, unit)))
+            waiting = load_waiting(node, request)
             overlaps = load_overlaps(node, unit, shift.owner.public)
             decisions = load_decisions(node, shift.owner)
+        duties = [row for row in waiting["rows"] if is_duty(row, request)]
+        shift.waiting_unlisted = count_unlisted_duties(unlisted_work(waiting))
         shift.waiting = [*(row["short"] for row in (*duties, *overlaps)), *decisions.short_ids()]
         alarms = [row for row in duties if "message" in row and _version_of(row) not in shift.alerts_seen]
     shift.has_alarms = bool(alarms)
@@ -115,7 +131,7 @@ def _version_of(alert: InboxRow | AlertRow) -> str:
 def _list_unfinished(call: PageCall) -> list[tuple[str, TypedForm, str]]:
     """Return the key, form and name of what the officer has typed on other screens and not sent, the latest first."""
     rows = []
-    for key, form in reversed(call.shift.typed.forms.items()):
+    for key, form in reversed(call.shift.typed.forms.copy().items()):
         if form.is_touched and form.screen.startswith(("/new/", "/r/")):
             new_type = form.screen.partition("?")[0].partition("/new/")[2]
             name = _("correction") if key == form.screen else _("a text on a record")

@@ -35,6 +35,13 @@ function update(old, fresh) {
   }
 }
 
+// Of many duties only some are named. One may then come without being named, or be named because another is done.
+function hasNewDuty(fresh) {
+  const growth = fresh.waitingCount - page.waitingCount;
+  const wereAllNamed = page.waiting.split(" ").length >= Number(page.waitingCount);
+  return growth > 0 || (wereAllNamed && fresh.waiting.split(" ").some(id => !page.waiting.includes(id)));
+}
+
 // A hidden window, a form and a marked record get only the frame: each reading of a record may be written down.
 async function fetchScreen(whole) {
   const response = await fetch(whole ? location.href : `/frame${document.hidden ? "?hidden=1" : ""}`, { headers: { "X-Renewal": "1" } });
@@ -45,8 +52,9 @@ async function fetchScreen(whole) {
   for (const id of ["count", "state", "key-warnings", ...(whole ? ["screen"] : isNow ? [] : ["alarms"])]) {
     update(document.getElementById(id), fresh.getElementById(id));
   }
-  if (fresh.body.dataset.waiting.split(" ").some(id => !page.waiting.includes(id))) ring();
+  if (hasNewDuty(fresh.body.dataset)) ring();
   page.waiting = fresh.body.dataset.waiting;
+  page.waitingCount = fresh.body.dataset.waitingCount;
   document.title = document.title.replace(/^(\(\d+\) )?/, fresh.title.match(/^\(\d+\) /)?.[0] ?? "");
   reportRead();
 }

@@ -8,11 +8,13 @@ from typing import Any
 import pytest
 
 from ledger.entries.arrival_times import last_arrival_before
+from ledger.search.reviews import MONTH_MS
 from ledger.search.sqlite.projection import MemoryIndex
 from node.api.row_duties import is_held_by, pending_gives_to, units_owing
 from node.api.row_state import cause_in
 from node.app.teamwork.alerts import is_in_force
 from node.app.teamwork.exhibits import move_warnings
+from node.requests.views.reviews import Reviews
 from protocol.body import encode_record
 from protocol.entry import EntryId
 from tests.support.changing_ledger import ChangingLedger
@@ -237,6 +239,30 @@ def test_records_that_are_not_shown_cost_nothing() -> None:
         assert world.index.count_came(after, b"") == len(world.index.came(after, 10_000))
         new_ids = [record.id for record in world.index.new_records(after, b"", "", world.now_ms, 10_000)]
         assert new_ids == [record for _arrival, _entry, record in world.index.came(after, 10_000)]
+
+
+def test_records_are_due_by_the_term_of_their_agency_and_type() -> None:
+    history = History(0)
+    world = history.world
+    world.add(world.mia, "retention", record_type="vehicle", review_months=2, closed_days=400)
+    for _ in range(60):
+        history.advance()
+    records = [listed.record for listed in world.index.listed(retracted=True)][::-1]
+    for months in (1, 3, 13, 16, 70):
+        now_ms = world.now_ms + months * MONTH_MS
+        reviews = Reviews(world.ledger, world.index, None, lambda now_ms=now_ms: now_ms)
+        states = {
+            document.record: (document.agency, reviews.of(name, document))
+            for name, _entry, document in [*world.index.documents(world.ledger, records)]
+        }
+        assert world.index.count_due(now_ms, closed=True) == sum(
+            "closed" in state for _agency, state in states.values()
+        )
+        for agency in ("", "mia", "scc"):
+            due_ids = [record for record, (owner, state) in states.items() if "due" in state and agency in ("", owner)]
+            assert world.index.count_due(now_ms, agency) == len(due_ids)
+            assert [due.record for due in world.index.due(now_ms, agency, 5)] == due_ids[:5]
+    assert due_ids
 
 
 def test_a_time_is_turned_into_the_arrival_of_the_last_own_entry_before_it() -> None:

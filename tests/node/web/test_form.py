@@ -248,7 +248,7 @@ def test_long_lists_are_cut_until_all_is_asked_for(units: Units, window: Window)
     path = units.folder / "exhibits.jsonl"
     path.write_text("".join(f'{{"exhibit_no": "Z-{number}", "object": "a sack"}}\n' for number in range(23)))
     units.write("tosheva", "add", "evidence", "--file", str(path))
-    for address in ("/custody", "/handover"):
+    for address, count in (("/custody", 20), ("/handover", 12)):
         short, whole = window.get(address), window.get(f"{address}?all=1")
-        assert (short.count('id="exhibit-'), "all=1" in short) == (20, True)
+        assert (short.count('id="exhibit-'), "all=1" in short) == (count, True)
         assert whole.count('id="exhibit-') >= 23
