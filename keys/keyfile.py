@@ -80,7 +80,7 @@ def create_key_file(
     try:
         Mark.create(mark_path(path), key.public)
     except MarkError as error:
-        raise KeyFileError("{path} cannot be made: {error}", path=path, error=error) from None
+        raise KeyFileError("{path} cannot be created: {error}", path=path, error=error) from None
     try:
         create_file(path, raw)
     except FileExistsError:
@@ -182,10 +182,10 @@ def _parse_kdf(fields: Mapping[str, object], path: Path) -> tuple[KdfCost, bytes
     """Return the Argon2id cost and salt that a key file's fields ask for. Raises KeyFileError if out of bounds."""
     kdf = fields.get("kdf")
     if not isinstance(kdf, dict) or kdf.get("name") != "argon2id13":
-        raise KeyFileError("{path} names a key derivation that this program does not know", path=path)
+        raise KeyFileError("{path} uses a key derivation method that this version does not support", path=path)
     ops, mem, salt = kdf.get("ops"), kdf.get("mem"), _parse_hex(kdf.get("salt"), path)
     if type(ops) is not int or type(mem) is not int or max(abs(ops), abs(mem)) >= 1 << 64:
-        raise KeyFileError("{path} names a key derivation that this program does not know", path=path)
+        raise KeyFileError("{path} uses a key derivation method that this version does not support", path=path)
     if not argon2id.OPSLIMIT_MIN <= ops <= OPS_MAX:
         raise KeyFileError(
             "{path} asks for {ops} passes of Argon2id; 1 to {ops_max} are accepted", path=path, ops=ops, ops_max=OPS_MAX

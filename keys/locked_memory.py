@@ -14,10 +14,10 @@ from keys.translatable import translatable
 
 _PR_SET_DUMPABLE = 4
 _SWAP_WARNING = translatable(
-    "this system does not keep memory from swap, so a copy of the open key may stay on this disk"
+    "this system does not allow locking memory, so a copy of the unlocked key may be left in swap on this disk"
 )
 _DUMP_WARNING = translatable(
-    "this system lets other programs of this account look into the process that has the open key"
+    "this system lets other programs of this account read the memory of the process that holds the unlocked key"
 )
 
 

@@ -90,7 +90,7 @@ class OpenedKey(SigningKey):
         except OSError:
             answer = b""
         if answer[:1] != b"=":
-            raise KeyFileError("the key was locked meanwhile; open it again with: hamkor unlock")
+            raise KeyFileError("the key has been locked; unlock it again with: hamkor unlock")
         return answer[1:]
 
 

@@ -247,11 +247,11 @@ def _parse_cutoffs(rows: Value) -> tuple[Cutoff, ...]:
     cutoffs: list[Cutoff] = []
     for row in rows if isinstance(rows, list) else [rows]:
         if not isinstance(row, list) or len(row) != 3:
-            raise FormatError("the cutoffs of an agency are [key, seq, id] each")
+            raise FormatError("each cutoff of an agency must be [key, seq, id]")
         fields: dict[str, Value] = {"key": row[0], "seq": row[1], "id": row[2]}
         cutoff = Cutoff(public_key(fields, "key"), *_parse_last_entry(fields))
         if cutoffs and cutoff.key <= cutoffs[-1].key:
-            raise FormatError("the cutoffs of an agency are in ascending order of key, each key once")
+            raise FormatError("the cutoffs of an agency must be in ascending order of key, without repeats")
         cutoffs.append(cutoff)
     return tuple(cutoffs)
 
@@ -261,7 +261,7 @@ def _parse_unit(fields: dict[str, Value]) -> Unit:
     regions = texts(fields, "regions", most=REGIONS_MAX, ascending=True)
     for region in regions:
         if _REGION.fullmatch(region) is None:
-            raise FormatError("a region is an ISO 3166-2 code such as UZ-SU")
+            raise FormatError("a region must be an ISO 3166-2 code such as UZ-SU")
     return Unit(code(fields, "unit"), text(fields, "title"), regions)
 
 
@@ -292,4 +292,4 @@ def _parse_change(fields: dict[str, Value]) -> Change:
         case [("threshold", _)]:
             return Threshold(number(fields, "threshold", 1, AGENCIES_MAX))
         case _:
-            raise FormatError("a proposed change is one of admit, rekey, remove and threshold, with its terms")
+            raise FormatError("a proposed change must be one of admit, rekey, remove and threshold, with its fields")

@@ -241,10 +241,10 @@ def consultation_of(value: Value) -> Consultation:
     consultation = _parse_reader_fields(fields, "a consultation", "records")
     ids = fields["records"]
     if not isinstance(ids, list) or not 1 <= len(ids) <= CONSULTED_MAX:
-        raise FormatError("records is an array of 1 to {consulted_max} ids", consulted_max=CONSULTED_MAX)
+        raise FormatError("records must be an array of 1 to {consulted_max} ids", consulted_max=CONSULTED_MAX)
     records = tuple(EntryId(fixed_bytes({"a record": record_id}, "a record", 32)) for record_id in ids)
     if list(records) != sorted(set(records)):
-        raise FormatError("records is in ascending order without repeats")
+        raise FormatError("records must be in ascending order without repeats")
     return replace(consultation, records=records)
 
 
@@ -278,7 +278,7 @@ def reading_of(fields: Mapping[str, Value]) -> Reading:
     """Parse the reader's signature from the fields of a decoded body. Raises FormatError."""
     path = fields.get("path")
     if not isinstance(path, list) or len(path) > PROOF_HASHES_MAX:
-        raise FormatError("path is an array of at most {count} hashes", count=PROOF_HASHES_MAX)
+        raise FormatError("path must be an array of at most {count} hashes", count=PROOF_HASHES_MAX)
     size = number(fields, "size", 1, SEQ_MAX)
     return Reading(
         Signature(fixed_bytes(fields, "signature", SIGNATURE_BYTES)),
@@ -301,7 +301,7 @@ def _parse_word(fields: Mapping[str, Value], name: str) -> str:
     value = fields.get(name)
     if not isinstance(value, str) or _WORD.fullmatch(value) is None:
         raise FormatError(
-            "{name} is a word of at most {code_chars_max} of a-z, 0-9 and '_', a letter first",
+            "{name} must start with a letter and have at most {code_chars_max} characters: a-z, 0-9 and '_'",
             name=name,
             code_chars_max=CODE_CHARS_MAX,
         )

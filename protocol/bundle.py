@@ -60,7 +60,7 @@ def read_bundle(stream: BinaryIO, network_id: bytes | None = None) -> Iterator[F
         raw = stream.read(size)
         if len(raw) != size:
             raise FormatError(
-                "the bundle is cut short at byte {where}, within {what}; copy it again",
+                "the bundle is truncated at byte {where}, in {what}; copy it again",
                 where=offset + len(raw),
                 what=translatable(what),
             )
@@ -73,7 +73,7 @@ def read_bundle(stream: BinaryIO, network_id: bytes | None = None) -> Iterator[F
     network = take(32, "its network id")
     if network_id is not None and network != network_id:
         raise NetworkMismatchError(
-            "the bundle is of network {network}, this ledger is of {network_id}",
+            "the bundle belongs to network {network}, but this ledger belongs to {network_id}",
             network=network.hex()[:12],
             network_id=network_id.hex()[:12],
         )
@@ -86,7 +86,7 @@ def read_bundle(stream: BinaryIO, network_id: bytes | None = None) -> Iterator[F
             break
         if size > MESSAGE_BYTES_MAX:
             raise FormatError(
-                "the bundle states a message of {size} bytes at byte {where}; it is damaged", size=size, where=offset
+                "the bundle is damaged: it declares a message of {size} bytes at byte {where}", size=size, where=offset
             )
         raw = take(size, "a message")
         digest.update(raw)
@@ -98,7 +98,7 @@ def read_bundle(stream: BinaryIO, network_id: bytes | None = None) -> Iterator[F
             ) from None
         if not isinstance(message, (Frame, Fork)):
             raise FormatError(
-                "the bundle holds a {lower} message at byte {where}",
+                "the bundle contains an unexpected {lower} message at byte {where}",
                 lower=type(message).__name__.lower(),
                 where=offset - size,
             )
@@ -106,7 +106,7 @@ def read_bundle(stream: BinaryIO, network_id: bytes | None = None) -> Iterator[F
     if take(32, "its end mark") != digest.digest():
         raise FormatError("the bundle's checksum does not match its content; copy it again")
     if stream.read(1):
-        raise FormatError("the bundle goes on after its end at byte {where}; it is damaged", where=offset)
+        raise FormatError("the bundle is damaged: it has extra data after its end at byte {where}", where=offset)
 
 
 def is_bundle(stream: BinaryIO) -> bool:

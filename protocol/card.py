@@ -56,7 +56,7 @@ class Card:
 def encode_card_file(card: Card, signer: SigningKey) -> bytes:
     """Sign a card and return its file. Raises FormatError if a field breaks a rule or the key is not the card's."""
     if signer.public != card.key:
-        raise FormatError("a card is signed by the key that it is of")
+        raise FormatError("a card must be signed by its own key")
     card = replace(card, consent=signer.sign(consent_bytes(card.agency)))
     content = written(card.value(), lambda raw: raw)
     raw = pack_file("card", {"card": card.value(), "signature": signer.sign(CONTEXT + content)})
@@ -71,11 +71,11 @@ def decode_card_file(raw: bytes) -> Card:
     card = _parse_card(mapping(file_fields["card"], "a card"))
     if not verify(card.key, CONTEXT + encode(file_fields["card"]), fixed_bytes(file_fields, "signature", 64)):
         raise AdmissionError(
-            "signature", "the signature on the card of {name} does not verify; ask for it again", name=card.name
+            "signature", "the signature on the card of {name} is not valid; ask for the card again", name=card.name
         )
     if not verify(card.key, consent_bytes(card.agency), card.consent):
         raise AdmissionError(
-            "signature", "the consent on the card of {name} does not verify; ask for it again", name=card.name
+            "signature", "the consent on the card of {name} is not valid; ask for the card again", name=card.name
         )
     return card
 

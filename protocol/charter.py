@@ -107,7 +107,7 @@ def draft_charter(
     for card in cards:
         if card.rank != "agency":
             raise FormatError(
-                "the card of {name} is of rank {rank}; a charter is made of agencies' cards",
+                "the card of {name} has the rank {rank}; a charter needs agency cards",
                 name=card.name,
                 rank=card.rank,
             )
@@ -157,12 +157,14 @@ def verify_charter(signed: SignedCharter) -> Charter:
     written(signed.charter.value(), _decode_charter)
     if signed.missing:
         raise AdmissionError(
-            "charter", "the charter is not signed by {missing}; each agency must", missing=", ".join(signed.missing)
+            "charter",
+            "the charter is not signed by {missing}; every agency must sign it",
+            missing=", ".join(signed.missing),
         )
     content = CONTEXT + signed.charter.encode()
     for agency in signed.charter.agencies:
         if not verify(agency.key, content, signed.signatures[agency.name]):
-            raise AdmissionError("charter", "the signature of {name} on the charter does not verify", name=agency.name)
+            raise AdmissionError("charter", "the signature of {name} on the charter is not valid", name=agency.name)
     return signed.charter
 
 
@@ -179,7 +181,7 @@ def decode_charter_file(raw: bytes) -> SignedCharter:
     signatures = mapping(fields["signatures"], "the signatures")
     for name in signatures:
         if charter.agency(name) is None:
-            raise FormatError("a signature is by {name}, which is no agency of this charter", name=repr(name[:24]))
+            raise FormatError("the charter is signed by {name}, which is not one of its agencies", name=repr(name[:24]))
     return SignedCharter(charter, {name: Signature(fixed_bytes(signatures, name, 64)) for name in signatures})
 
 
@@ -193,7 +195,7 @@ def _parse_charter(value: Value) -> Charter:
     number(fields, "version", 1, 1)
     raw_agencies = fields["agencies"]
     if not isinstance(raw_agencies, list) or not 1 <= len(raw_agencies) <= AGENCIES_MAX:
-        raise FormatError("a charter has 1 to {agencies_max} agencies", agencies_max=AGENCIES_MAX)
+        raise FormatError("a charter must have 1 to {agencies_max} agencies", agencies_max=AGENCIES_MAX)
     agencies = []
     for raw_agency in raw_agencies:
         agency = mapping(raw_agency, "an agency")
@@ -201,7 +203,7 @@ def _parse_charter(value: Value) -> Charter:
         agencies.append(Agency(code(agency, "name"), text(agency, "title"), public_key(agency, "key")))
     names = [agency.name for agency in agencies]
     if names != sorted(set(names)):
-        raise FormatError("the agencies of a charter have different names, in ascending order")
+        raise FormatError("the agencies of a charter must have different names, in ascending order")
     if len({agency.key for agency in agencies}) != len(agencies):
         raise FormatError("two agencies of the charter have the same root key")
     return Charter(

@@ -30,7 +30,8 @@ def unpack_file(raw: bytes, kind: str, *, size_max: int, items_max: int = ITEMS_
     expected_line = _PREFIX + kind.encode() + b" 1"
     if line != expected_line and line.removeprefix(_BOM).rstrip(b"\r") == expected_line:
         raise FormatError(
-            "this {kind} was changed on its way, as texts are; copy it again, or send what hamkor text prints of it",
+            "this {kind} was converted as if it were a text file; copy it again, or send the output of hamkor text "
+            "instead",
             kind=kind,
         )
     if not newline or not line.startswith(_PREFIX) or actual_kind not in _KINDS or not version.isdecimal():
@@ -39,11 +40,13 @@ def unpack_file(raw: bytes, kind: str, *, size_max: int, items_max: int = ITEMS_
         raise FormatError("this is a hamkor {found}; a hamkor {kind} is expected here", found=actual_kind, kind=kind)
     if version != "1":
         raise FormatError(
-            "this {kind} is of version {version}; this program reads version 1: update it", kind=kind, version=version
+            "this {kind} has format version {version}, but this hamkor reads only version 1; update hamkor",
+            kind=kind,
+            version=version,
         )
     try:
         return decode(raw[len(line) + 1 :], size_max=size_max, items_max=items_max)
     except FormatError as error:
         raise FormatError(
-            "this {kind} is cut short or damaged; copy it again ({error})", kind=kind, error=error
+            "this {kind} is truncated or damaged; copy it again ({error})", kind=kind, error=error
         ) from None

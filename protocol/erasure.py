@@ -39,6 +39,6 @@ def parse_erasure(body: bytes) -> Erasure:
     exactly(fields, ("entries", "ground", "reason"), "an erasure")
     entries = ascending_ids(fields["entries"], "entries", most=ERASED_AT_ONCE_MAX)
     if not entries:
-        raise FormatError("an erasure names at least one entry")
+        raise FormatError("an erasure must name at least one entry")
     ground = None if fields["ground"] is None else one_of(fields, "ground", GROUNDS)
     return Erasure(entries, ground, text(fields, "reason", bytes_max=REASON_BYTES_MAX))

@@ -59,4 +59,4 @@ def split_granted_keys(grant: Grant, content: Content) -> dict[EntryId, bytes]:
 
 
 def _mismatch_error() -> FormatError:
-    return FormatError("a grant names at least one entry, and has a sealed key for each")
+    return FormatError("a grant must name at least one entry, with a sealed key for each")

@@ -344,7 +344,7 @@ def _parse_rows(fields: _Fields, name: str, columns: tuple[str, ...]) -> Iterato
 def _parse_row(row: Value, columns: tuple[str, ...], name: str) -> _Fields:
     """Return an array as a map from `columns` to its values. Raises FormatError if the lengths differ."""
     if not isinstance(row, list) or len(row) != len(columns):
-        raise FormatError("a row of {name} is [{columns}]", name=name, columns=", ".join(columns))
+        raise FormatError("a row of {name} must be [{columns}]", name=name, columns=", ".join(columns))
     return dict(zip(columns, row, strict=True))
 
 
@@ -353,7 +353,7 @@ def _parse_packed(fields: _Fields, name: str, size: int, least: int = 0, most: i
     value = fields[name]
     if not isinstance(value, bytes) or len(value) % size or not least <= len(value) // size <= most:
         raise FormatError(
-            "{name} is {least} to {most} parts of {size} bytes", name=name, least=least, most=most, size=size
+            "{name} must be {least} to {most} parts of {size} bytes", name=name, least=least, most=most, size=size
         )
     return value
 

@@ -37,6 +37,6 @@ def decode_invitation(raw: bytes) -> Invitation:
     exactly(fields, ("addresses", "bundle", "charter"), "an invitation")
     charter, bundle = fields["charter"], fields["bundle"]
     if not isinstance(charter, bytes) or not isinstance(bundle, bytes):
-        raise FormatError("the charter and the bundle of an invitation are byte strings")
+        raise FormatError("the charter and the bundle of an invitation must be byte strings")
     addresses = texts(fields, "addresses", most=INVITATION_ADDRESSES_MAX, bytes_max=ADDRESS_BYTES_MAX)
     return Invitation(charter, bundle, addresses)

@@ -123,7 +123,7 @@ def read_proof(raw: bytes) -> tuple[Proof, bytes]:
     Only size, form and order are checked.
     """
     if len(raw) > PROOF_BYTES_MAX:
-        raise FormatError("a proof is at most {proof_bytes_max} bytes", proof_bytes_max=PROOF_BYTES_MAX)
+        raise FormatError("a proof must be at most {proof_bytes_max} bytes", proof_bytes_max=PROOF_BYTES_MAX)
     try:
         raw.decode()
     except UnicodeDecodeError:
@@ -141,14 +141,15 @@ def _decode_base64_lines(content: bytes) -> bytes:
     text = b"".join(lines)
     if last or not lines or any(len(line) != _LINE_CHARS for line in lines[:-1]) or len(lines[-1]) > _LINE_CHARS:
         raise FormatError(
-            "a proof's payload is base64 in lines of {line_chars}, each with LF at its end", line_chars=_LINE_CHARS
+            "a proof's payload must be base64 in lines of {line_chars} characters, each ending in LF",
+            line_chars=_LINE_CHARS,
         )
     try:
         payload = b64decode(text, validate=True)
     except ValueError:
-        raise FormatError("a proof's payload is not base64; it was cut short or damaged: copy it again") from None
+        raise FormatError("the proof's payload is not base64, so it is truncated or damaged; copy it again") from None
     if not lines[-1] or b64encode(payload) != text:
-        raise FormatError("a proof's payload is not base64 as it is written; it was damaged: copy it again")
+        raise FormatError("the proof's payload is not canonical base64, so it is damaged; copy it again")
     return payload
 
 
@@ -201,11 +202,11 @@ def parse_payload(payload: bytes) -> Proof:
     acts = [_parse_item(value) for value in _array(fields["acts"], 0, PROOF_ITEMS_MAX, "acts")]
     entries = [parse_entry(value) for value in _array(fields["entries"], 1, PROOF_ITEMS_MAX, "entries")]
     if parse_entry is _parse_item_with_seal and not any(item.seal for item in entries):
-        raise FormatError("a proof in which nothing was sealed is of version 1")
+        raise FormatError("a proof with nothing sealed must have version 1")
     if version == _ERASED and entries[0].body is not None:
-        raise FormatError("a proof of version 3 is about a text that was erased")
+        raise FormatError("a version 3 proof must be about an erased text")
     if any(step.id >= next_step.id for step, next_step in pairwise(entries[1:])):
-        raise FormatError("a proof's steps ascend by id, each once")
+        raise FormatError("a proof's steps must be in ascending order of id, without repeats")
     raw_attestations = _array(fields["attestations"], 0, PROOF_ATTESTATIONS_MAX, "attestations")
     attestations = tuple(_parse_attestation(value, len(entries)) for value in raw_attestations)
     return Proof(
@@ -221,7 +222,9 @@ def parse_payload(payload: bytes) -> Proof:
 
 def _array(value: Value, least: int, most: int, what: str) -> list[Value]:
     if not isinstance(value, list) or not least <= len(value) <= most:
-        raise FormatError("{what} is an array of {least} to {most}", what=translatable(what), least=least, most=most)
+        raise FormatError(
+            "{what} must be an array of {least} to {most} items", what=translatable(what), least=least, most=most
+        )
     return value
 
 
@@ -229,7 +232,7 @@ def _parse_item(value: Value) -> Item:
     header, signature, body, rest = _array(value, 4, 4, "an item of a proof")
     pairs = [_array(pair, 2, 2, "a signed header") for pair in _array(rest, 0, ANCHOR - 1, "what follows an entry")]
     if not isinstance(body, bytes | None):
-        raise FormatError("a body is bytes or nil")
+        raise FormatError("a body must be bytes or nil")
     return Item(*_parse_signed(header, signature), body, tuple(_parse_signed(*pair) for pair in pairs))
 
 
@@ -241,13 +244,13 @@ def _parse_item_with_seal(value: Value) -> Item:
         return item
     key, definition = _array(seal, 2, 2, "what opens a body")
     if not isinstance(definition, bytes):
-        raise FormatError("a definition is bytes here")
+        raise FormatError("a definition must be bytes here")
     return replace(item, seal=Seal(fixed_bytes({"a key": key}, "a key", 32), definition))
 
 
 def _parse_signed(header: Value, signature: Value) -> tuple[bytes, Signature]:
     if not isinstance(header, bytes) or not isinstance(signature, bytes) or len(signature) != 64:
-        raise FormatError("a header is bytes, a signature is 64 bytes")
+        raise FormatError("a header must be bytes, and a signature must be 64 bytes")
     return header, Signature(signature)
 
 
@@ -255,7 +258,7 @@ def _parse_attestation(value: Value, entry_count: int) -> Attestation:
     item, raw_paths = _array(value, 2, 2, "an attestation")
     paths = tuple(_parse_path(path, entry_count) for path in _array(raw_paths, 1, PROOF_ITEMS_MAX, "paths"))
     if any(path.entry >= next_path.entry for path, next_path in pairwise(paths)):
-        raise FormatError("the paths of an attestation ascend by entry, each once")
+        raise FormatError("the paths of an attestation must be in ascending order of entry, without repeats")
     return Attestation(_parse_item(item), paths)
 
 

@@ -75,7 +75,8 @@ def seal_content(content: Content, secret: Secret, space: Space, context: bytes,
     size = padded_size(len(text) + len(_END))
     if size > PADDED_BYTES_MAX:
         raise FormatError(
-            "{count} bytes to be sealed; at most {padded_bytes_max}: attach larger things",
+            "the content to seal has {count} bytes, but the limit is {padded_bytes_max}; attach larger content as a "
+            "file",
             count=len(text),
             padded_bytes_max=PADDED_BYTES_MAX - 1,
         )
@@ -88,10 +89,10 @@ def seal_content(content: Content, secret: Secret, space: Space, context: bytes,
 def epoch_of(body: bytes) -> bytes:
     """Return the name of the key under which a body is sealed. Raises FormatError if it is not a sealed body."""
     if body[:1] != _VERSION:
-        raise FormatError("the body is sealed in a way that this program does not know")
+        raise FormatError("the body is sealed with a method that this version of hamkor does not support")
     size = len(body) - _TEXT_AT - TAG_BYTES
     if not PADDED_BYTES_MIN <= size <= PADDED_BYTES_MAX or padded_size(size) != size:
-        raise FormatError("the body has a size that no sealed one has")
+        raise FormatError("the sealed body has an invalid size")
     return body[1:_NONCE_AT]
 
 
@@ -112,10 +113,10 @@ def open_content(body: bytes, key: bytes, context: bytes) -> Content:
         raise FormatError("the body was sealed with another key, in another log, compartment or network")
     text = decrypt(key, body[_NONCE_AT:_COMMITMENT_AT], context, body[_TEXT_AT:])
     if text is None:
-        raise FormatError("the body does not open: it was damaged before it was signed")
+        raise FormatError("the body cannot be decrypted: it was damaged before it was signed")
     unpadded = text.rstrip(b"\x00")
     if unpadded[-1:] != _END or padded_size(len(unpadded)) != len(text):
-        raise FormatError("the text is not padded as it should be")
+        raise FormatError("the text has invalid padding")
     return _parse_content(unpadded[:-1])
 
 
@@ -140,10 +141,8 @@ def _parse_content(text: bytes) -> Content:
     """Parse a decrypted, unpadded text. Raises FormatError if it is malformed or its kind may not be sealed."""
     row = decode(text, size_max=PADDED_BYTES_MAX)
     if not isinstance(row, list) or len(row) != 3 or not isinstance(row[2], bytes):
-        raise FormatError("a sealed text is [kind, refs, body]")
+        raise FormatError("a sealed text must be [kind, refs, body]")
     kind = code({"kind": row[0]}, "kind")
     if kind in DECIDING:
-        raise FormatError(
-            "an entry of kind {kind} is never sealed: what it decides must be plain to everyone", kind=kind
-        )
+        raise FormatError("an entry of kind {kind} cannot be sealed: every node must be able to read it", kind=kind)
     return Content(kind, ascending_ids(row[1], "refs", most=REFS_MAX), row[2])

@@ -26,7 +26,7 @@ def open_piece(key: bytes, number: int, chunk: bytes) -> bytes:
     nonce = number.to_bytes(NONCE_BYTES, "big")
     piece = decrypt(key, nonce, _CONTEXT, chunk) if len(chunk) >= TAG_BYTES else None
     if piece is None:
-        raise FormatError("a piece of the file does not open with the key of its attachment")
+        raise FormatError("part of the file cannot be decrypted with the attachment's key")
     return piece
 
 

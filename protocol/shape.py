@@ -32,7 +32,7 @@ def written(value: object, parse: Callable[[bytes], object]) -> bytes:
 def mapping(value: Value, what: str) -> dict[str, Value]:
     """Return `value`, which must be a map. Raises FormatError, in which `what` names the value."""
     if not isinstance(value, dict):
-        raise FormatError("{what} is a map", what=translatable(what))
+        raise FormatError("{what} must be a map", what=translatable(what))
     return value
 
 
@@ -42,7 +42,7 @@ def exactly(fields: Mapping[str, Value], names: Iterable[str], what: str) -> Non
     if set(fields) != wanted:
         mismatched = sorted(set(fields) ^ wanted)
         raise FormatError(
-            "{what} has exactly the fields {wanted}; check {off}",
+            "{what} must have exactly the fields {wanted}; check {off}",
             what=translatable(what),
             wanted=", ".join(sorted(wanted)),
             off=", ".join(mismatched)[:100],
@@ -54,10 +54,13 @@ def text(fields: Mapping[str, Value], name: str, *, bytes_max: int = NAME_BYTES_
     value = fields.get(name)
     if not isinstance(value, str) or len(value.encode()) > bytes_max or (not value and not empty):
         raise FormatError(
-            "{name} is text of {value} to {bytes_max} bytes", name=name, value=0 if empty else 1, bytes_max=bytes_max
+            "{name} must be text of {value} to {bytes_max} bytes",
+            name=name,
+            value=0 if empty else 1,
+            bytes_max=bytes_max,
         )
     if not _CONTROLS.isdisjoint(value) or not _ISOLATES.isdisjoint(value):
-        raise FormatError("{name} holds a control character", name=name)
+        raise FormatError("{name} contains a control character", name=name)
     return value
 
 
@@ -66,7 +69,7 @@ def code(fields: Mapping[str, Value], name: str, *, empty: bool = False) -> str:
     value = fields.get(name)
     if not isinstance(value, str) or len(value) > CODE_CHARS_MAX or not _CODE_LETTERS.issuperset(value):
         raise FormatError(
-            "{name} is up to {code_chars_max} of a-z, 0-9 and '-', such as imt-4",
+            "{name} must be up to {code_chars_max} characters (a-z, 0-9 and '-'), such as imt-4",
             name=name,
             code_chars_max=CODE_CHARS_MAX,
         )
@@ -79,7 +82,7 @@ def number(fields: Mapping[str, Value], name: str, least: int, most: int) -> int
     """Return the field `name`: an integer from `least` to `most`, inclusive."""
     value = fields.get(name)
     if type(value) is not int or not least <= value <= most:
-        raise FormatError("{name} is a whole number from {least} to {most}", name=name, least=least, most=most)
+        raise FormatError("{name} must be a whole number from {least} to {most}", name=name, least=least, most=most)
     return value
 
 
@@ -87,7 +90,7 @@ def fixed_bytes(fields: Mapping[str, Value], name: str, size: int) -> bytes:
     """Return the field `name`: a byte string of exactly `size` bytes."""
     value = fields.get(name)
     if not isinstance(value, bytes) or len(value) != size:
-        raise FormatError("{name} is {size} bytes", name=name, size=size)
+        raise FormatError("{name} must be {size} bytes long", name=name, size=size)
     return value
 
 
@@ -102,10 +105,10 @@ def texts(
     """Return the field `name`: an array of at most `most` texts, strictly ascending if `ascending` is set."""
     value = fields.get(name)
     if not isinstance(value, list) or len(value) > most:
-        raise FormatError("{name} is an array of at most {most} texts", name=name, most=most)
+        raise FormatError("{name} must be an array of at most {most} texts", name=name, most=most)
     strings = tuple(text({name: raw_text}, name, bytes_max=bytes_max) for raw_text in value)
     if ascending and list(strings) != sorted(set(strings)):
-        raise FormatError("{name} is in ascending order without repeats", name=name)
+        raise FormatError("{name} must be in ascending order without repeats", name=name)
     return strings
 
 
@@ -114,5 +117,5 @@ def one_of(fields: Mapping[str, Value], name: str, allowed: Iterable[str]) -> st
     value = fields.get(name)
     words = tuple(allowed)
     if not isinstance(value, str) or value not in words:
-        raise FormatError("{name} is one of {words}", name=name, words=", ".join(words))
+        raise FormatError("{name} must be one of {words}", name=name, words=", ".join(words))
     return value

@@ -42,7 +42,9 @@ def _encode_word(value: int) -> str:
 def _decode_word(word: str) -> int:
     """Return the 16-bit number for a five-letter word. Raises UsageError."""
     if len(word) != len(_SHAPE) or any(letter not in alphabet for letter, alphabet in zip(word, _SHAPE, strict=True)):
-        raise UsageError("{word} is no word of a code: each is like lusab, five letters", word=repr(word[:24]))
+        raise UsageError(
+            "{word} is not a valid word of a code: each has five letters, like lusab", word=repr(word[:24])
+        )
     value = 0
     for letter, alphabet in zip(word, _SHAPE, strict=True):
         value = value * len(alphabet) + alphabet.index(letter)

@@ -101,7 +101,7 @@ class StickWriter:
         room_bytes: int = STICK_BYTES_MAX,
     ) -> None:
         if len(readers) > STICK_BOXES_MAX:
-            raise FormatError("a stick can be sealed for at most {most} nodes", most=STICK_BOXES_MAX)
+            raise FormatError("a USB drive can be sealed for at most {most} nodes", most=STICK_BOXES_MAX)
         private, self._key = entropy(SECRET_BYTES), entropy(SECRET_BYTES)
         self.ephemeral = derive_x25519_public(private)
         exponent = (max(_BOXES_MIN, len(readers)) - 1).bit_length()
@@ -185,7 +185,7 @@ class OpenedStick:
 
         while size := int.from_bytes(take(4), "big"):
             if size > STICK_PART_BYTES_MAX:
-                raise FormatError("it states a part of {size} bytes", size=size)
+                raise FormatError("it declares a part of {size} bytes", size=size)
             yield take(1)[0], take(size - 1)
 
     def _segments(self) -> Iterator[bytes]:
@@ -197,7 +197,7 @@ class OpenedStick:
             text = decrypt(self._key, nonce, self._ephemeral, sealed) if len(sealed) > TAG_BYTES else None
             if text is None:
                 offset = self._head_bytes + number * _SEGMENT_BYTES
-                raise FormatError("it is altered or cut short after byte {where}", where=offset)
+                raise FormatError("it is altered or truncated after byte {where}", where=offset)
             yield text
             number += 1
 

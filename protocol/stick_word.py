@@ -98,7 +98,7 @@ def _signed_bytes(network_id: bytes, digest: bytes) -> bytes:
 
 def read_word(raw: bytes) -> SignedWord:
     """Parse a signature followed by a word's map, ignoring fields that a newer program added. Raises FormatError."""
-    fields = mapping(decode(raw[SIGNATURE_BYTES:], size_max=STICK_WORDS_BYTES_MAX), "a word")
+    fields = mapping(decode(raw[SIGNATURE_BYTES:], size_max=STICK_WORDS_BYTES_MAX), "a node summary")
     word = Word(
         public_key(fields, "node"),
         number(fields, "serial", 0, SEQ_MAX),
@@ -110,7 +110,7 @@ def read_word(raw: bytes) -> SignedWord:
     )
     sizes = [size for _, size, _ in _HEAD.iter_unpack(word.heads)] + [max(span[1:]) for span in word.spans()]
     if max(sizes, default=0) > SEQ_MAX:
-        raise FormatError("a word names more entries than a log can have")
+        raise FormatError("a node summary lists more entries than a log can have")
     return SignedWord(word, raw)
 
 
@@ -118,7 +118,7 @@ def _parse_packed(fields: Mapping[str, Value], name: str, size: int, most: int) 
     """Return the field `name`, which must be at most `most` joined items of `size` bytes. Raises FormatError."""
     value = fields.get(name)
     if not isinstance(value, bytes) or len(value) % size or len(value) > most * size:
-        raise FormatError("{name} is at most {most} items of {size} bytes", name=name, most=most, size=size)
+        raise FormatError("{name} must be at most {most} items of {size} bytes", name=name, most=most, size=size)
     return value
 
 
@@ -140,7 +140,7 @@ def unpack_words(content: bytes) -> Iterator[SignedWord]:
     while offset < len(uncompressed):
         start, offset = offset + 4, offset + 4 + int.from_bytes(uncompressed[offset : offset + 4], "big")
         if offset > len(uncompressed):
-            raise FormatError("a word is cut short")
+            raise FormatError("a node summary is truncated")
         yield read_word(uncompressed[start:offset])
 
 
@@ -157,8 +157,10 @@ def _decompress(content: bytes) -> bytes:
             if size == 0 and _is_empty_frame(content):
                 return b""
     except zstandard.ZstdError as error:
-        raise FormatError("the compressed words are damaged: {error}", error=error) from None
-    raise FormatError("words are plain or compressed, and at most {most} bytes", most=STICK_WORDS_BYTES_MAX)
+        raise FormatError("the compressed node summaries are damaged: {error}", error=error) from None
+    raise FormatError(
+        "node summaries must be uncompressed or zstd, and at most {most} bytes", most=STICK_WORDS_BYTES_MAX
+    )
 
 
 def _is_empty_frame(content: bytes) -> bool:

@@ -38,8 +38,8 @@ def parse_team(body: bytes) -> Team:
     exactly(fields, ("agencies", "saw", "unit"), "a team")
     raw_agencies = fields["agencies"]
     if not isinstance(raw_agencies, list) or not 1 <= len(raw_agencies) <= AGENCIES_MAX:
-        raise FormatError("the agencies of a team are an array of 1 to {agencies_max}", agencies_max=AGENCIES_MAX)
+        raise FormatError("the agencies of a team must be an array of 1 to {agencies_max}", agencies_max=AGENCIES_MAX)
     agencies = tuple(public_key({"agencies": agency}, "agencies") for agency in raw_agencies)
     if any(agency >= next_agency for agency, next_agency in pairwise(agencies)):
-        raise FormatError("{name} is in ascending order without repeats", name="agencies")
+        raise FormatError("{name} must be in ascending order without repeats", name="agencies")
     return Team(code(fields, "unit"), agencies, ascending_ids(fields["saw"], "saw", most=NAMED_ENTRIES_MAX))

@@ -88,7 +88,7 @@ def _decode_block(block: str | None, kind: str) -> bytes:
     name = kind.upper()
     if block is None:
         raise FormatError(
-            "this {kind} is cut short: copy it whole, from BEGIN HAMKOR {name} to END HAMKOR {name}",
+            "this {kind} is incomplete: copy all of it, from BEGIN HAMKOR {name} to END HAMKOR {name}",
             kind=translatable(kind),
             name=name,
         )
@@ -100,6 +100,6 @@ def _decode_block(block: str | None, kind: str) -> bytes:
     file, checksum = raw[:-_CHECK_BYTES], raw[-_CHECK_BYTES:]
     if not file.startswith(f"hamkor {kind} ".encode()) or sha256(file).digest()[:_CHECK_BYTES] != checksum:
         raise FormatError(
-            "some letters of this {kind} were lost or changed on the way: copy it again", kind=translatable(kind)
+            "some characters of this {kind} were lost or changed in transit: copy it again", kind=translatable(kind)
         )
     return file

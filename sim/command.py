@@ -27,7 +27,7 @@ def add(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None
     """Add `hamkor sim` to the command line."""
     parser = commands.add_parser(
         "sim",
-        help="a simulated network from a seed, with its invariants checked",
+        help="simulate a network from a seed and check its invariants",
         description=__doc__,
         epilog="examples: hamkor sim --seed 7 --nodes 11 --hours 2; hamkor sim --seeds 1000 --nodes 12",
     )

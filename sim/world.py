@@ -257,7 +257,7 @@ class World(Stage):
         """Stop faults and writing, and restore all links. Work in progress continues."""
         self.calm = True
         self.links.heal()
-        self.note("everything is mended")
+        self.note("everything is repaired")
 
     def settled(self) -> bool:
         """Return whether all machines are up, have nothing to submit, hold the same entries and have attested them."""

@@ -137,11 +137,11 @@ def _report_missing(key: PublicKey, longest: Compared, other: Compared, findings
         other=longest.name,
     )
     if counting_size > other_log.size:
-        means = translatable("they were left out, held back, or had not come there when it was made")
+        means = translatable("the entries were left out, withheld, or had not arrived when that source was made")
         expected = translatable("{count} entries", count=longest_log.size)
         findings.fault("held-back", key, other_log.size, None, observed, expected, means, source=other.name)
     else:
-        means = translatable("they would not count, and are not passed on")
+        means = translatable("they would not be valid, and are not forwarded")
         findings.note("held-back", key, other_log.size, None, observed, means, source=other.name)
 
 
@@ -197,7 +197,7 @@ def _report_settled_fork(divergence: _Divergence, cutoff: Cutoff, findings: Find
             seq,
             None,
             observed,
-            translatable("the author signed both; a cutoff of the key says what counts"),
+            translatable("the author signed both; the key's cutoff decides which is valid"),
         )
     if cutoff.id is None or cutoff.seq < seq:
         return
@@ -213,7 +213,7 @@ def _report_settled_fork(divergence: _Divergence, cutoff: Cutoff, findings: Find
             seq=seq,
             other=complete.name,
         )
-        means = translatable("it counts, and replaces the other where it comes")
+        means = translatable("that branch is the valid one, and replaces the other on each node that receives it")
         findings.fault(
             "held-back",
             key,

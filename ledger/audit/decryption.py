@@ -81,14 +81,14 @@ class Opener:
                 if secret is not None:
                     self._check_keys_entry(space, secret, keys_entry, reader_keys, circles, findings)
                 elif self._reader_key in keys_entry.keys.people and keys_entry.row.author in reader_keys:
-                    observed = translatable("the box in it for this key does not open")
+                    observed = translatable("the key that this entry gives to this reader cannot be decrypted")
                     _report_fault(
                         findings,
                         "boxes",
                         keys_entry.row,
                         observed,
-                        translatable("one that does"),
-                        translatable("who wrote it sealed wrongly"),
+                        translatable("a key that can be decrypted"),
+                        translatable("the author encrypted it incorrectly"),
                     )
 
     def _check_keys_entry(
@@ -110,32 +110,38 @@ class Opener:
         ]
         good_names = (keys.people.keys() | keys.circles.keys() | keys.carries.keys()) - set(bad_names)
         if keys.proof != proof_of(secret, row.author):
-            observed = translatable("its author does not have the key that it offers")
-            findings.note("boxes", row.author, row.seq, row.fact.id, observed, translatable("no reader heeds it"))
+            observed = translatable("the author does not have the key that this entry offers")
+            findings.note(
+                "boxes", row.author, row.seq, row.fact.id, observed, translatable("readers ignore this entry")
+            )
             return
         if bad_names:
             observed = translatable(
-                "{count} of the keys in it do not open, the first for {one}",
+                "{count} of the keys in this entry cannot be decrypted; the first is for {one}",
                 count=len(bad_names),
                 one=bad_names[0].hex()[:12],
             )
-            means = translatable("who wrote it sealed wrongly; others can give these readers the key")
-            _report_fault(findings, "boxes", row, observed, translatable("keys that all open"), means)
+            means = translatable(
+                "the author encrypted them incorrectly; other readers can share the key with these readers"
+            )
+            _report_fault(findings, "boxes", row, observed, translatable("keys that can all be decrypted"), means)
         outside_people = (good_names & keys.people.keys()) - reader_keys
         outside_circles = (good_names & keys.circles.keys()) - circles
         outsiders = outside_people | outside_circles
         if outsiders and reader_keys:
             observed = translatable(
-                "it gives a key to {count} who were never among its readers, the first {one}",
+                "this entry gives a key to {count} who were never readers; the first is {one}",
                 count=len(outsiders),
                 one=min(outsiders).hex()[:12],
             )
             if row.author in self._sealing.ahead:
-                means = translatable("or their certificates are not here yet: its author knew acts that are not")
+                means = translatable(
+                    "their certificates may not have arrived yet: the author knew of acts that this source lacks"
+                )
                 findings.note("given", row.author, row.seq, row.fact.id, observed, means)
             else:
-                means = translatable("they can read what is sealed under it")
-                _report_fault(findings, "given", row, observed, translatable("readers alone"), means)
+                means = translatable("they can read the entries sealed with that key")
+                _report_fault(findings, "given", row, observed, translatable("only readers"), means)
 
     def _matches_known_secret(self, space: Space, name: bytes, secret: Secret) -> bool:
         """Return True if `secret` is the one that was recovered for the key called `name` in `space`."""
@@ -174,9 +180,13 @@ class Opener:
             try:
                 content = open_content(fact.body, keys[0], context)
             except FormatError as error:
-                observed = translatable("it names a key that opens here, and does not open ({error})", error=error)
-                means = translatable("no reader can read it, or not all would read the same")
-                _report_fault(findings, "sealed", row, observed, translatable("a text for its readers"), means)
+                observed = translatable(
+                    "this entry cannot be decrypted with the key that it names ({error})", error=error
+                )
+                means = translatable("no reader can read it, or different readers would see different texts")
+                _report_fault(
+                    findings, "sealed", row, observed, translatable("a text that its readers can decrypt"), means
+                )
             else:
                 decrypted_counts[space] += 1
                 if take is not None:
@@ -204,10 +214,10 @@ class Opener:
 def _report_bad_grant(findings: Findings, row: SealingEntry) -> None:
     """Report that the grant in `row` gives a key that does not decrypt its entry."""
     observed, means = (
-        translatable("a key that it hands on does not open its entry"),
-        translatable("who wrote it sealed wrongly"),
+        translatable("a key shared in this entry does not decrypt the entry that it is for"),
+        translatable("the author encrypted it incorrectly"),
     )
-    _report_fault(findings, "boxes", row, observed, translatable("keys that all open"), means)
+    _report_fault(findings, "boxes", row, observed, translatable("keys that can all be decrypted"), means)
 
 
 def _find_bad_boxes(secret: Secret, giver: PublicKey, keys: Keys) -> Iterator[bytes]:

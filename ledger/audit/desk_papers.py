@@ -83,7 +83,9 @@ class AuditedHitMessages:
         try:
             body = parse_hit(content.kind, content.body)
         except FormatError as error:
-            findings.note("malformed", row.author, row.seq, row.fact.id, error.told, translatable("it says nothing"))
+            findings.note(
+                "malformed", row.author, row.seq, row.fact.id, error.told, translatable("the entry is ignored")
+            )
             return
         standing, desk_agency = self._people.judgement.standing[row.author], self._agency_of.get(row.author, "")
         is_officer = standing.rank == "officer" and self._people.agencies[row.author] == self._desk.circle.agency

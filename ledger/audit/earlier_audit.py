@@ -36,7 +36,7 @@ def find_mark(
     checkpoint or the prefix is short or ambiguous, and NetworkMismatchError if the note is of another network.
     """
     if isinstance(mark, Note) and mark.network_id != network_id:
-        raise NetworkMismatchError("the note after --since is of another network than the charter")
+        raise NetworkMismatchError("the note given with --since belongs to a different network than the charter")
     if isinstance(mark, str) and len(mark) < ID_DIGITS_MIN:
         raise UsageError(
             "give at least {id_digits_min} digits of the checkpoint's id after --since", id_digits_min=ID_DIGITS_MIN
@@ -59,7 +59,7 @@ def find_mark(
             if checkpoint is not None and last_read is not None and _matches_name(mark, key, *last_read):
                 matches.append(AuditedBefore(key, seq, last_read[0], checkpoint.root, dict(chain.state)))
     if not matches:
-        raise UsageError("there is no checkpoint here such as --since names; audit without it")
+        raise UsageError("the checkpoint given with --since was not found; audit without --since")
     if isinstance(mark, str) and len(matches) > 1:
         raise UsageError("several checkpoints have an id that begins like this; give more digits after --since")
     return matches[-1]

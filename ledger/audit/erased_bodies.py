@@ -35,7 +35,7 @@ _Row: TypeAlias = tuple[PublicKey, int, EntryId | None, EntryId, bytes]  # as `S
 def describe_absent_body(fact: Facts) -> TranslatableMessage:
     """Return the message which says that an entry's body is absent, with its size and hash."""
     return translatable(
-        "the body ({size} bytes, SHA-256 {hash}) is not here", size=fact.body_size, hash=fact.body_hash.hex()
+        "the body ({size} bytes, SHA-256 {hash}) is missing", size=fact.body_size, hash=fact.body_hash.hex()
     )
 
 
@@ -78,8 +78,8 @@ def judge_holes(
         if reason is not None:
             findings.note("erased", hole.key, hole.seq, hole.id, hole.found, reason)
             continue
-        expected = translatable("the body, or erasures by two keys of its author's agency")
-        means = translatable("it was lost or is kept back; other nodes may have it")
+        expected = translatable("the body, or erasure orders signed by two keys of the author's agency")
+        means = translatable("the body was lost or is withheld; other nodes may have it")
         findings.fault("missing", hole.key, hole.seq, hole.id, hole.found, expected, means)
 
 

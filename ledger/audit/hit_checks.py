@@ -82,12 +82,14 @@ class _DeskAudit:
             if origin.by != papers.agency:
                 continue
             if target_id is None:
-                self._note_unfounded(origin, translatable("a question for which no officer's target is here"))
+                self._note_unfounded(
+                    origin, translatable("a question with no matching officer's target in this source")
+                )
             elif _matches_target(question, papers.keys[question.key], *papers.targets[target_id]):
                 self._own_questions[target_id].append((origin, question))
             else:
                 observed = translatable("a question that differs from its target {target}", target=short(target_id))
-                self._report_fault(origin, observed, translatable("the desk asked something else than its officer did"))
+                self._report_fault(origin, observed, translatable("the desk did not ask what its officer asked"))
 
     def check_approvals(self) -> None:
         """Note each target that was asked about without a second person although it is silent or over the quota."""
@@ -100,7 +102,9 @@ class _DeskAudit:
             officer_and_day = target_origin.by, first_question.time_ms // ASKED_MS
             selector_counts[officer_and_day] += len(target.selectors)
             if target.mode == SILENT or selector_counts[officer_and_day] > _OFFICER_QUOTA:
-                observed = translatable("a question about {target} that needs a second person", target=short(target_id))
+                observed = translatable(
+                    "a question about {target} that needs a second person's approval", target=short(target_id)
+                )
                 self._note_unfounded(first_question, observed)
 
     def check_responses(self) -> None:
@@ -116,12 +120,17 @@ class _DeskAudit:
         proved = [*self._iter_proved_hits(response.target, response.agency)]
         if mask & ~reduce(or_, (bits for _, bits in proved), 0):
             self._note_unfounded(
-                origin, translatable("it says to call {agency}, whose proof is not here", agency=response.agency)
+                origin,
+                translatable(
+                    "the desk says to call {agency}, but that agency's proof is missing", agency=response.agency
+                ),
             )
         final_hits = [bits for progress, bits in proved if progress == response.progress == Progress.DONE]
         if len(self._own_questions[response.target]) == 1 and final_hits and all(bits & ~mask for bits in final_hits):
             observed = translatable(
-                "it leaves out that {agency} has a hit on {id}", agency=response.agency, id=short(response.target)
+                "the desk does not report that {agency} has a hit on {id}",
+                agency=response.agency,
+                id=short(response.target),
             )
             self._report_fault(origin, observed, translatable("the desk hid a hit"))
 
@@ -153,7 +162,9 @@ class _DeskAudit:
 
             unfounded_proofs = claimed_proofs.keys() - {match.proof for match in kept_matches}
             for origin in sorted({claimed_proofs[proof] for proof in unfounded_proofs}):
-                observed = translatable("it claims a hit on {id} with no target that is here", id=short(question_id))
+                observed = translatable(
+                    "the desk claims a hit on {id}, but this source has no such target", id=short(question_id)
+                )
                 self._note_unfounded(origin, observed)
 
             final_replies = [origin for origin, reply in replies if reply.progress == Progress.DONE]
@@ -268,14 +279,16 @@ class _DeskAudit:
             if any(earlier.author == origin.author and earlier.seq < origin.seq for earlier in evidence)
         ]
         observed = translatable(
-            "it leaves out that {question} asks about the kept target {target}",
+            "the desk does not report that {question} asks about the watched target {target}",
             question=short(question),
             target=short(target),
         )
         if knowing_replies:
             self._report_fault(knowing_replies[0], observed, translatable("the desk hid a hit"))
         else:
-            means = translatable("the desk may have learnt of the target later; its next round must tell")
+            means = translatable(
+                "the desk may have learned of the target later; it must report the hit in its next round"
+            )
             self._findings.note(
                 "hit", final_replies[0].author, final_replies[0].seq, final_replies[0].id, observed, means
             )
@@ -286,7 +299,9 @@ class _DeskAudit:
 
     def _note_unfounded(self, origin: HitEntryOrigin, observed: str) -> None:
         """Note that the entry `origin` depends on another entry that is not in the source."""
-        means = translatable("what it rests on was erased or has not come; if not, the desk acted on its own")
+        means = translatable(
+            "the entry that it depends on was erased or has not arrived; otherwise the desk acted without authority"
+        )
         self._findings.note("hit", origin.author, origin.seq, origin.id, observed, means)
 
 

@@ -60,9 +60,14 @@ def note_late(
         except FormatError:
             continue  # noted as malformed
         if (space, epoch) in sealing.foreign and row.author in sealing.keys_of(sealing.ever(space)):
-            observed = translatable("it is sealed under a key that nobody made who reads there")
+            observed = translatable("this entry is sealed with a key that none of its readers created")
             findings.note(
-                "foreign", row.author, row.seq, fact.id, observed, translatable("whoever made that key can read it")
+                "foreign",
+                row.author,
+                row.seq,
+                fact.id,
+                observed,
+                translatable("the person who created that key can read the entry"),
             )
         ended_holders = find_ended_holders(space, epoch)
         known_seqs = knowledge[row.author][1]
@@ -72,11 +77,17 @@ def note_late(
         if known_ended:
             name, agency = owners(known_ended[0])
             observed = translatable(
-                "it opens with {count} keys that had ended, as its author had heard; one is that of {name} ({agency})",
+                "this entry can be decrypted with {count} keys that its author knew were no longer valid; one belongs "
+                "to {name} ({agency})",
                 count=len(known_ended),
                 name=name,
                 agency=agency,
             )
             findings.note(
-                "late", row.author, row.seq, fact.id, observed, translatable("whoever has such a key can read it")
+                "late",
+                row.author,
+                row.seq,
+                fact.id,
+                observed,
+                translatable("anyone who has one of these keys can read the entry"),
             )

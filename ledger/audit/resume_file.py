@@ -45,12 +45,12 @@ class Journal:
 def read_journal(raw: bytes, network_id: NetworkId) -> Journal:
     """Parse a resume file. Raises FormatError, or NetworkMismatchError if it belongs to another network."""
     if not raw.startswith(MAGIC):
-        raise FormatError("this is not a file that an interrupted audit left: its first line is not 'hamkor audit 1'")
+        raise FormatError("this is not the resume file of an interrupted audit: its first line is not 'hamkor audit 1'")
     if len(raw) < _HEADER_BYTES + 32 or sha256(raw[:-32]).digest() != raw[-32:]:
-        raise FormatError("the file that the interrupted audit left is damaged; delete it, and all is audited")
+        raise FormatError("the resume file of the interrupted audit is damaged; delete it to audit everything again")
     body = raw[_HEADER_BYTES:-32]
     if len(body) != 32 * U32.unpack(raw[_HEADER_BYTES - U32.size : _HEADER_BYTES])[0]:
-        raise FormatError("the file that the interrupted audit left is damaged; delete it, and all is audited")
+        raise FormatError("the resume file of the interrupted audit is damaged; delete it to audit everything again")
     if raw[len(MAGIC) : len(MAGIC) + 32] != network_id:
-        raise NetworkMismatchError("the interrupted audit was of another network; give another file to --resume")
+        raise NetworkMismatchError("the interrupted audit was for another network; give another file to --resume")
     return Journal(network_id, frozenset(body[offset : offset + 32] for offset in range(0, len(body), 32)))

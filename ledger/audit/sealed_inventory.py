@@ -163,7 +163,7 @@ def read_sealing(
         try:
             content = _parse_sealing_entry(row)
         except FormatError as error:
-            findings.note("malformed", row.author, row.seq, fact.id, error.told, translatable("it says nothing"))
+            findings.note("malformed", row.author, row.seq, fact.id, error.told, translatable("the entry is ignored"))
             continue
         if isinstance(content, Definition):
             defined_space = content.space(network_id)
@@ -194,7 +194,9 @@ def _parse_sealing_entry(row: SealingEntry) -> Definition | Change | Keys | Gran
     """Parse the body of a `readers`, `keys` or `grant` entry, or the epoch name of a sealed one. Raises FormatError."""
     fact = row.fact
     if (fact.space is None) != (fact.kind == "readers"):
-        raise FormatError("an entry of kind {kind} has a space, or lacks one", kind=fact.kind)
+        raise FormatError(
+            "an entry of kind {kind} has an unexpected space field, or lacks a required one", kind=fact.kind
+        )
     body = fact.body or b""
     if fact.kind == GRANT:
         return parse_grant(body)
@@ -216,9 +218,9 @@ def note_strangers(sealing: SealedInventory, findings: Findings) -> None:
             outsiders = keys.people.keys() - reader_keys
             if outsiders and row.counts and row.author in reader_keys:
                 observed = translatable(
-                    "it says that it gives a key to {count} who were never among its readers", count=len(outsiders)
+                    "this entry says that it gives a key to {count} who were never readers", count=len(outsiders)
                 )
-                means = translatable("audit with a reader's key (--key), which shows whether it does")
+                means = translatable("to check this, audit with a reader's key (--key)")
                 findings.note("given", row.author, row.seq, row.fact.id, observed, means)
 
 

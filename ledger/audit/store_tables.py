@@ -21,7 +21,8 @@ from protocol.limits import MESSAGE_BYTES_MAX
 _STATE_BYTES_MAX: Final = 8192
 _DISPLAY_DIGITS_MAX: Final = 64
 _MEANING: Final = translatable(
-    "the node's own bookkeeping is wrong; stop it, put its folder store/ aside, and start it: the others give all back"
+    "the node's internal tables are wrong; stop the node, move its store/ folder away, and start it: it gets all "
+    "entries back from other nodes"
 )
 
 
@@ -81,7 +82,7 @@ class IndexAudit:
                 seq,
                 entry_id,
                 translatable("table kinds does not list this entry of kind {kind}", kind=kind),
-                translatable("it there"),
+                translatable("the entry to be listed"),
             )
 
     def branch(self, key: PublicKey, seq: int, entry_id: bytes, prev: bytes | None) -> None:
@@ -93,7 +94,7 @@ class IndexAudit:
                 key,
                 seq,
                 entry_id,
-                translatable("table ids does not lead to the place of this entry, which is kept beside the log"),
+                translatable("table ids does not point to this entry, which is stored on another branch of the log"),
             )
         if self.id_at(key, seq) == entry_id:
             self._report_index_fault(key, seq, entry_id, translatable("tables rows and branches both hold this entry"))
@@ -103,7 +104,10 @@ class IndexAudit:
         )
         if not follows or expected_prev != prev:
             self._report_index_fault(
-                key, seq, entry_id, translatable("this entry is kept beside the log, and the one before it is not kept")
+                key,
+                seq,
+                entry_id,
+                translatable("this entry is stored on another branch of the log, but the previous entry is missing"),
             )
 
     def lost(self) -> None:
@@ -120,7 +124,7 @@ class IndexAudit:
                     None,
                     None,
                     observed,
-                    translatable("a whole block of a known log"),
+                    translatable("an intact block of a known log"),
                     translatable("it cannot be checked"),
                 )
                 continue
@@ -134,9 +138,9 @@ class IndexAudit:
             observed = translatable(
                 "the block that holds {which} of the log is damaged and cannot be read", which=description
             )
-            means = translatable("they are lost here; other nodes may have them")
+            means = translatable("they are lost from this store; other nodes may have them")
             self._report_fault(
-                "format", key, seq, None, observed, translatable("a whole block, whose checksum holds"), means
+                "format", key, seq, None, observed, translatable("an intact block with a correct checksum"), means
             )
 
     def id_at(self, key: PublicKey, seq: int) -> bytes | None:
@@ -162,7 +166,9 @@ class IndexAudit:
                     key,
                     None,
                     None,
-                    translatable("there are {which} of this log, which table logs does not list", which=description),
+                    translatable(
+                        "the store has {which} of this log, but table logs does not list the log", which=description
+                    ),
                 )
         self._check_ids()
         self._check_kinds()
@@ -187,7 +193,8 @@ class IndexAudit:
                     None,
                     None,
                     translatable(
-                        "table numbers holds {number}, which is no log's number", number=raw_number.hex()[:64]
+                        "table numbers contains {number}, which is not the number of any log",
+                        number=raw_number.hex()[:64],
                     ),
                 )
                 continue
@@ -239,7 +246,7 @@ class IndexAudit:
                     None,
                     state.id,
                     observed,
-                    translatable("{value}, as the rows and fork proofs give", value=_truncate(expected)),
+                    translatable("{value}, computed from the rows and fork proofs", value=_truncate(expected)),
                 )
 
     # -- ids, kinds, arrivals ---------------------------------------------------------------------
@@ -257,7 +264,9 @@ class IndexAudit:
                     None,
                     None,
                     entry_id,
-                    translatable("table ids leads to place {place}, where no such entry is", place=place.hex()[:64]),
+                    translatable(
+                        "table ids points to place {place}, but that entry is not there", place=place.hex()[:64]
+                    ),
                 )
 
     def _has_only(self, table: str, expected: int) -> bool:
@@ -278,7 +287,7 @@ class IndexAudit:
                     None,
                     None,
                     None,
-                    translatable("table kinds lists {place}, where no such entry is", place=index_key.hex()[:96]),
+                    translatable("table kinds lists {place}, but that entry is not there", place=index_key.hex()[:96]),
                 )
 
     def _check_arrivals(self, logs: dict[PublicKey, Recomputed]) -> None:
@@ -295,14 +304,17 @@ class IndexAudit:
                     None,
                     None,
                     None,
-                    translatable("table arrivals holds {place}, which is no stretch", place=raw_key.hex()[:64]),
+                    translatable(
+                        "table arrivals contains {place}, which is not a valid range of arrivals",
+                        place=raw_key.hex()[:64],
+                    ),
                 )
                 continue
             number, first, count = ARRIVAL.unpack(value)
             start = U64.unpack(raw_key)[0]
             if start < arrival:
                 self._report_index_fault(
-                    None, None, None, translatable("table arrivals goes on at {start}", start=start), f"{arrival}"
+                    None, None, None, translatable("table arrivals continues at {start}", start=start), f"{arrival}"
                 )
             if first != next_seqs.get(number, 0):
                 expected = next_seqs.get(number, 0)
@@ -314,22 +326,24 @@ class IndexAudit:
             row_count = logs[key].held if key in logs else 0
             if next_seqs.get(number, 0) != row_count:
                 detail = translatable(
-                    "table arrivals tells of {count} entries of this log", count=next_seqs.get(number, 0)
+                    "table arrivals lists {count} entries of this log", count=next_seqs.get(number, 0)
                 )
-                self._report_index_fault(key, None, None, detail, translatable("{count}, as are held", count=row_count))
+                self._report_index_fault(
+                    key, None, None, detail, translatable("{count}, the number stored", count=row_count)
+                )
         stated = self._view.get("meta", b"arrival") or b""
         total = U64.unpack(stated)[0] if len(stated) == U64.size else -1
         skipped_count += total - arrival
         forked = any(log.forked_at is not None for log in logs.values())
         if total < arrival or (skipped_count > 0 and not forked):
             detail = translatable(
-                "the arrival counter is {total}, the arrivals end at {end} and leave out {count} numbers",
+                "the arrival counter is {total}, but the arrivals end at {end} and skip {count} numbers",
                 total=total,
                 end=arrival,
                 count=skipped_count,
             )
             self._report_index_fault(
-                None, None, None, detail, translatable("numbers to be left out only where entries made way")
+                None, None, None, detail, translatable("skipped numbers only where entries were replaced")
             )
 
     def _is_branch(self, entry_id: bytes, seq: int) -> bool:

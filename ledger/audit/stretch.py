@@ -202,7 +202,11 @@ def why_malformed(fact: Facts) -> str:
     the search index.
     """
     if fact.space is not None:
-        return translatable("it has a space, and its body need not be everywhere") if fact.kind in INDEXED_KINDS else ""
+        return (
+            translatable("it is written for a compartment, so some nodes may lack its body")
+            if fact.kind in INDEXED_KINDS
+            else ""
+        )
     kind = KINDS.get(fact.kind)
     if kind is None or kind.parse is None or not kind.listed or fact.kind == "checkpoint" or fact.body is None:
         return ""  # checkpoints are read elsewhere

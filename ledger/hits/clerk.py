@@ -69,7 +69,9 @@ class DeskWorker:
         if ready:
             return list(self._draft_questions(key, ready, now_ms))
         # A target that was asked about under a secret that is lost waits to be asked again.
-        is_complete = not lacks_entries and not any(one.is_kept and self.papers.told(one).questions for one in waiting)
+        is_complete = not lacks_entries and not any(
+            target.is_kept and self.papers.told(target).questions for target in waiting
+        )
         return [
             *self.answerer.due(key, now_ms, is_complete=is_complete),
             *self.reporter.due(waiting, now_ms, is_complete=is_complete),

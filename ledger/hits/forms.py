@@ -87,10 +87,10 @@ def read_selectors(typed: str, choose: Callable[[str, Sequence[str]], Iterable[s
         selectors = [read_target(text).selector() for text in (choose(reading.text, texts) if choose else texts)]
     else:
         selectors = [reading.selector()]
-    taken = {form for selector in selectors for form in selector.forms}
-    given_up = [pair for pair in person.pairs if _make_person_forms(pair, person.year)[0] not in taken]
+    used_forms = {form for selector in selectors for form in selector.forms}
+    given_up = [pair for pair in person.pairs if _make_person_forms(pair, person.year)[0] not in used_forms]
     for variant in () if given_up else person.variants:
-        if not taken.issuperset(_make_person_forms(variant, person.year)):
+        if not used_forms.issuperset(_make_person_forms(variant, person.year)):
             with suppress(UsageError):  # the joined words may be no name by themselves
                 selectors.append(read_target(_write_pair(variant, person.year)).selector())
     return unique_selectors([*selectors, *(find_numbers(reading.text) if person.pairs else ())])
@@ -154,8 +154,8 @@ def read_target(typed: str) -> TargetReading:
                 text=repr(text[:40]),
             )
     raise UsageError(
-        "{text} is no plate, phone, or number of a paper or device, and no name with a year of birth, "
-        "such as 'Karimov Olim 1985'",
+        "{text} is not a plate, a phone, a document or device number, or a name with a year of birth such as 'Karimov "
+        "Olim 1985'",
         text=repr(text[:40]),
     )
 
@@ -166,7 +166,7 @@ def _read_name(text: str, person: PersonName) -> TargetReading | None:
     forms = [_make_person_forms(pair, person.year) for pair in person.pairs]
     spare = [form for pair in person.variants for form in _make_person_forms(pair, person.year)]
     spare += [f"1 person {key} {person.year}" for pair in person.pairs for key in pair_keys(pair, all_sounds=True)]
-    names = (f"{surname.typed} + {given.typed}".upper() for surname, given in person.pairs)
+    names = (f"{surname.typed} + {given_name.typed}".upper() for surname, given_name in person.pairs)
     compared = [TargetMeaning("person", name, person.year) for name in names]
     needed = list(dict.fromkeys(form for pair_forms in forms for form in pair_forms))
     return TargetReading(text, compared, [pair_forms[0] for pair_forms in forms], needed, spare, person)

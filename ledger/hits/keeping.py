@@ -116,7 +116,7 @@ def follow_record(
 ) -> TargetChanges:
     """Return the changes after which a record's `targets`, ended ones included, keep exactly what it names.
 
-    A selector that somebody has dropped, or whose time is over, is kept again only if the record has named it anew.
+    A selector that somebody has dropped, or whose time is over, is kept again only if the record names it again.
     """
     targets = sorted(targets, key=lambda target: (target.from_ms, target.id))
     if not targets or now_ms >= targets[-1].from_ms + KEPT_MS:

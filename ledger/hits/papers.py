@@ -130,7 +130,9 @@ class HitMessages:
         # Number of items answered per question, by asking agency and day.
         self.served: dict[tuple[str, int], dict[EntryId, int]] = defaultdict(dict)
         self.first_served: dict[EntryId, int] = {}  # the day on which each question was first answered
-        self.tidings: dict[tuple[EntryId, Circles], TargetResults] = defaultdict(TargetResults)  # by target and readers
+        self._target_results: dict[tuple[EntryId, Circles], TargetResults] = defaultdict(
+            TargetResults
+        )  # by target and readers
         self.rounds: dict[tuple[str, Circles], list[int]] = defaultdict(list)  # their times, by kind and readers
         self.overflow: dict[Circles, tuple[int, int]] = {}  # the last round's time, and its `more`
         self.agreed: dict[EntryId, set[str]] = defaultdict(set)  # the officers who agreed to each target or question
@@ -159,7 +161,7 @@ class HitMessages:
 
     def told(self, target: OwnTarget) -> TargetResults:
         """Return the results that were reported to the target's readers."""
-        return self.tidings[target.id, target.readers]
+        return self._target_results[target.id, target.readers]
 
     def has_second_approval(self, target: OwnTarget) -> bool:
         """Return True if somebody at the desk, other than its author, has agreed to the target."""
@@ -234,13 +236,13 @@ class HitMessages:
     def _add_report(self, paper: HitMessage, heard: HeardBody) -> None:
         """Record what a `heard` entry reported to its readers about their targets."""
         for asked_as in heard.questions:
-            self.tidings[asked_as.target, paper.readers].questions.add(asked_as.question)
+            self._target_results[asked_as.target, paper.readers].questions.add(asked_as.question)
         for row in heard.responses:
-            results = self.tidings[row.target, paper.readers]
+            results = self._target_results[row.target, paper.readers]
             results.progress[row.agency] = max(row.progress, results.progress.get(row.agency, Progress.NONE))
             add_mask(results.hits, (row.agency, row.words), int.from_bytes(row.mask, "little"))
         for inquiry in heard.inquiries:
-            results = self.tidings[inquiry.target, paper.readers]
+            results = self._target_results[inquiry.target, paper.readers]
             results.inquiries.add(inquiry)
             add_mask(results.asked, (inquiry.agency, inquiry.caller.words), int.from_bytes(inquiry.mask, "little"))
         if heard.fill is not None:

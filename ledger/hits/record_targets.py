@@ -38,11 +38,11 @@ def read_record(type_name: str, fields: Mapping[str, Value]) -> RecordSelectors:
     if type_name != "person" or fields.get("role") not in ("witness", "victim"):
         for text in _list_values(type_name, fields):
             try:
-                found = read_selectors(text)
+                text_selectors = read_selectors(text)
             except UsageError:
-                found = find_numbers(text)
-            selectors += found
-            unread += [] if found else [text]
+                text_selectors = find_numbers(text)
+            selectors += text_selectors
+            unread += [] if text_selectors else [text]
     return RecordSelectors(unique_selectors(selectors), unread)
 
 
@@ -52,7 +52,7 @@ def read_history(type_name: str, versions: Sequence[RecordVersion]) -> NamedSele
     for version in versions:
         before = {selector.forms[0] for selector in selectors}
         selectors = [] if version.is_retracted else read_record(type_name, version.fields).selectors
-        entered_ms |= {one.forms[0]: version.time_ms for one in selectors if one.forms[0] not in before}
+        entered_ms |= {selector.forms[0]: version.time_ms for selector in selectors if selector.forms[0] not in before}
     return NamedSelectors(selectors, entered_ms, len(versions) > 1)
 
 

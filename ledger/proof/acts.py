@@ -79,7 +79,7 @@ class ProofActs:
         except FormatError as error:
             return error.told
         if act is None or entry.id in self._applied_ids:
-            return translatable("it is no act, or stands there twice")
+            return translatable("it is not an act, or it appears twice")
         reason = self._explain_no_effect(entry, act)
         if not reason:
             self._applied_ids.add(entry.id)
@@ -133,26 +133,26 @@ class ProofActs:
         root_agency = self._get_agency_of_root(entry.key)
         if isinstance(act, Propose | Approve):
             if root_agency is None:
-                return translatable("its author is no agency's root key then")
+                return translatable("its author was not an agency's root key at that point")
             is_proposed = isinstance(act, Propose) or act.proposal in self._proposals
-            return "" if is_proposed else translatable("what it approves was not proposed before")
+            return "" if is_proposed else translatable("it approves something that was not proposed before")
         author = self.certified.get(entry.key)
         admin_agency = (
             author.agency if author is not None and author.rank == "admin" and author.agency in self.members else ""
         )
         if root_agency is None and not admin_agency:
-            return translatable("its author is neither a root key nor an admin then")
+            return translatable("its author was neither a root key nor an admin at that point")
         if isinstance(act, Unit):
             return ""
         subject = self.certified.get(act.subject)
         if isinstance(act, Certify) and (subject is not None or act.subject in self.roots):
-            return translatable("its subject is certified already, or a root key")
+            return translatable("the key that it certifies is already certified, or is a root key")
         target = act if isinstance(act, Certify) else subject
         if target is None:
-            return translatable("its subject is not certified")
+            return translatable("the key that it concerns is not certified")
         if target.agency == root_agency or (target.agency == admin_agency and target.rank in _RANKS_BELOW_ADMIN):
             return ""
-        return translatable("its author has no say over that key")
+        return translatable("its author has no authority over that key")
 
     def _apply(self, entry: Entry, act: Act) -> None:
         """Update the certificates, cutoffs, proposals or units for an act that is known to have an effect."""

@@ -15,6 +15,7 @@ from typing import Final
 
 from keys.errors import FormatError, LocalError
 from keys.signing import PublicKey, verify
+from keys.translatable import translatable
 from ledger.authority.council import ActEntry, in_order, is_within_cutoff
 from ledger.entries.causal_past import read
 from ledger.entries.checkpoint_store import PastRoots, Stated, latest
@@ -121,7 +122,7 @@ def _load_record_entries(
         parse_record(decrypted.body if decrypted.kind == "record" and decrypted.body is not None else b"")
     except FormatError:
         raise LocalError(
-            "{record} is no record that can be read here; only such are proved", record=record.hex()[:12]
+            "cannot prove {record}: it is not a record that can be read on this node", record=record.hex()[:12]
         ) from None
     _check_counts(ledger, creation)
     stored_steps = {step: entry for step in steps if (entry := ledger.entry(step)) is not None}
@@ -144,9 +145,9 @@ def _check_counts(ledger: Ledger, creation: Entry) -> None:
     status = ledger.status(creation)
     if status != "ok":
         raise LocalError(
-            "the record {record} is {status}: it does not count, so there is nothing to prove",
+            "the record {record} is {status}: it is not valid, so there is nothing to prove",
             record=creation.id.hex()[:12],
-            status=status,
+            status=translatable(status),
         )
 
 
@@ -164,7 +165,7 @@ def _require_entry(ledger: Ledger, entry_id: EntryId) -> Entry:
     """Return the stored entry with this id, or raise LocalError."""
     entry = ledger.entry(entry_id)
     if entry is None:
-        raise LocalError("entry {known} is not here", known=entry_id.hex()[:12])
+        raise LocalError("entry {known} is not on this node", known=entry_id.hex()[:12])
     return entry
 
 
@@ -175,7 +176,7 @@ def _make_item(ledger: Ledger, entry: Entry) -> Item:
     while not verify(last.key, signed_bytes(ledger.network_id, last.header), last.signature):
         following = ledger.log_entries(entry.key, last.seq + 1, 1)
         if not following or len(successors) == ANCHOR - 1:
-            raise LocalError("nothing here proves that entry {id} is its author's", id=entry.id.hex()[:12])
+            raise LocalError("this node has no signature that proves who wrote entry {id}", id=entry.id.hex()[:12])
         last = following[0].entry
         successors.append(last)
     return Item(

@@ -26,7 +26,8 @@ def what_remains(ledger: Ledger, entry: Entry) -> list[Entry]:
     valid_orders = agreed(ledger.authority, agencies_of(ledger.authority, erased_entry.key, ledger.acts), order_entries)
     if len(valid_orders) < KEYS_MIN:
         raise LocalError(
-            "too few of the keys that erased {id} count by now for a proof; who they were tells: hamkor audit",
+            "too few of the keys that erased {id} are still valid for a proof; to see whose keys they were: hamkor "
+            "audit",
             id=erased_entry.id.hex()[:12],
         )
     others = {

@@ -17,11 +17,11 @@ def decrypt_entry(entry: Entry, seal: Seal | None, network_id: NetworkId) -> Ent
     if seal is None:
         return entry
     if entry.kind != "sealed" or entry.space is None or entry.body is None:
-        raise FormatError("a key is given, and nothing here is sealed")
+        raise FormatError("the proof gives a key for an entry that is not sealed")
     space = Space(entry.space)
     if parse_definition(seal.definition).space(network_id) != space:
-        raise FormatError("it was sealed for others than the proof says")
+        raise FormatError("it was sealed for different readers than the proof states")
     content = open_content(entry.body, seal.key, context_of(network_id, entry.key, space))
     if content.kind not in ("record", "step"):
-        raise FormatError("what was sealed is neither a record nor a step")
+        raise FormatError("the sealed content is neither a record nor a step")
     return replace(entry, kind=content.kind, refs=content.refs, space=None, body=content.body)

@@ -139,7 +139,7 @@ def verify_file(raw: bytes, charter: Charter) -> Verdict:
     except FormatError as error:
         return Verdict(REFUSED, "form", error.told)
     if sha256(page).digest() != proof.page:
-        return Verdict(REFUSED, "page", "the page was changed after the proof was made; what it says may be false")
+        return Verdict(REFUSED, "page", "the page was changed after the proof was made; its text may be false")
     return verify_proof(proof, charter)
 
 
@@ -157,7 +157,7 @@ def _check_all(proof: Proof, charter: Charter) -> Verdict:
         raise _Refusal(
             "network",
             translatable(
-                "it is of network {network}, the charter of {charter}",
+                "the proof belongs to network {network}, but the charter to network {charter}",
                 network=proof.network.hex()[:12],
                 charter=charter.network_id.hex()[:12],
             ),
@@ -174,7 +174,10 @@ def _check_all(proof: Proof, charter: Charter) -> Verdict:
         reason = authority.take(act)
         if reason:
             raise _Refusal(
-                "act", translatable("act {id} has no effect where it stands: {why}", id=_shorten_id(act), why=reason)
+                "act",
+                translatable(
+                    "act {id} has no effect at its position in the proof: {why}", id=_shorten_id(act), why=reason
+                ),
             )
     _check_standing(authority, acts, entries, attesting)
     decrypted = [_decrypt(entry, item, proof.network) for entry, item in zip(entries, proof.entries, strict=True)]
@@ -201,7 +204,9 @@ def _parse_item(item: Item) -> list[Entry]:
         raise _Refusal("entry", translatable("entry {id}: {error}", id=item.id.hex()[:12], error=error)) from None
     for previous, entry in pairwise(chain):
         if (entry.key, entry.seq, entry.prev) != (previous.key, previous.seq + 1, previous.id):
-            raise _Refusal("entry", translatable("what should follow entry {id} does not", id=item.id.hex()[:12]))
+            raise _Refusal(
+                "entry", translatable("the entries given after entry {id} are not consecutive", id=item.id.hex()[:12])
+            )
     return chain
 
 
@@ -209,7 +214,7 @@ def _check_signature(item: Item, chain: list[Entry], network: NetworkId) -> None
     """Refuse the proof unless the last entry of the item's `chain` has a valid signature."""
     last = chain[-1]
     if not verify(last.key, signed_bytes(network, last.header), last.signature):
-        raise _Refusal("signature", translatable("the signature on entry {id} does not hold", id=item.id.hex()[:12]))
+        raise _Refusal("signature", translatable("the signature on entry {id} is invalid", id=item.id.hex()[:12]))
 
 
 # -- what the proof shows (checks 7 to 11) --------------------------------------------------------
@@ -221,12 +226,15 @@ def _check_standing(authority: ProofActs, acts: list[Entry], entries: list[Entry
         if not authority.counts(entry):
             raise _Refusal(
                 "standing",
-                translatable("entry {id} lies after the end of its author's log: it is void", id=_shorten_id(entry)),
+                translatable(
+                    "entry {id} comes after the cutoff of its author's log: it is void", id=_shorten_id(entry)
+                ),
             )
     for entry in entries:
         if authority.agency_of(entry.key) is None:
             raise _Refusal(
-                "standing", translatable("the author of entry {id} is certified by nobody here", id=_shorten_id(entry))
+                "standing",
+                translatable("the proof contains no certificate for the author of entry {id}", id=_shorten_id(entry)),
             )
     for entry in attesting:
         node = authority.certified.get(entry.key)
@@ -259,7 +267,7 @@ def _check_record(proof: Proof, entries: list[Entry]) -> None:
             else _parse_body(parse_step, entry.body, translatable("step {id}", id=_shorten_id(entry)))
         )
         if entry.kind != "step" or record not in entry.refs or (step is not None and step.record != record):
-            raise _Refusal("record", translatable("entry {id} is no step on that record", id=_shorten_id(entry)))
+            raise _Refusal("record", translatable("entry {id} is not a step on that record", id=_shorten_id(entry)))
 
 
 def _check_erasures(proof: Proof, authority: ProofActs, entries: list[Entry]) -> dict[EntryId, Erasure]:
@@ -274,11 +282,11 @@ def _check_erasures(proof: Proof, authority: ProofActs, entries: list[Entry]) ->
             or erasure.ground is None
             or not authority.may_erase(entry.key, first.key)
         ):
-            raise _Refusal("record", translatable("erasure {id} says nothing on that text", id=_shorten_id(entry)))
+            raise _Refusal("record", translatable("erasure {id} does not apply to that text", id=_shorten_id(entry)))
         erasures[entry.id] = erasure
     if first.kind not in ERASABLE or len({entry.key for entry in entries if entry.id in erasures}) < KEYS_MIN:
         raise _Refusal(
-            "record", translatable("the text is not there, and no two keys of its author's agency erased it")
+            "record", translatable("the text is missing, and it was not erased by two keys of its author's agency")
         )
     return erasures
 
@@ -297,9 +305,13 @@ def _check_checkpoint(entry: Entry, network: NetworkId) -> Checkpoint:
     try:
         checkpoint = parse_checkpoint(entry.plain or b"")
     except FormatError as error:
-        raise _Refusal("checkpoint", translatable("{id} is no checkpoint: {error}", id=short_id, error=error)) from None
+        raise _Refusal(
+            "checkpoint", translatable("{id} is not a checkpoint: {error}", id=short_id, error=error)
+        ) from None
     if entry.kind != "checkpoint" or checkpoint.rest:
-        raise _Refusal("checkpoint", translatable("{id} is no checkpoint, or not the last entry of one", id=short_id))
+        raise _Refusal(
+            "checkpoint", translatable("{id} is not a checkpoint, or not the last entry of one", id=short_id)
+        )
     if not note_holds(entry.key, network, checkpoint):
         raise _Refusal("checkpoint", translatable("the note of checkpoint {id} is not signed by its node", id=short_id))
     return checkpoint

@@ -139,9 +139,9 @@ def compute_possession(registrar: bytes, handovers: Sequence[Handover], receiver
             handed_on[giver] += 1
     doubts = {
         handover.give.id: GIVEN_TWICE if received[giver] else NOT_HELD
-        for giver, given in by_giver.items()
-        if len(given) > received[giver]
-        for handover in given
+        for giver, givers_moves in by_giver.items()
+        if len(givers_moves) > received[giver]
+        for handover in givers_moves
     }
     return Possession(frozenset(received - handed_on), doubts)
 

@@ -134,8 +134,8 @@ class _Replay:
     def apply(self, op: EntryId, elements: list[Value], *, is_single: bool) -> None:
         """Compare the list that `op` wrote with the one that its writer found. Its parents must have been applied."""
         parents = self._history.parents[op]
-        found = self.states[parents[0]] if len(parents) == 1 else self.join(parents)
-        found_values = {element_id: set(versions.values()) for element_id, versions in found.items()}
+        state_before = self.states[parents[0]] if len(parents) == 1 else self.join(parents)
+        found_values = {element_id: set(versions.values()) for element_id, versions in state_before.items()}
         encoded = [encode(element) for element in elements]
         self.decoded.update(zip(encoded, elements, strict=True))
         ids = [START] * len(encoded) if is_single else identify(found_values, encoded, self.decoded)
@@ -145,9 +145,10 @@ class _Replay:
         restated = {value for values in found_values.values() if len(values) > 1 for value in values}
         restated.update(value for element_id, value in written.items() if value not in found_values.get(element_id, ()))
         self.states[op] = {
-            element_id: {op: value} if value in restated else found[element_id] for element_id, value in written.items()
+            element_id: {op: value} if value in restated else state_before[element_id]
+            for element_id, value in written.items()
         }
-        for element_id in found.keys() - written.keys():
+        for element_id in state_before.keys() - written.keys():
             self._removals[element_id].setdefault(self._history.chain[op], []).append(op)
 
     def join(self, sides: Sequence[EntryId]) -> _ListState:

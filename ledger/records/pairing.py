@@ -66,19 +66,19 @@ def _pair_by_key(
     new_keys: Sequence[Hashable],
 ) -> None:
     """Pair each unpaired new element with the first unpaired old one that has its key. None matches nothing."""
-    taken = set(pairs.values())
+    paired_positions = set(pairs.values())
     candidates: defaultdict[Hashable, deque[ElementId]] = defaultdict(deque)
     for old_id in old_ids:
-        for key in () if old_id in taken else keys_of(old_id):
+        for key in () if old_id in paired_positions else keys_of(old_id):
             candidates[key].append(old_id)
     candidates.pop(None, None)
     for index, key in enumerate(new_keys):
         queue = candidates.get(key)
         while queue and index not in pairs:
             old_id = queue.popleft()
-            if old_id not in taken:
+            if old_id not in paired_positions:
                 pairs[index] = old_id
-                taken.add(old_id)
+                paired_positions.add(old_id)
 
 
 def _last_paired(ids: Iterable[ElementId | None]) -> Iterator[ElementId]:

@@ -100,7 +100,7 @@ class ChangeFinder:
         if position.steps > self._ledger.arrival():
             return False
         if position.steps > progress.cursor or not progress.is_settled:
-            raise IndexBehindError("the search index is catching up; ask again in a while")
+            raise IndexBehindError("the search index is catching up; try again in a while")
         return position == self._with_fingerprint(position)
 
     def _sweep(self, position: Position, now_ms: int, most: int) -> tuple[list[Touched], Position]:
@@ -165,21 +165,21 @@ def find_dependents(
     records: Iterable[bytes], ledgers: Sequence[tuple[Ledger, Index]], *, marked: bool
 ) -> list[EntryId]:
     """Return these records and all whose state may depend on one of them. Links may lead from one ledger to another."""
-    found = dict.fromkeys(map(EntryId, records))
-    unvisited, are_given = list(found), True
+    dependents = dict.fromkeys(map(EntryId, records))
+    unvisited, are_given = list(dependents), True
     while unvisited:
         linked: list[EntryId] = []
         for ledger, index in ledgers:
             for type_name, entry, document in list(index.documents(ledger, unvisited)):
                 if not marked and type_name == "seizure" and _keeps_links_secret(document, has_changed=are_given):
                     continue
-                found.setdefault(entry.id)
+                dependents.setdefault(entry.id)
                 if relations := _DECIDING_RELATIONS.get(type_name):
                     links = _list_all_links_ever(ledger, index, entry) if are_given else _list_links(document.slots)
                     links += [link for _, other_index in ledgers for link in other_index.links_to(entry.id)]
                     linked += [record for record, relation in links if relation in relations]
-        unvisited, are_given = [record for record in dict.fromkeys(linked) if record not in found], False
-    return list(found)
+        unvisited, are_given = [record for record in dict.fromkeys(linked) if record not in dependents], False
+    return list(dependents)
 
 
 def _keeps_links_secret(seizure: Document, *, has_changed: bool) -> bool:

@@ -15,7 +15,7 @@ from protocol.entry import Entry, EntryId
 def operation(ledger: Ledger, entry: Entry) -> Operation:
     """Parse a `record` or `step` entry into an operation. Raises FormatError."""
     if entry.body is None or entry.space is not None:
-        raise FormatError("its body cannot be read here")
+        raise FormatError("its body cannot be read on this node")
     if entry.kind == "record":
         record = parse_record(entry.body)
         return operation_of(ledger, entry, "", record.fields, said_ms=record.time_ms)

@@ -103,8 +103,8 @@ class BufferedTableReader:
         if stored_value[:_CHECKSUM_BYTES] == _compute_checksum(key, value):
             return value
         error = DamagedError(
-            "the store is damaged: its row {row} cannot be read; stop the node, put its folder store/ aside, and start "
-            "it: the others give all back",
+            "the store is damaged: its row {row} cannot be read; stop the node, move its store/ folder away, and "
+            "start it: it gets all entries back from other nodes",
             key,
             self._packed.next_key(key + b"\x00"),
             row=key.hex(),

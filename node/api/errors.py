@@ -34,4 +34,6 @@ def error_from_value(error: Mapping[str, Value]) -> HamkorError:
 
 def not_understood() -> FormatError:
     """Return the error for an answer whose form this program does not know."""
-    return FormatError("the node's answer is not understood; command line and node differ in version")
+    return FormatError(
+        "the node's answer cannot be understood; this command and the running node have different versions"
+    )

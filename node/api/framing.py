@@ -23,7 +23,7 @@ def framed(value: Mapping[str, Value], size_max: int = ANSWER_BYTES_MAX) -> byte
     raw = encode(dict(value), _DEPTH_MAX)
     if len(raw) > size_max:
         raise UsageError(
-            "{size} bytes are too much for one request or answer (at most {size_max}); ask for less at a time",
+            "{size} bytes is too large for one request or answer (at most {size_max}); ask for less at a time",
             size=len(raw),
             size_max=size_max,
         )
@@ -70,7 +70,11 @@ class MessageReader:
             return _PREFIX_BYTES
         size = int.from_bytes(self._buffer[:_PREFIX_BYTES], "big")
         if size > self._size_max:  # only a command shows this error: the daemon just closes the connection
-            raise FormatError("the node answers with {size} bytes; command line and node differ in version", size=size)
+            raise FormatError(
+                "the node's answer is too large ({size} bytes); this command and the running node have different "
+                "versions",
+                size=size,
+            )
         return _PREFIX_BYTES + size
 
     def _append(self, chunk: bytes) -> None:

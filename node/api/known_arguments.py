@@ -25,8 +25,8 @@ def warn_of_unknown_arguments(op: str, names: Collection[str]) -> None:
         return
     if op in ARGUMENT_NAMES and (unknown := _find_unknown(op, names)):
         text = f"the request {op!r} has no argument {', '.join(map(repr, unknown))}, so it is ignored"
-        known = ", ".join(sorted(ARGUMENT_NAMES[op]))
-        warnings.warn(f"{text}; its arguments are: {known}", UnknownArgumentWarning, stacklevel=3)
+        valid_names = ", ".join(sorted(ARGUMENT_NAMES[op]))
+        warnings.warn(f"{text}; its arguments are: {valid_names}", UnknownArgumentWarning, stacklevel=3)
 
 
 def _find_unknown(op: str, names: Collection[str]) -> list[str]:

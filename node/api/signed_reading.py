@@ -30,7 +30,7 @@ _WORD: Final = re.compile(r"[^\W\d_]{3}")  # of any alphabet
 def check_purpose(why: str) -> None:
     """Raise UsageError unless the purpose contains a word."""
     if _WORD.search(why) is None:
-        raise UsageError("say in words why you read it: {why} is not a purpose", why=repr(why[:40]))
+        raise UsageError("{why} is not a purpose; say in words why you need to read the record", why=repr(why[:40]))
 
 
 def to_be_signed(
@@ -82,4 +82,6 @@ def check_read(given: Value, read: Value, shown: Container[bytes] | None) -> Non
                 leaves.append(b"")
     signed_root = given.get("read") if isinstance(given, dict) else None
     if tree_root(leaves) != signed_root or (shown is not None and any(record not in shown for record in read_ids)):
-        raise FormatError("the node had you sign for other records than it shows; tell its agency")
+        raise FormatError(
+            "the node asked you to sign for different records than it shows; report this to the node's agency"
+        )

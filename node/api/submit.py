@@ -88,7 +88,7 @@ def sign_batch(
     Raises FormatError if a draft is too large, and LocalError if there are too many.
     """
     if not 0 < len(drafts) <= FRAME_ENTRIES_MAX:
-        raise LocalError("a batch is of 1 to {frame_entries_max} entries", frame_entries_max=FRAME_ENTRIES_MAX)
+        raise LocalError("a batch must have 1 to {frame_entries_max} entries", frame_entries_max=FRAME_ENTRIES_MAX)
     run, ids = sign_run(signer, network_id, place, drafts, time_ms, spaces)
     remember(mark, run, ids)
     return run, ids
@@ -129,11 +129,11 @@ def refuse_other_network(mark: Mark, network_id: NetworkId, size: int = 0) -> No
         entry = open_row(run.rows[0], run.place)
         if not verify(entry.key, signed_bytes(network_id, entry.header), entry.signature):
             why = translatable(
-                "key {public} has signed in another network, such as an exercise or an earlier founding. Nothing was "
-                "signed. A key serves one network",
+                "key {public} has been used in another network, such as an exercise or a network founded earlier. "
+                "Nothing was signed. A key can be used in only one network",
                 public=mark.public.hex()[:12],
             )
-            advice = translatable("check --home and --key, or make a key for this network")
+            advice = translatable("check --home and --key, or create a key for this network")
             raise other_network_error(mark, size, with_advice(why, advice))
 
 
@@ -141,10 +141,10 @@ def log_is_full(key: PublicKey) -> AdmissionError:
     """Return the error for an entry beyond the limit of a council key's log (SPEC.md 4.4.4)."""
     return AdmissionError(
         "revoked",
-        "key {key} was proposed as a root key, so its log ends at {most} entries",
+        "key {key} was proposed as a root key, so its log is limited to {most} entries",
         key=key.hex()[:12],
         most=ROOT_ENTRIES_MAX,
-        hint="make a new key (hamkor rekey), have it certified, and write the rest with that",
+        hint=translatable("create a new key (hamkor rekey), have it certified, and continue with the new key"),
     )
 
 
@@ -166,24 +166,24 @@ def submit_answer(outcome: "Outcome") -> SubmitAnswer:
                 "uncertified",
                 "key {key} has no certificate chain to the charter",
                 key=aside.key.hex()[:12],
-                hint="have its card certified by its agency (hamkor certify) and the certificate synced here",
+                hint=translatable(
+                    "have its card certified by its agency (hamkor certify), and let this node receive the certificate"
+                ),
             )
         if aside.reason == "forked":
             raise AdmissionError("forked", "log {key} is forked; nothing can be added to it", key=aside.key.hex()[:12])
         if aside.reason == "void" and aside.seq == ROOT_ENTRIES_MAX:
             raise log_is_full(aside.key)
         if aside.reason == "void":
-            raise AdmissionError(
-                "revoked", "key {key} was revoked meanwhile; nothing was written", key=aside.key.hex()[:12]
-            )
+            raise AdmissionError("revoked", "key {key} has been revoked; nothing was written", key=aside.key.hex()[:12])
         if aside.reason == "room":
             raise StorageError(
-                "the disk is nearly full, and log {key} takes more of it than is left, which is kept for others; "
-                "nothing was written; free some space, or raise store_mib_max in hamkor.toml",
+                "the disk is nearly full, and log {key} already uses more space than is left; the rest is reserved "
+                "for other logs; nothing was written; free some space, or raise store_mib_max in hamkor.toml",
                 key=aside.key.hex()[:12],
             )
     if outcome.set_aside or outcome.forks or outcome.diverged:
-        raise AdmissionError("moved", "the log has moved on since the entry was prepared; prepare it again")
+        raise AdmissionError("moved", "the log has new entries since this entry was prepared; prepare it again")
     return {"admitted": sum(stretch.count for stretch in outcome.new), "duplicates": outcome.duplicates}
 
 

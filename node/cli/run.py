@@ -44,7 +44,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         return 0
     except OSError as error:
         _drop_output()
-        return status or fail(translate(translatable("the answer could not be written: {strerror}", strerror=error)), 3)
+        return status or fail(translate(translatable("the output could not be written: {strerror}", strerror=error)), 3)
     return status
 
 
@@ -114,9 +114,7 @@ def _run_command(words: Sequence[str]) -> int:
         from node.app.core.interaction import InputEndedError  # not above: --help needs none of it
 
         if isinstance(error, InputEndedError):
-            return fail(
-                translate(translatable("no answer was given; the command has stopped there")), HamkorError.exit_code
-            )
+            return fail(translate(translatable("no answer was given, so the command stopped")), HamkorError.exit_code)
         what = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
         return fail(f"this should not happen ({what}); HAMKOR_DEBUG=1 shows where", HamkorError.exit_code)
 

@@ -43,7 +43,7 @@ def _copy_into(bundle: Path, folder: Path) -> Path:
             copyfileobj(source, copy)
     except OSError as error:
         raise LocalError(
-            "{path} cannot be copied into the node's home, from where the node reads it: {strerror}",
+            "{path} cannot be copied into the node folder for import: {strerror}",
             path=bundle,
             strerror=error,
         ) from None

@@ -120,14 +120,12 @@ def _exchange(
                         return
     except EOFError:
         if reader.has_partial_message:
-            raise BusyError(
-                "the node behind {path} stopped in the middle of its answer; see its log", path=path
-            ) from None
+            raise BusyError("the node at {path} stopped in the middle of its answer; see its log", path=path) from None
     except TimeoutError:
-        raise BusyError("the node behind {path} does not answer; see its log, or restart it", path=path) from None
+        raise BusyError("the node at {path} does not answer; see its log, or restart it", path=path) from None
     except OSError as error:
         raise BusyError(
-            "the node behind {path} cannot be reached: {strerror}; is it running?", path=path, strerror=error
+            "the node at {path} cannot be reached: {strerror}; is it running?", path=path, strerror=error
         ) from None
 
 
@@ -257,11 +255,11 @@ def _connect(home: Home, coverage: Coverage, wait_s: float) -> "_Daemon | _Direc
 
             if is_service_home(home.path):
                 raise BusyError(
-                    "this machine's node does not run; whoever looks after the machine starts it with: {command}",
+                    "this machine's node is not running; an admin can start it with: {command}",
                     command=systemctl_line("start"),
                 )
             raise BusyError(
-                "this node does not run, or does not serve your account; ask the account that runs it: {account}",
+                "this node is not running, or your account has no access to it; ask the user who runs it: {account}",
                 account=account_name(home.path.stat().st_uid),
             )
         try:

@@ -43,7 +43,7 @@ def split_address(text: str) -> tuple[str, int]:
         host, port = text, str(PORT)
     host = host.removeprefix("[").removesuffix("]")
     if not host or not port.isascii() or not port.isdigit() or not 0 < int(port[:6]) < 1 << 16:
-        raise UsageError("{address} is no address of a node; one looks like 192.0.2.7 or 192.0.2.7:4091", address=text)
+        raise UsageError("{address} is not a node address; use the form 192.0.2.7 or 192.0.2.7:4091", address=text)
     return host, int(port)
 
 
@@ -73,7 +73,8 @@ def visit(host: str, port: int, question: bytes, proxy: ProxyServer | None = Non
             with stream.makefile("rb") as file:
                 if file.read(len(OPENING)) != OPENING:
                     raise BusyError(
-                        "{host} expects nobody now: a code works once, for a few minutes; ask for a new one", host=host
+                        "{host} has no active invitation code: a code works once, for a few minutes; ask for a new one",
+                        host=host,
                     )
                 size = int.from_bytes(file.read(4), "big")
                 answer = file.read(size) if size <= ANSWER_BYTES_MAX else b""
@@ -84,7 +85,7 @@ def visit(host: str, port: int, question: bytes, proxy: ProxyServer | None = Non
         has_unused_proxy = proxy is None and any(
             os.environ[name] for name in os.environ if name.lower() in _PROXY_VARIABLES
         )
-        hint = translatable("hamkor ignores https_proxy and all_proxy; if it needs a proxy, give it with --proxy")
+        hint = translatable("hamkor ignores https_proxy and all_proxy; if you need a proxy, give it with --proxy")
         raise LocalError(
             "{host} cannot be reached at port {port}: {strerror}",
             host=host,
@@ -132,7 +133,7 @@ def _listen(host: str, port: int) -> socket.socket:
         return socket.create_server((host, port), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
     except OSError as error:
         raise BusyError(
-            "port {port} cannot be listened on: {strerror}; choose another", port=port, strerror=error
+            "cannot listen on port {port}: {strerror}; choose another port", port=port, strerror=error
         ) from None
 
 

@@ -14,6 +14,7 @@ from keys.entropy import system_entropy
 from keys.errors import HomeError, IndexBehindError, IndexDamagedError, StorageError, StoreDamagedError
 from keys.keyfile import COSTS, load_key_file, read_cost, read_owner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
+from keys.translatable import translatable
 from ledger.entries.disk_quota import DiskQuota
 from ledger.entries.ledger import CommitResult, Ledger, load
 from ledger.entries.recount import remeasure_logs
@@ -328,7 +329,7 @@ def check_network(ledger: Ledger, home: Home) -> None:
     """Raise HomeError if a home's store and its charter belong to different networks."""
     if ledger.network_id != home.charter().network_id:
         raise HomeError(
-            "the store in {path} is of another network than its charter; restore the right one", path=home.path
+            "the store in {path} and its charter belong to different networks; restore the correct one", path=home.path
         )
 
 
@@ -353,9 +354,9 @@ def _open_store(home: Home, journal: Readings | None, *, readonly: bool) -> Stop
         repair_store(home.store_path)
     if not readonly and is_gone(home):
         raise HomeError(
-            "the store of {path} is gone",
+            "the store of {path} is missing",
             path=home.path,
-            hint="start the node (hamkor run), and its peers will restore it",
+            hint=translatable("start the node (hamkor run), and its peers will restore it"),
         )
     storage = home.open_store(readonly=readonly)
     try:

@@ -212,8 +212,8 @@ def _check_mark(mark: Mark, prepared: _NextPosition) -> str:
         return state
     if not prepared.whole:
         raise MarkError(
-            "the high-water mark {path} is missing, so the key's entries must come from other nodes first",
-            hint=translatable("run the node, let it link with another (hamkor peers), and try again"),
+            "the high-water mark {path} is missing, so this node must first get the key's entries from other nodes",
+            hint=translatable("start the node, let it connect to another node (hamkor peers), and try again"),
             path=mark.path,
         )
     mark.adopt(place.seq, place.prev)

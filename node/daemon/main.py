@@ -86,11 +86,12 @@ async def run(
     with closing(storage):
         name_peers_in_log(ledger)
         if ledger.awaited:
-            log.warning("the store was made anew", extra={"waits_for": "a linked node that has what was in it"})
+            log.warning("the store was recreated", extra={"waits_for": "a linked node that has what was in it"})
         ledger.room = DiskQuota(storage)
         if ledger.network_id != home.charter().network_id:
             raise HomeError(
-                "the store in {path} is of another network than its charter; restore the right one", path=home.path
+                "the store in {path} and its charter belong to different networks; restore the correct one",
+                path=home.path,
             )
         rmtree(home.incoming_path, ignore_errors=True)  # left by a command that was killed
         scrub(home, ledger)  # wipe what the last run could not
@@ -131,7 +132,7 @@ async def _open_store(home: Home) -> LmdbStorage:
     while True:
         try:
             if repair := repair_store(home.store_path):
-                log.error("the store was mended", extra={"how": repair})
+                log.error("the store was repaired", extra={"how": repair})
                 forget_index(home)
             return home.open_store()
         except HomeError as error:
@@ -139,7 +140,7 @@ async def _open_store(home: Home) -> LmdbStorage:
             if is_alive(home) or (is_late and not (is_supervised() and isinstance(error, HomeInUseError))):
                 raise
             if is_late:
-                tell_systemd(_("waits for a command that has the store"))
+                tell_systemd(_("waiting for a command that is using the store"))
                 await trio.sleep(1)
         await trio.sleep(0.05)
 
@@ -171,11 +172,11 @@ async def _serve(driver: Driver, signer: SigningKey, end: Timer) -> None:
                 nursery.start_soon(driver.listening)
                 for name, service in _services(driver, transport).items():
                     nursery.start_soon(driver.services.keep_running, name, service)
-                tell_systemd(_("serves; how it is: hamkor status"), "READY=1")
+                tell_systemd(_("running; for details: hamkor status"), "READY=1")
                 log.info("ready", extra={"addresses": list(transport.addresses), "entries": driver.ledger.entries})
                 try:
                     ready = json.dumps({"ready": True, "addresses": list(transport.addresses)})
-                    sentence = _("The node is ready. In another window, begin with: hamkor")
+                    sentence = _("The node is ready. To begin, run this in another window: hamkor")
                     sys.stdout.write((sentence if sys.stdout.isatty() else ready) + "\n")
                     sys.stdout.flush()
                 except OSError as error:  # the output goes to a full disk, or nobody reads it any more

@@ -62,14 +62,14 @@ class CommitQueue:
 
         Those may be all that a short connection has brought.
         """
-        kept: deque[tuple[Origin, Offered | str]] = deque()
+        remaining: deque[tuple[Origin, Offered | str]] = deque()
         size_bytes = 0
         for origin, item in self._queue:
             size_bytes += origin.size_bytes
-            is_in_front = size_bytes <= _KEPT_BYTES_MAX and len(kept) < _KEPT_ITEMS_MAX
+            is_in_front = size_bytes <= _KEPT_BYTES_MAX and len(remaining) < _KEPT_ITEMS_MAX
             if origin.peer is not peer or (is_in_front and not is_banned):
-                kept.append((origin, item))
-        self._queue = kept
+                remaining.append((origin, item))
+        self._queue = remaining
 
     def clear(self) -> tuple[Origin, ...]:
         """Empty the queue, and return the items' origins."""

@@ -186,8 +186,8 @@ class RouteTable:
         """Return the distance to a node: 1 if it is linked, and otherwise one hop more than the nearest peer says."""
         if self._nodes[tag] in self._peers:
             return _Distance(1)
-        said = ((link.received.get(tag, HOPS_MAX), peer) for peer, link in self._links.items())
-        offers = sorted((hops + 1, peer) for hops, peer in said if hops < HOPS_MAX)
+        reported_hops = ((link.received.get(tag, HOPS_MAX), peer) for peer, link in self._links.items())
+        offers = sorted((hops + 1, peer) for hops, peer in reported_hops if hops < HOPS_MAX)
         return _Distance(*offers[0], offers[1][0] if len(offers) > 1 else 0) if offers else _Distance(0)
 
     def _take_changes(self, link: _LinkRoutes, peer: PublicKey, *, is_metered: bool) -> list[tuple[bytes, int]]:

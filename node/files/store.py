@@ -281,7 +281,7 @@ class FileStore:
         for number, chunk_hash in enumerate(_split_hashes(listed or b"")):
             content = self.read(chunk_hash)
             if content is None:
-                raise LocalError("a part of {name} is damaged here; fetch it again", name=name)
+                raise LocalError("part of {name} is damaged on this node; fetch it again", name=name)
             content = content if key is None else open_piece(key, number, content)
             check.update(content)
             yield content
@@ -303,7 +303,7 @@ def is_file(path: Path, size: int, whole: bytes) -> bool:
 def _split_hashes(listed: bytes) -> Iterator[bytes]:
     """Split a list of chunks into its 32-byte hashes. Raises FormatError if it is malformed or too long."""
     if len(listed) % 32 or len(listed) > 32 * _CHUNKS_MAX:
-        raise FormatError("a list of chunks is up to 256 hashes of 32 bytes")
+        raise FormatError("a chunk list must consist of at most 256 hashes of 32 bytes")
     return (listed[offset : offset + 32] for offset in range(0, len(listed), 32))
 
 

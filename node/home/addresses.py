@@ -39,7 +39,9 @@ def host_and_port(address: str) -> tuple[str, int]:
         case ["", _, host, "tcp", port, *_] if port.isascii() and port.isdigit() and int(port[:6]) < 1 << 16:
             return host, int(port[:6])
         case _:
-            raise UsageError("{address} is no address; one looks like /ip4/192.0.2.7/tcp/4090", address=repr(address))
+            raise UsageError(
+                "{address} is not a valid address; an example is /ip4/192.0.2.7/tcp/4090", address=repr(address)
+            )
 
 
 def as_typed(address: str) -> str:

@@ -27,7 +27,7 @@ from protocol.bundle import is_bundle, is_damaged, read_bundle
 from protocol.frame import decode_frame
 from protocol.message import Frame
 
-DAMAGED: Final = noted("this file was damaged on its way, which says nothing about anybody: get it again")
+DAMAGED: Final = noted("this file was damaged in transit, which is no sign of forgery: get a new copy")
 PATIENCE_NS: Final = 300_000_000
 _STORE_PER_BUNDLE: Final = 3  # bytes of store that a byte of a bundle may take, indices and spare pages included
 _ROUNDS_MAX: Final = 64  # without a limit, a log in reverse order would cost the square of its frames
@@ -130,7 +130,7 @@ class Import:
 
     def _check_stopping(self) -> None:
         if self._stops():
-            raise BusyError("the node is stopping; try again when it runs")
+            raise BusyError("the node is stopping; try again when it is running")
 
     def _yield_if_waited_for(self) -> None:
         """Raise MadeWayError if another writer has waited too long, and BusyError if the node is stopping."""
@@ -157,11 +157,11 @@ def _adds_something(outcome: Outcome) -> bool:
 def open_file(path: str) -> Iterator[BinaryIO]:
     """Open a file that a client names, refusing pipes and devices, which might never end. Raises LocalError."""
     if "\0" in path:
-        raise LocalError("{path} is no file", path=repr(path))
+        raise LocalError("{path} is not a regular file", path=repr(path))
     try:
         with os.fdopen(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC), "rb") as file:
             if not stat.S_ISREG(os.fstat(file.fileno()).st_mode):
-                raise LocalError("{path} is no file", path=repr(path))
+                raise LocalError("{path} is not a regular file", path=repr(path))
             yield cast("BinaryIO", file)
     except OSError as error:
         raise LocalError("the bundle {path} cannot be read: {strerror}", path=path, strerror=error) from None

@@ -18,10 +18,10 @@ from node.home.layout import Home
 from node.text.i18n import noted
 from protocol.codec import Value
 
-_REVOKED = noted("this node's certificate was revoked: make a new key (hamkor rekey) and have its card certified")
-_STOLEN = noted("this machine was reported stolen, and its key is closed for good: hand it to its agency")
-_AWAITED = noted("it was lost and made anew: this node waits for a linked node that has what was in it")
-_FORKED = noted("the log of this node's key is forked: make a new key (hamkor rekey) and have its card certified")
+_REVOKED = noted("this node's certificate was revoked: create a new key (hamkor rekey) and have its card certified")
+_STOLEN = noted("this machine was reported stolen, and its key is permanently revoked: return it to its agency")
+_AWAITED = noted("it was lost and recreated: this node is waiting to connect to a node that has the lost entries")
+_FORKED = noted("the log of this node's key is forked: create a new key (hamkor rekey) and have its card certified")
 
 
 def list_failed_parts(
@@ -34,7 +34,7 @@ def list_failed_parts(
     """
     parts = [("disk", disk), ("store", _AWAITED if awaited else ""), ("index", index), ("own log", signing)]
     parts += [
-        ("peers", translatable("{address} in the settings is no address of a node", address=address))
+        ("peers", translatable("{address} in the settings is not a node address", address=address))
         for address in addresses
     ]
     return [

@@ -285,7 +285,8 @@ class Home:
             return read_bounded(self.charter_path, CHARTER_BYTES_MAX)
         except FileNotFoundError:
             raise HomeError(
-                "{path} has no charter; create the home with: hamkor init --charter FILE --home {path}", path=self.path
+                "{path} has no charter; create the node folder with: hamkor init --charter FILE --home {path}",
+                path=self.path,
             ) from None
 
 
@@ -336,8 +337,10 @@ def open_home(path: Path) -> Home:
         text = decoded(read_bounded(path / SETTINGS, _MIB))
     except FileNotFoundError:
         if is_machine_home(path):
-            raise HomeError("this machine has no node yet; root makes it with: hamkor setup, or hamkor found") from None
-        raise HomeError("{path} is not a hamkor home: make one with hamkor init, or give --home", path=path) from None
+            raise HomeError(
+                "this machine has no node yet; create it as root with: hamkor setup, or hamkor found"
+            ) from None
+        raise HomeError("{path} is not a node folder: create one with hamkor init, or give --home", path=path) from None
     except OSError as error:
         if isinstance(error, PermissionError):
             with suppress(OSError):  # the folders above it may be closed too
@@ -386,11 +389,11 @@ def create_home(path: Path, charter_file: bytes, settings: Settings) -> Home:
         if not settings.group and not any(path.iterdir()):
             path.chmod(0o700)
         if (path / SETTINGS).exists():
-            raise HomeError("{path} is a hamkor home already; nothing was changed", path=path)
+            raise HomeError("{path} is already a hamkor node folder; nothing was changed", path=path)
         replace_file(home.charter_path, charter_file, group_reads=_is_shared(home))
         write_settings(home)
     except OSError as error:
-        raise HomeError("{path} cannot be made a home: {strerror}", path=path, strerror=error) from None
+        raise HomeError("the node folder {path} cannot be created: {strerror}", path=path, strerror=error) from None
     return home
 
 
@@ -424,7 +427,7 @@ def read_bounded(path: Path, size_max: int) -> bytes:
         raw = file.read(size_max + 1)
     if len(raw) > size_max:
         raise HomeError(
-            "{path} is larger than {size_max} bytes; it is not what it should be", path=path, size_max=size_max
+            "{path} is larger than {size_max} bytes, so it cannot be the right file", path=path, size_max=size_max
         )
     return raw
 
@@ -444,7 +447,7 @@ def _parse_settings(values: Mapping[str, object], path: Path) -> Settings:
     for name in values:
         if name not in setting_names:
             raise HomeError(
-                "{path}: unknown setting {name}; known are {known}",
+                "{path}: unknown setting {name}; the settings are: {known}",
                 path=path,
                 name=repr(name),
                 known=", ".join(sorted(setting_names)),
@@ -477,7 +480,7 @@ def _address_list_setting(
     for address in value:
         if not address.startswith("/") or len(address.encode()) > ADDRESS_BYTES_MAX:
             raise HomeError(
-                "{path}: {name} holds {item}; an address looks like /ip4/192.0.2.7/tcp/4090",
+                "{path}: {name} contains {item}; an address looks like /ip4/192.0.2.7/tcp/4090",
                 path=path,
                 name=name,
                 item=repr(address[:80]),
@@ -524,7 +527,7 @@ def _group_setting(values: Mapping[str, object], default: str, path: Path) -> st
     """Return the `group` setting. Raises HomeError if it is not a valid group name."""
     group = values.get("group", default)
     if not isinstance(group, str) or (group and _GROUP.fullmatch(group) is None):
-        raise HomeError("{path}: group must be the name of a group of this machine", path=path)
+        raise HomeError("{path}: group must be the name of a user group on this machine", path=path)
     return group
 
 
@@ -554,7 +557,7 @@ def is_copy(home: Home) -> bool:
 def refuse_copy(home: Home) -> None:
     """Raise HomeError, which says how to get a node, if the home is a copy."""
     if is_copy(home):
-        raise HomeError("{path} is a copy, not a node; make a node from it: hamkor restore {path}", path=home.path)
+        raise HomeError("{path} is a copy, not a node; to create a node from it: hamkor restore {path}", path=home.path)
 
 
 def is_alive(home: Home) -> bool:

@@ -57,7 +57,8 @@ def end_where_unreadable(store: Callable[[], Path | None]) -> None:
             with suppress(OSError):
                 mark_unreadable(path)
         message = _(
-            "part of the store cannot be read from the disk: run this command again, or restart the node if it runs"
+            "part of the store cannot be read from the disk: run this command again, or restart the node if it is "
+            "running"
         )
         os.write(2, f"hamkor: {message}\n".encode())
         os._exit(StorageError.exit_code)

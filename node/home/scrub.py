@@ -61,7 +61,7 @@ def drop_copies(home: Home) -> None:
                 rmtree(copy)
     except OSError as error:
         raise StorageError(
-            "copies in {path} hold erased texts and cannot be deleted: {strerror}",
+            "copies in {path} contain erased texts and cannot be deleted: {strerror}",
             path=home.pasts_path,
             strerror=error.strerror,
         ) from None

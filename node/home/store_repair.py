@@ -59,7 +59,8 @@ def repair_store(path: Path) -> Literal["", "mended", "lost"]:
             sync_folder(path)
         except OSError as error:
             raise StorageError(
-                "the store in {path} cannot be repaired ({strerror}): that takes as much room as the store",
+                "the store in {path} cannot be repaired ({strerror}): a repair needs as much free space as the store "
+                "uses",
                 path=path,
                 strerror=error,
             ) from None
@@ -160,7 +161,7 @@ def _rebuild_ids_and_gaps(new: Path) -> None:
                 if next_seq < log.held and not rows.has_lost(PLACE.pack(log.number, next_seq)):
                     gaps.append((log.number, next_seq, log.held))
         if 2 * row_count < sum(log.held for log in logs):
-            raise StorageError("too little of the store in {path} can be read", path=new)
+            raise StorageError("too little of the store in {path} is readable to repair it", path=new)
         for start in range(0, len(ids), _IDS_PER_BATCH):
             with storage.write() as txn:
                 txn.put_many("ids", ids[start : start + _IDS_PER_BATCH])

@@ -7,8 +7,8 @@ from typing import Final
 from node.text.i18n import noted
 
 ROOM_MIN: Final = 1024 * 1024  # the free bytes needed to be sure of writing an entry and the mark of its key
-_READ_ONLY: Final = noted("the disk of this home can only be read: nothing can be written here")
-_FULL: Final = noted("the disk of this home is full: nothing can be written here until there is room on it")
+_READ_ONLY: Final = noted("the disk with the node folder is read-only: nothing can be written")
+_FULL: Final = noted("the disk with the node folder is full: nothing can be written until you free some space")
 
 
 def why_unwritable(folder: Path) -> str:

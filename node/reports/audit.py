@@ -17,13 +17,13 @@ from node.text.formatting import safe, when
 from node.text.i18n import _, language, noted, translate
 
 KINDS: Final = {  # in the order in which they should worry the reader
-    "unknown-act": noted("act of a newer program"),
-    "network": noted("of another network"),
+    "unknown-act": noted("act from a newer version"),
+    "network": noted("from another network"),
     "charter": noted("charter not valid"),
     "container": noted("file or store damaged"),
-    "since": noted("what was audited before"),
+    "since": noted("mismatch with the earlier audit"),
     "hash": noted("content altered"),
-    "signature": noted("signature does not hold"),
+    "signature": noted("signature not valid"),
     "fork": noted("two versions signed"),
     "differs": noted("checkpoint of another history"),
     "parts": noted("checkpoint of another branch"),
@@ -32,23 +32,23 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "missing": noted("text missing, and not erased"),
     "link": noted("chain broken"),
     "format": noted("entry unreadable"),
-    "given": noted("sealed key given to outsiders"),
-    "foreign": noted("sealed under an outsider's key"),
+    "given": noted("encryption key given to non-readers"),
+    "foreign": noted("sealed with a non-reader's key"),
     "hit": noted("a desk's question or answer"),
-    "late": noted("sealed for a key that had ended"),
-    "boxes": noted("sealed key that does not open"),
-    "sealed": noted("sealed text that does not open"),
+    "late": noted("sealed for a revoked key"),
+    "boxes": noted("encryption key cannot be decrypted"),
+    "sealed": noted("sealed text cannot be decrypted"),
     "uncertified": noted("author without certificate"),
     "checkpoint": noted("checkpoint malformed"),
     "checkpoint-note": noted("checkpoint's note not signed"),
     "alarm": noted("alarm"),
-    "time": noted("dated backwards"),
+    "time": noted("dated before the previous entry"),
     "index": noted("the store's own tables are wrong"),
     "void": noted("void: after a cutoff"),
     "disputed": noted("disputed: after a fork"),
     "clock": noted("dated later than its checkpoint"),
     "malformed": noted("malformed"),
-    "erased": noted("body erased or withheld"),
+    "erased": noted("text erased or withheld"),
     "resumed": noted("changed since the interruption"),
 }
 _COLUMNS: Final = ("source", "class", "kind", "owner", "agency", "key", "seq", "id", "found", "expected", "means")
@@ -106,7 +106,7 @@ def audit_page(found: Mapping[str, Any], network: str) -> bytes:
     """Return the audit as an HTML page. Cost: O(findings)."""
     parts = [_section(part, network) for part in audit_parts(found)]
     title = _("Audit of {network}").format(network=network)
-    footer = _("Made by hamkor audit, which recomputes everything and believes only the charter.")
+    footer = _("Created by hamkor audit, which recomputes everything and trusts only the charter.")
     body = [
         f"<h1>{_escaped(title)}</h1>",
         f'<p class="verdict {escape(str(found["verdict"]))}">{_summary_html(found)}</p>',
@@ -135,7 +135,7 @@ def verdict_text(report: Mapping[str, Any]) -> str:
     if "damaged" in report or _only_damaged(report):
         return _("DAMAGED")
     if _needs_upgrade(report):
-        return _("NOT JUDGED: upgrade this program")
+        return _("NO VERDICT: upgrade hamkor")
     return _("SOUND") if report["verdict"] == "sound" else _("FAULTY")
 
 
@@ -159,7 +159,7 @@ def _summary_html(audit: Mapping[str, Any]) -> str:
     damaged = [str(source["source"]) for source in sources if "damaged" in source]
     reasons = [f"{_('faults')}: {faults}"] if faults else []
     if damaged:
-        reasons.append(_("damaged in transit, get them again: {names}").format(names=", ".join(damaged)))
+        reasons.append(_("damaged in transit, get new copies: {names}").format(names=", ".join(damaged)))
     reasons = reasons or [_("No fault was found.")]
     return f"<strong>{_escaped(verdict_text(audit))}</strong> · {_escaped('; '.join(reasons))}"
 
@@ -172,7 +172,7 @@ def audit_facts(report: Mapping[str, Any], network: str) -> Iterator[tuple[str, 
     yield _("root"), str(report["root"])
     if "sealed" in report:
         sealed = report["sealed"]
-        message = _("{entries} entries that only their readers can open, in {count} compartments")
+        message = _("{entries} entries that only their readers can decrypt, in {count} compartments")
         yield _("sealed"), message.format(entries=sealed["entries"], count=len(sealed["compartments"]))
 
 
@@ -181,7 +181,7 @@ def compartment_lines(report: Mapping[str, Any]) -> list[str]:
     lines = []
     for compartment in report.get("sealed", {}).get("compartments", ()):
         if "readers" not in compartment:
-            lines.append(_("{entries} whose list of readers is not here").format(entries=compartment["entries"]))
+            lines.append(_("{entries} whose reader list is missing").format(entries=compartment["entries"]))
             continue
         message = _("{entries} for {readers}").format(
             entries=compartment["entries"], readers=", ".join(compartment["readers"])
@@ -191,12 +191,15 @@ def compartment_lines(report: Mapping[str, Any]) -> list[str]:
                 date=when(compartment["since_ms"]), who=compartment["by"]
             )
         if "opened" in compartment:
-            message += "; " + _("opened: {count}").format(count=compartment["opened"])
-        for name, text in (("once", _("could read it once: {names}")), ("without_key", _("lack a key: {names}"))):
+            message += "; " + _("decrypted: {count}").format(count=compartment["opened"])
+        for name, text in (
+            ("once", _("former readers: {names}")),
+            ("without_key", _("readers without the key: {names}")),
+        ):
             if compartment[name]:
                 message += "; " + text.format(names=", ".join(compartment[name]))
         lines.append(message)
-    share_text = _("{who} handed {id} on to {readers}, {date}")
+    share_text = _("{who} shared {id} with {readers}, {date}")
     return lines + [
         share_text.format(
             who=share["by"], id=share["record"][:10], readers=", ".join(share["readers"]), date=when(share["time_ms"])
@@ -253,7 +256,7 @@ def _section(part: AuditPart, network: str) -> str:
         if "damaged" in part.report:
             return "\n".join([*rows, f"<p>{_escaped(translate(part.report['damaged']))}</p>", "</section>"])
     elif part.report["faults"] or part.report["notes"]:
-        rows.append(f"<section><h2>{_escaped(_('Side by side:').rstrip(':'))}</h2>")
+        rows.append(f"<section><h2>{_escaped(_('Comparison of the sources:').rstrip(':'))}</h2>")
     else:
         return ""
     for title, findings, count in faults_and_notes(part.report):

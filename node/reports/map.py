@@ -334,7 +334,7 @@ def _legend(
     bounds: Sequence[Decimal], fills: Sequence[str], format_mass: Callable[[Decimal], str], _: Translate
 ) -> str:
     x, y = _LEGEND_PX
-    rows = [(0, _("no mass known here"))]
+    rows = [(0, _("no mass recorded"))]
     for step, bound in enumerate(bounds, start=1):
         upper_text = format_mass(bound)
         message = (

@@ -134,11 +134,11 @@ def _single(name: str, description: str, value: float | None) -> Iterator[str]:
 
 def _family(name: str, description: str, samples: Iterable[_Sample]) -> Iterator[str]:
     """Yield the lines of one metric, or none if it has no known value. A name that ends in _total is a counter."""
-    known = [(labels, value) for labels, value in samples if value is not None]
-    if known:
+    measured = [(labels, value) for labels, value in samples if value is not None]
+    if measured:
         yield f"# HELP hamkor_{name} {description}"
         yield f"# TYPE hamkor_{name} {'counter' if name.endswith('_total') else 'gauge'}"
-    for labels, value in known:
+    for labels, value in measured:
         pairs = ",".join(f'{label}="{text.translate(_LABEL_ESCAPES)}"' for label, text in labels.items())
         number = int(value) if value == int(value) else round(value, 3)
         yield f"hamkor_{name}{{{pairs}}} {number}" if pairs else f"hamkor_{name} {number}"

@@ -64,7 +64,7 @@ def no_match_warning(report: ReportContent) -> str:
     """Return a warning if the paper is empty and the query's words, not its period, may be why; otherwise ""."""
     if report["agencies"] or not report["selection"]:
         return ""
-    text = _("NO SEIZURE FITS {selection}. Only that was looked for: the period may have other seizures.")
+    text = _("NO SEIZURE MATCHES {selection}. The period may have other seizures that this search does not include.")
     return text.format(selection=report["selection"])
 
 
@@ -141,7 +141,7 @@ def _notes(report: ReportContent) -> list[str]:
     counts = (
         (_("Second reports of a joint seizure, not counted: {count}."), double["same"]),
         (_("Seizures that may be counted twice: {count}."), double["possibly"]),
-        (_("Only the latest {count} seizures were checked for double reports."), double["compared"]),
+        (_("Only the latest {count} seizures were checked for duplicate reports."), double["compared"]),
         (_("Restricted records that are left out: {count}."), report["marked_left_out"]),
     )
     notes = [text.format(count=count) for text, count in counts if count] + uncounted_notes(double)
@@ -169,7 +169,7 @@ def _records_table(report: ReportContent) -> str:
         day = f"{local(record_time(row)[0]):%d.%m.%Y %H:%M}".removesuffix(" 00:00")
         marks = [marked_words(row["marked"], sealed=False, translate=_), row["state"]]
         marks += [_("SEALED, only for: {readers}").format(readers=row["readers"])] if row["sealed"] else []
-        marks += [_("perhaps reported twice")] if row["doubtful"] else []
+        marks += [_("possibly reported twice")] if row["doubtful"] else []
         marks += [_("conflict")] if row["conflicts"] else []
         what = "".join(f'<span class="mark">[{escaped(mark)}]</span> ' for mark in marks if mark)
         what += escaped(row["summary"] if row["type"] == "seizure" else f"{type_label(row['type'])}: {row['summary']}")

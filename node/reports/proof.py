@@ -20,15 +20,18 @@ Translate = Callable[[str], str]
 _SHORT_ID_CHARS: Final = 12  # where the full id is not needed
 _UNPROVEN: Final = (
     noted(
-        "That nothing else exists: a revocation, a later step, or another version of a log that is left out here."
-        " An audit of a whole ledger shows that (hamkor audit)."
+        "That nothing was left out: a revocation, a later step or another version of a log may exist. An audit of a "
+        "whole ledger checks this (hamkor audit)."
     ),
     noted(
-        "When things happened: every time here is what the writer's own clock said. What is sure is the order within"
-        " one log, and that what a checkpoint attests was written before the checkpoint."
+        "When things happened: each time comes from the author's own clock. Only the order is certain: the order "
+        "within one log, and that entries were written before the checkpoint that attests them."
     ),
-    noted("That what was written is true: a proof shows who said it, not that it is so."),
-    noted("This page: nobody signed it. It is changed as easily as any file; the checking program tells when it was."),
+    noted("That the content is true: a proof only shows who wrote it."),
+    noted(
+        "That this page is unchanged: the page itself is not signed, and can be edited like any file. The "
+        "checking program detects such edits."
+    ),
 )
 _DIRECT_CHAIN_LENGTH: Final = 2  # a certificate and the root key that gave it
 _STEPS: Final = {"amend": noted("correction")}  # other steps are shown by their codes
@@ -55,12 +58,12 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
             _("How to check this"),
             _check_instructions(file, _, sealed=bool(view["sealed"]), erased=bool(view["erased"])),
         ),
-        section(_("Why its text is not here"), _erasures_table(view, _))
+        section(_("Why the text is missing"), _erasures_table(view, _))
         if view["erased"]
         else section(_("What the record says"), _fields_table(view, _)),
-        section(_("What happened to it"), _steps_table(view, _)),
+        section(_("History of the record"), _steps_table(view, _)),
         section(_("Who signed, and under what authority"), _signers_table(view, _)),
-        section(_("Who attests it"), _attestations(view, _)),
+        section(_("Who attests the record"), _attestations(view, _)),
         section(_("What remains unproven"), _unproven(view, _)),
         section(_("What was signed"), _ids_table(view, _)),
         (BEGIN + END).decode(),
@@ -98,7 +101,7 @@ def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
         ]
     elif view["steps"]:  # they may have changed it
         sentences.append(
-            _("With what was added to it since then ({count}), it says: {what}.").format(
+            _("Including later additions ({count}), it says: {what}.").format(
                 count=len(view["steps"]), what=_gist(view)
             )
         )
@@ -138,26 +141,24 @@ def sealed_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
     for compartment in view["sealed"]:
         readers, count = "; ".join(_reader_text(reader, _) for reader in compartment["readers"]), compartment["count"]
         message = (
-            _("What was written here was sealed for these readers alone: {readers}.")
+            _("This text was sealed for these readers only: {readers}.")
             if count == total
-            else _("{count} of the {total} texts here were sealed for these readers alone: {readers}.")
+            else _("{count} of the {total} texts in this proof were sealed for these readers only: {readers}.")
         )
         lines.append(message.format(readers=readers, count=count, total=total))
         if compartment["owner"] is not None:
             lines.append(
-                _("{agency} can add readers and remove them; this is the list that it began with.").format(
-                    agency=compartment["owner"]
-                )
+                _("{agency} can add and remove readers; this is the original list.").format(agency=compartment["owner"])
             )
     count = sum(compartment["count"] for compartment in view["sealed"])
     if count and view.get("opens_files"):
         text = _("This file contains the keys of the sealed texts in it, and of these attached files: {names}.")
         lines.append(text.format(names=", ".join(view["opens_files"])))
     elif count == 1:
-        lines.append(_("This file contains the one key that opens this text. It opens nothing else."))
+        lines.append(_("This file contains the key that decrypts this text. The key decrypts nothing else."))
     elif count:
         lines.append(
-            _("This file contains {count} keys, one for each sealed text in it. They open nothing else.").format(
+            _("This file contains {count} keys, one for each sealed text in it. They decrypt nothing else.").format(
                 count=count
             )
         )
@@ -194,17 +195,17 @@ def who(item: Mapping[str, Any], _: Translate) -> str:
 def _check_instructions(file: str, _: Translate, *, sealed: bool, erased: bool) -> str:
     """Return HTML that explains how to verify the proof in `file`."""
     introduction = _(
-        "You need the charter of the network from a source that you trust; compare its network id. Then, with"
-        " hamkor or with the single file verify_proof.py (Python and PyNaCl), without a network:"
+        "Get the network's charter from a source that you trust, and compare its network id. Then run hamkor, or the "
+        "single file verify_proof.py (needs Python and PyNaCl). No connection is needed:"
     )
     quoted = _quote_for_shell(file)
     command_lines = (f"hamkor verify {quoted} --charter CHARTER", f"python verify_proof.py {quoted} CHARTER")
     commands = "".join(f"<li><code>{escaped(command)}</code></li>" for command in command_lines)
-    message = _("Either prints proven, or why not. What this page says counts only when the program has said so.")
+    message = _('Both commands print "proven", or the reason why not. Trust this page only after that check.')
     if sealed:
-        message += " " + _("hamkor 0.1 refuses proofs of sealed texts: use a newer version.")
+        message += " " + _("hamkor 0.1 cannot check proofs of sealed texts: use a newer version.")
     if erased:
-        message += " " + _("hamkor 0.1 refuses proofs of erased texts: use a newer version.")
+        message += " " + _("hamkor 0.1 cannot check proofs of erased texts: use a newer version.")
     return f"<p>{escaped(introduction)}</p><ul>{commands}</ul><p>{escaped(message)}</p>"
 
 
@@ -239,7 +240,7 @@ def _fields_table(view: Mapping[str, Any], _: Translate) -> str:
         if "merged_from" in field and not field["field"].endswith("_as_written")
     ]
     if view["proposals"]:
-        message = _("changes that another agency proposed and nobody answered: {count}")
+        message = _("unanswered changes proposed by another agency: {count}")
         notes.append(message.format(count=view["proposals"]))
     if view["tags"]:
         notes.append(_("tags: {tags}").format(tags=", ".join(view["tags"])))
@@ -272,7 +273,7 @@ def _erasures_table(view: Mapping[str, Any], _: Translate) -> str:
 
 def text_line(view: Mapping[str, Any], _: Translate) -> str:
     """Return a sentence with the size and hash of an erased text."""
-    message = _("The text had {count} bytes; their SHA-256 is {hash}.")
+    message = _("The text had {count} bytes; its SHA-256 is {hash}.")
     return message.format(count=view["text"]["bytes"], hash=view["text"]["sha256"])
 
 
@@ -311,9 +312,9 @@ def step_name(step: Mapping[str, Any], _: Translate) -> str:
 def step_text(step: Mapping[str, Any], _: Translate) -> str:
     """Return a step's content, with a line for each field."""
     if step["state"] == "withheld":
-        return _("its content is withheld; that it was signed is proved all the same")
+        return _("its content is withheld, but its signature is proven")
     if step["state"] == "erased":
-        return _("its text was erased with the record's")
+        return _("its text was erased together with the record's text")
     if [*step["fields"]] == ["text"]:  # a comment needs no label
         return page_lines("text", step["fields"]["text"])
     lines: list[str] = []
@@ -346,9 +347,9 @@ def _signers_table(view: Mapping[str, Any], _: Translate) -> str:
         ended = person["ended"]
         if ended is not None:
             last = (
-                _("none of its entries counts")
+                _("none of its entries is valid")
                 if ended["seq"] is None
-                else _("its log counts up to entry {seq}").format(seq=ended["seq"])
+                else _("its log is valid up to entry {seq}").format(seq=ended["seq"])
             )
             lines.append(" – ".join(text for text in (last, ended["reason"]) if text))
         rows.append((escaped(who(person, _)), f"<code>{person['key']}</code>", escaped("\n".join(lines))))
@@ -384,7 +385,7 @@ def _attestations(view: Mapping[str, Any], _: Translate) -> str:
         rows.append((escaped(", ".join(who(checkpoint, _) for checkpoint in checkpoints)), span, covers))
     verdict = shortfall(view, _) if view["verdict"] != "proven" else attested_by(view, _)
     zone = _("Times are in the zone {zone}.").format(zone=zone_of(view["created"]["time_ms"]))
-    clocks = _("Each time is what that node's clock said.")
+    clocks = _("Each time comes from that node's clock.")
     table_html = table((_("node"), _("when"), _("covers")), rows, ("w", "", "s")) if rows else ""
     return f'<p>{escaped(verdict)}</p>{table_html}<p class="note">{escaped(clocks)} {escaped(zone)}</p>'
 
@@ -394,17 +395,22 @@ def _unproven(view: Mapping[str, Any], _: Translate) -> str:
     lines = [_(text) for text in _UNPROVEN]
     withheld = sum(step["state"] == "withheld" for step in view["steps"])
     if withheld:
-        lines.insert(0, _("What {count} steps say: their content is withheld.").format(count=withheld))
+        lines.insert(0, _("The content of {count} steps, which is withheld.").format(count=withheld))
     unattested = [step for step in (view["created"], *view["steps"]) if len(step["agencies"]) < view["threshold"]]
     if unattested:
-        message = _("That others had them: {count} of {total} entries are attested by fewer than {threshold} agencies.")
+        message = _(
+            "That other agencies received every entry: {count} of {total} entries are attested by fewer than "
+            "{threshold} agencies."
+        )
         lines.insert(
             0, message.format(count=len(unattested), total=1 + len(view["steps"]), threshold=view["threshold"])
         )
     if view["sealed"]:
-        lines.append(_("That its other readers could open it: an audit with a reader's key shows that."))
+        lines.append(_("That the other readers could decrypt the text: an audit with a reader's key checks this."))
     if view["erased"]:
-        lines.append(_("What the erased text said. Whoever kept it can show by its SHA-256 that it was this one."))
+        lines.append(
+            _("What the erased text said. Anyone who kept a copy can prove by its SHA-256 that it is the same text.")
+        )
     if view["files"]:
         lines.append(_("The content of attached files: compare their SHA-256 with what you were given."))
     return "<ul>" + "".join(f"<li>{escaped(line)}</li>" for line in lines) + "</ul>"
@@ -421,5 +427,5 @@ def _ids_table(view: Mapping[str, Any], _: Translate) -> str:
         (escaped(_("checkpoint of {node}").format(node=who(entry, _))), f"<code>{entry['id']}</code>")
         for entry in view["attested"]
     ]
-    message = _("Each id is the SHA-256 of an entry with its signature; the network id that of the charter.")
+    message = _("Each id is the SHA-256 of an entry with its signature. The network id is the SHA-256 of the charter.")
     return table((_("what"), "id"), rows, ("", "w")) + f'<p class="note">{escaped(message)}</p>'

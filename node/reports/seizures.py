@@ -73,7 +73,7 @@ def _handling_mark(row: ReportContent | ReportRecord, _: Translate) -> str:
 
 def _head(report: ReportContent, _: Translate) -> str:
     title = ": ".join([_("Report"), str(report.get("query") or _("everything"))])
-    origin = _("made {time} on node {node} of network {network}, which holds {entries} entries").format(
+    origin = _("created {time} on node {node} of network {network}, which holds {entries} entries").format(
         time=when_of(report.get("made_ms")) or "?",
         node=report.get("node") or "?",
         network=report.get("network") or "?",
@@ -83,15 +83,17 @@ def _head(report: ReportContent, _: Translate) -> str:
 
 
 def _last_heard(node: SilentNode, _: Translate) -> str:
-    time = when_of(node.get("heard_ms")) or _("never")
-    return _("{name} last heard {time}").format(name=node.get("name") or "?", time=time)
+    name, time = node.get("name") or "?", when_of(node.get("heard_ms"))
+    if not time:
+        return _("{name}: not heard from yet").format(name=name)
+    return _("{name} last heard from {time}").format(name=name, time=time)
 
 
 def warning_not_searched(report: ReportContent, _: Translate) -> str:
     """Return a box that says how many entries the search index lacks; "" if it lacks none."""
     if not report.get("not_searched"):
         return ""
-    message = _("not all searched: the search index lacks {count} of the entries held here")
+    message = _("incomplete search: the search index lacks {count} of this node's entries")
     html = escape(message.format(count=report["not_searched"]))
     return f'<div class="warning" role="note"><strong>{html}</strong></div>'
 
@@ -107,7 +109,7 @@ def _unheard_warning(unheard: Sequence[str], _: Translate) -> str:
     """Return a box with the lines on nodes that are not heard from; "" if there are none."""
     if not unheard:
         return ""
-    message = _("These nodes are not heard from now. What they have written since is not here:")
+    message = _("These nodes are not connected now. Their newer entries are missing from this report:")
     rows = "".join(f"<li>{escaped(line)}</li>" for line in unheard)
     return f'<div class="warning" role="note"><strong>{escape(message)}</strong><ul>{rows}</ul></div>'
 
@@ -133,7 +135,8 @@ def _figures(report: ReportContent, _: Translate) -> str:
 
 def _foot(report: ReportContent, _: Translate) -> str:
     origin = _(
-        "Made from what this node holds. A joint seizure counts once when both agencies have said that it is one."
+        "Based on the records on this node. A joint seizure counts once when both agencies have confirmed that it is "
+        "the same."
     )
     zone = _("Times are in the zone {zone}.").format(zone=zone_of(report.get("made_ms")))
     return f'<footer><p class="note">{escaped(origin)} {escaped(zone)}</p></footer>'
@@ -142,7 +145,7 @@ def _foot(report: ReportContent, _: Translate) -> str:
 def _nothing_known(unheard: Sequence[str], _: Translate) -> str:
     """Return the text of an empty section: nothing is known here, and these unheard nodes may know more."""
     more = ["…"] if len(unheard) > _UNHEARD_LISTED_MAX else []
-    message = "; ".join([_("none known here"), *unheard[:_UNHEARD_LISTED_MAX], *more])
+    message = "; ".join([_("none on this node"), *unheard[:_UNHEARD_LISTED_MAX], *more])
     return f"<p>{escaped(message)}</p>"
 
 
@@ -155,11 +158,14 @@ def map_figure(report: ReportContent, _: Translate) -> str:
     names = {code: row.get("name", "") for code, row in totals.items()}
     regions = {code: map_region(code, totals.get(code), names.get(code, ""), _) for code in MAP_REGIONS}
     svg = region_map(regions, lambda mass: mass_text(mass, _), _)
-    note = _("Schematic map: borders are drawn roughly. Darker is more mass; the figure in a box counts seizures.")
+    note = _(
+        "Schematic map: borders are approximate. A darker region has more mass; the number in a box is the number "
+        "of seizures."
+    )
     lines = [note]
     elsewhere = sum(map(_count, report.get("agencies") or ())) - sum(region.count for region in regions.values())
     if elsewhere > 0:
-        lines.append(_("Seizures in no region of this map: {count}.").format(count=elsewhere))
+        lines.append(_("Seizures outside the regions of this map: {count}.").format(count=elsewhere))
     return f"<figure>{svg}<figcaption>{escaped(' '.join(lines))}</figcaption></figure>"
 
 
@@ -187,15 +193,15 @@ def month_figure(rows: Sequence[MonthTotals], _: Translate, partial: Container[s
         return ""
     slots = _month_slots(rows)
     visible = slots[-_BARS_MAX:]
-    notes = [_("Above each bar the number of seizures, beneath it their mass.")] if visible else []
+    notes = [_("The number of seizures is above each bar, and their mass is below it.")] if visible else []
     if parts := [month for month, row in visible if row and month in partial]:
-        notes.append(_("A dashed bar is only part of its month: {months}.").format(months=", ".join(parts)))
+        notes.append(_("A dashed bar covers only part of its month: {months}.").format(months=", ".join(parts)))
     hidden_count = sum(bool(month and row) for month, row in slots[: len(slots) - len(visible)])
     if hidden_count:
         notes.append(_("{count} earlier months are left out").format(count=hidden_count) + ".")
     undated = sum(_count(row) for row in rows if not _is_month(row.get("month")))
     if undated:
-        notes.append(_("Seizures of no known month: {count}.").format(count=undated))
+        notes.append(_("Seizures with an unknown month: {count}.").format(count=undated))
     svg = _bars(visible, partial, _) if visible else ""
     return f"<figure>{svg}<figcaption>{escaped(' '.join(notes))}</figcaption></figure>"
 
@@ -305,7 +311,7 @@ def _agencies(
         notes.append(_("{count} reports left out: the same event is counted once").format(count=double["same"]))
     notes += uncounted_lines(double) if double else []
     if double and double.get("possibly"):
-        notes.append(_("{count} pairs are possibly the same, and counted twice").format(count=double["possibly"]))
+        notes.append(_("{count} pairs may be the same seizure, counted twice").format(count=double["possibly"]))
     message = "".join(f'<p class="note">{escaped(text)}</p>' for text in notes)
     return _amounts_table(_("agency"), [(str(row.get("agency") or "?"), row) for row in rows], _) + message
 
@@ -321,7 +327,7 @@ def _amounts_table(title: str, rows: Sequence[tuple[str, ReportTotals]], _: Tran
             f"{amount} {_translate_code('plants' if unit == 'plant' else unit, _)}" for unit, amount in massless
         )
         cells.append((escaped(name), _bar(mass, mass_max), _mass_html(mass, _), escaped(other), _count(row)))
-    head = (title, "", _("mass"), _("beside"), _("seizures"))
+    head = (title, "", _("mass"), _("other amounts"), _("seizures"))
     return table(head, cells, ("name", "bar", "n", "beside", "n"), "chart") if cells else ""
 
 
@@ -385,7 +391,7 @@ def _records(report: ReportContent, _: Translate) -> str:
     if not cells:
         return ""
     total = _total(report)
-    more = _("{shown} of {total} records, the newest").format(shown=len(cells), total=total)
+    more = _("the newest {shown} of {total} records").format(shown=len(cells), total=total)
     note = f'<p class="note">{escaped(more)}</p>' if total > len(cells) else ""
     head = ("id", _("when"), _("type"), _("where"), _("who"), _("what"))
     return note + table(head, cells, ("s", "s", "s", "p", "", "w"))

@@ -18,7 +18,7 @@ def account_folder() -> Path:
         return Path.home()
     except RuntimeError:
         raise LocalError(
-            "this account has no home directory: name the node's home with --home, or set HOME to a folder of your own"
+            "this account has no home directory: give the node folder with --home, or set HOME to a folder of your own"
         ) from None
 
 
@@ -69,10 +69,10 @@ def not_served(path: Path) -> HomeError:
     """Return the error for an account without access to a home, which says whom to ask. Raises OSError."""
     owner, group = account_name(path.stat().st_uid), group_of(path)
     if not group:
-        return HomeError("the node in {path} is for the account {owner} alone", path=path, owner=owner)
+        return HomeError("only the account {owner} can use the node in {path}", path=path, owner=owner)
     return HomeError(
-        "the node in {path} is for the accounts in the group {group}: ask who looks after this machine to add yours"
-        " (usermod -aG {group} NAME), and log in again",
+        "only accounts in the group {group} can use the node in {path}: ask this machine's admin to add yours "
+        "(usermod -aG {group} NAME), and log in again",
         path=path,
         group=group,
     )

@@ -179,8 +179,8 @@ def parse_proxy(url: str) -> ProxyServer | None:
         return _split_url(url)
     except ValueError:
         raise UsageError(
-            "a proxy is written http://HOST:PORT or socks5://HOST:PORT, with USER:PASSWORD@ before the host if it "
-            "needs a login. Percent-encode spaces, punctuation and non-Latin letters in the login, such as %40 for @"
+            "write a proxy as http://HOST:PORT or socks5://HOST:PORT, with USER:PASSWORD@ before the host if it needs "
+            "a login. Percent-encode spaces, punctuation and non-Latin letters in the login, such as %40 for @"
         ) from None
 
 

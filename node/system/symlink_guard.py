@@ -20,7 +20,8 @@ def refuse_foreign_links(home: Path) -> None:
                 owner = next(ancestor for ancestor in (target, *target.parents) if ancestor.exists()).stat().st_uid
                 if link.lstat().st_uid not in (0, owner):
                     raise HomeError(
-                        "{path} leads to {target}, which is not its owner's; root does not follow it: remove the link",
+                        "the symbolic link {path} points to {target}, which has a different owner; root does not "
+                        "follow it: remove the link",
                         path=link,
                         target=target,
                     )

@@ -16,15 +16,15 @@ _IDS_SHOWN: Final = 6
 
 def reader_lines(view: "SealedAccess") -> Iterator[str]:
     """Yield two lists: the present readers of a sealed record, and former readers, who keep what they had."""
-    yield _("read it, and what is written next:")
+    yield _("can read it, including later additions:")
     for row in view["readers"]:
         ways = [_("list {name}").format(name=row["list"])] if row.get("list") else []
-        ways += [_("handed on by {name}").format(name=_name_person(row["told_by"]))] if "told_by" in row else []
+        ways += [_("shared by {name}").format(name=_name_person(row["told_by"]))] if "told_by" in row else []
         yield f"  {row['reader']}: {', '.join(row['people']) or '-'}" + (f" ({'; '.join(ways)})" if ways else "")
     if view.get("former"):
-        yield _("have left, and keep what they had:")
+        yield _("former readers, who keep what they already received:")
         for person in view["former"]:
-            ended = _("key {key} has ended").format(key=person["key"][:8])
+            ended = _("key {key} was revoked").format(key=person["key"][:8])
             reason = ended if person["ended"] else _("no longer a reader")
             yield f"  {_name_person(person)}: {reason}"
 
@@ -32,26 +32,26 @@ def reader_lines(view: "SealedAccess") -> Iterator[str]:
 def describe_awaited_keys(awaited: "KeysAwaited") -> str:
     """Say that the keys of some sealed entries have not reached their reader yet, and what will bring them."""
     if awaited["helpers"]:
-        text = _("sealed entries for you: {count}; their key comes when {names} runs and is linked")
+        text = _("sealed entries for you: {count}; you get their key when {names} is running and connected")
     elif awaited["people"]:
-        text = _("sealed entries for you: {count}; their key comes when {names} next reads or writes there")
+        text = _("sealed entries for you: {count}; you get their key when {names} next reads or adds to them")
     else:
-        text = _("sealed entries for you: {count}; no present reader is known to have their key")
+        text = _("sealed entries for you: {count}; no current reader is known to have their key")
     return text.format(count=awaited["count"], names=" / ".join((awaited["helpers"] or awaited["people"])[:3]))
 
 
 def describe_sole_reader(row: "SoleReader") -> str:
     """Warn that some sealed entries would be lost with one person's key."""
     ids = ", ".join(entry_id[:7] for entry_id in row["ids"][:_IDS_SHOWN]) + (", …" if row["count"] > _IDS_SHOWN else "")
-    text = _("sealed entries that only {name} can still open: {count} ({ids}). To hand one on: hamkor tell ID --to WHO")
+    text = _("sealed entries that only {name} can still read: {count} ({ids}). To share one: hamkor tell ID --to WHO")
     return text.format(name=row["name"], count=row["count"], ids=ids)
 
 
 def describe_crossed_change(row: "CrossedListChange") -> str:
     """Say that one person added a reader to a list while another removed them, and how to settle it."""
     text = _(
-        "{list}: {adder} added {reader} while {remover} removed them. The removal holds. To settle it, give"
-        " --add or --remove again: {command}"
+        "{list}: {adder} added {reader} while {remover} removed them. The removal applies. To resolve this, repeat "
+        "--add or --remove: {command}"
     )
     return text.format(
         list=row["list"],
@@ -65,9 +65,9 @@ def describe_crossed_change(row: "CrossedListChange") -> str:
 def describe_list_change(row: "ListChange") -> str:
     """Say that somebody put this officer on a list of readers, or took them off it."""
     if row["added"]:
-        text = _("{name} put you on the list {list}: you read all that was written for it")
+        text = _("{name} added you to the list {list}: you can read everything written for it")
     else:
-        text = _("{name} took you off the list {list}: you read nothing new of it")
+        text = _("{name} removed you from the list {list}: you cannot read its new entries")
     return text.format(name=_name_person(row["author"]), list=row["list"])
 
 

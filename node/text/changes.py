@@ -27,7 +27,7 @@ _DERIVED: Final = frozenset({"mass_g", "mass_from"})  # these fields are compute
 _CAVEATS: Final = {
     "changed_since": noted("the text has CHANGED SINCE"),
     "completes_nothing": noted("does not complete the handover"),
-    "given_twice": noted("GIVEN TWICE: this unit gave it away more often than it received it"),
+    "given_twice": noted("GIVEN TWICE: this unit handed it over more often than it received it"),
     "not_held": noted("GIVEN BY A UNIT THAT NEVER HELD IT"),
 }
 
@@ -48,11 +48,11 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
             additions = [
                 f"+ {text}" for element in new_value if element not in old_value and (text := value_text(element))
             ]
-            yield f"{title}: " + (", ".join([*removals, *additions]) or _("another order"))
+            yield f"{title}: " + (", ".join([*removals, *additions]) or _("order changed"))
         elif old_value is None:
             yield f"{title}: {_format_value(name, new_value)}"
         elif new_value is None:
-            yield f"{title}: " + _("{value} taken out").format(value=_format_value(name, old_value))
+            yield f"{title}: " + _("{value} removed").format(value=_format_value(name, old_value))
         else:
             yield f"{title}: {_format_change(_format_value(name, old_value), _format_value(name, new_value))}"
 
@@ -60,7 +60,7 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
 def proposal_lines(proposal: "ProposedChange") -> list[str]:
     """Say what an open proposal changes. Of a list, only the elements that it touches are named."""
     if is_retraction(proposal):
-        return [f"{_('this proposes to take the record back')}: {proposal['set']['retracted']}"]
+        return [f"{_('this is a proposal to retract the record')}: {proposal['set']['retracted']}"]
     return _own_change_lines(proposal.get("replaces", {}), proposal["set"])
 
 
@@ -90,7 +90,7 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
     old_items = [*old_items]
     new_items = [drug for drug in new_items if not _take_out(old_items, drug)]
     if not old_items and not new_items:
-        yield f"{label('items')}: " + _("another order")
+        yield f"{label('items')}: " + _("order changed")
     for position, drug in enumerate(new_items):
         old_drug = old_items[position] if position < len(old_items) else None
         if not isinstance(drug, dict) or not isinstance(old_drug, dict):

@@ -17,10 +17,12 @@ if TYPE_CHECKING:
 
 _CONTRADICTIONS: Final = {
     "charter": noted("this machine's clock says {now}, but this network was founded on {known}"),
-    "others": noted("this machine's clock says {now}, but several agencies have written since, last about {known}"),
+    "others": noted(
+        "this machine's clock says {now}, but several agencies have written later entries, the latest at about {known}"
+    ),
     "certificate": noted("this machine's clock says {now}, but this key was certified on {known}"),
     "own": noted("this machine's clock says {now}, but the last entry by this key is dated {known}"),
-    "quiet": noted("this machine's clock says {now}, but the newest entry here is dated {known}"),
+    "quiet": noted("this machine's clock says {now}, but the newest entry on this node is dated {known}"),
 }
 
 
@@ -60,7 +62,7 @@ def check_founding_date(founded_ms: int, now_ms: int, *, insisted: bool) -> None
     if insisted:
         return
     if founded_ms < CLOCK_FIRST_MS:
-        template = noted("this charter is dated {known}, and no network is as old as that")
+        template = noted("this charter is dated {known}, which is too early to be correct")
         raise _refusal(translatable.translatable(template, known=when(founded_ms)))
     if founded_ms > now_ms + CLOCK_WRONG_MS:
         template = noted("this machine's clock says {now}, but this charter is dated {known}")
@@ -68,7 +70,7 @@ def check_founding_date(founded_ms: int, now_ms: int, *, insisted: bool) -> None
 
 
 def _refusal(reason: str) -> ClockError:
-    hint = translatable.translatable("set the clock, or add --clock-is-right if it is right")
+    hint = translatable.translatable("correct the clock, or add --clock-is-right if it is right")
     return ClockError("{why}; nothing was signed", why=reason, hint=hint)
 
 
@@ -84,13 +86,17 @@ def clock_rows(answer: "StatusAnswer") -> Iterator[tuple[str, str]]:
         return
     doubt, ahead_ms = clock["doubt"], clock["alone"]
     if doubt and clock["waits"]:
-        text = describe_clock_doubt(doubt, clock["now_ms"]) + "; " + _("this node signs nothing until it is set")
+        text = (
+            describe_clock_doubt(doubt, clock["now_ms"])
+            + "; "
+            + _("this node signs nothing until the clock is corrected")
+        )
         yield _("CLOCK"), translatable.with_advice(text, _("or run it with --clock-is-right"))
     elif doubt:
         yield _("CLOCK"), describe_clock_doubt(doubt, clock["now_ms"])
     elif ahead_ms is not None:
-        ahead = _("this machine's clock is {span} ahead of those of the linked nodes")
-        behind = _("this machine's clock is {span} behind those of the linked nodes")
+        ahead = _("this machine's clock is {span} ahead of the connected nodes")
+        behind = _("this machine's clock is {span} behind the connected nodes")
         yield _("CLOCK"), (ahead if ahead_ms > 0 else behind).format(span=span(abs(ahead_ms)))
     is_own_clock_wrong = bool(clock["waits"]) or ahead_ms is not None
     for node in clock["nodes"]:
@@ -106,9 +112,12 @@ def _describe_node_clock(node: "WrongClockNode", *, is_own_clock_wrong: bool) ->
         behind = _("the clock of {name} is {span} behind this machine's")
         text = (ahead if ahead_ms > 0 else behind).format(name=node["name"], span=span(abs(ahead_ms)))
     elif node["own"] or ahead_ms is not None:
-        text = _("{name} signed by a clock that was ahead; its log stays so for {span}")
-        advice = _("or it gets a new key: hamkor rekey")
+        text = _(
+            "{name} signed entries while its clock was ahead; its entries will be dated in the future for another "
+            "{span}"
+        )
+        advice = _("or give it a new key: hamkor rekey")
         return translatable.with_advice(text.format(name=node["name"], span=log_lead), advice)
     else:
-        text = _("{name} dates what it writes {span} ahead").format(name=node["name"], span=log_lead)
+        text = _("{name} dates its entries {span} in the future").format(name=node["name"], span=log_lead)
     return "" if is_own_clock_wrong else text

@@ -16,7 +16,7 @@ def coverage_warning(coverage: "Coverage") -> Notice | None:
         return None if coverage.behind is None else _lag_notice(coverage.behind)
     from node.text.transfers import describe_download  # imported late: every command loads this file
 
-    text = _("not all searched: {why}").format(why=describe_download(coverage.coming))
+    text = _("incomplete search: {why}").format(why=describe_download(coverage.coming))
     return _with_cause(text, coverage.behind)
 
 
@@ -26,7 +26,7 @@ def told_behind(beside: "IndexLag") -> str:
 
 
 def _lag_notice(lag: "IndexLag") -> Notice:
-    text = _("not all searched: the search index lacks {count} of the entries held here")
+    text = _("incomplete search: the search index lacks {count} of this node's entries")
     return _with_cause(text.format(count=lag.get("missing")), lag)
 
 

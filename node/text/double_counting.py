@@ -17,7 +17,7 @@ _LISTED_MAX: Final = 5
 
 def uncounted_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
     """Name the drugs that are not counted, report by report, with the command that gets them counted."""
-    text = _("NOT COUNTED: {drugs}. Report {report} names it, but this joint seizure is counted by report {counted}.")
+    text = _("NOT COUNTED: {drugs}. Report {report} lists it, but this joint seizure is counted from report {counted}.")
     advice = _("An officer of {agency} can add it: hamkor fix {counted}")
     rows = stats.get("uncounted", [])
     notices = [
@@ -41,8 +41,8 @@ def uncounted_lines(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
 def uncounted_notes(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
     """Name the drugs that are not counted, for a printed report, which has no ids."""
     text = _(
-        "Not counted, because only the second report of a joint seizure names it: {drugs}. "
-        "The agency that counts the seizure should add it to its report."
+        "Not counted, because only the second report of a joint seizure lists it: {drugs}. The agency that counts the "
+        "seizure should add it to its report."
     )
     drugs = [item_text(drug) for row in stats.get("uncounted", ()) for drug in row["items"]]
     listing = ", ".join(drugs[:_LISTED_MAX] + _count_unlisted(len(drugs)))
@@ -50,7 +50,7 @@ def uncounted_notes(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
 
 
 def _describe_uncompared(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
-    text = _("Sealed second reports: {count}. Their drugs count only if the unsealed report names them, too.")
+    text = _("Sealed second reports: {count}. Their drugs count only if the unencrypted report also lists them.")
     return [text.format(count=stats["uncompared"])] if stats.get("uncompared") else []
 
 

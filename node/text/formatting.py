@@ -28,8 +28,8 @@ def when(time_ms: object) -> str:
 def last_heard(item: "SilentNode | QuietLink") -> str:
     """Say when a node was last heard from."""
     if item["heard_ms"] is None:
-        return _("{name}: not heard yet").format(name=item["name"])
-    return _("{name} last heard {time}").format(name=item["name"], time=when(item["heard_ms"]))
+        return _("{name}: not heard from yet").format(name=item["name"])
+    return _("{name} last heard from {time}").format(name=item["name"], time=when(item["heard_ms"]))
 
 
 def moment(time_ms: "Value", now_ms: int) -> str:
@@ -101,7 +101,7 @@ def who_of(item: "AnyAuthoredRow") -> str:
     if not isinstance(author, Mapping):
         return "?"
     if author.get("claims"):
-        message = _("{agency} {name}, who does not speak for {unit}")
+        message = _("{agency} {name}, who cannot act for {unit}")
         return _one_line(message.format(agency=author["agency"], name=author["name"], unit=author["claims"]))
     place = f"{author.get('agency') or _('uncertified')}/{author.get('unit') or str(author['key'])[:8]}"
     return _one_line(f"{place} {author.get('name') or ''}").rstrip()
@@ -126,7 +126,7 @@ def masked_text(row: "Maskable") -> str:
     """Return the placeholder for a marked record's hidden content; "" if the row is not masked."""
     if not row.get("masked"):
         return ""
-    text = _("marked {mark}: --why shows it") if audience().can_type_commands else _("marked {mark}")
+    text = _("marked {mark}: add --why to read it") if audience().can_type_commands else _("marked {mark}")
     return text.format(mark=row.get("marked"))
 
 

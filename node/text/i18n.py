@@ -1,7 +1,7 @@
 """Translate messages. They are English in the code; `node/locale/` has them in Uzbek (Latin) and Russian.
 
     from node.text.i18n import _
-    say(_("none known here"))
+    say(_("nothing on record here"))
 
 The language is chosen by --lang, or else by LC_ALL, LC_MESSAGES or LANG. Field names, codes, ids and JSON are the same
 in every language.

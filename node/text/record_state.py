@@ -93,7 +93,7 @@ def state_sentences(row: "RecordRow | HistoryAnswer", now_ms: int) -> list[str]:
 def clock_notices(entry: "EntryView") -> list[Notice]:
     """Say if an entry's header has another date than the entry, because its writer's clock was once ahead."""
     header_ms = entry.get("header_ms")
-    text = _("its log is dated {time} there: the writer's clock had been ahead before")
+    text = _("its log dates it {time}, because the author's clock was once set ahead")
     return [Notice(text.format(time=when(header_ms)))] if header_ms else []
 
 
@@ -102,9 +102,9 @@ def exposure_notices(entry: "EntryView | ShowAnswer") -> list[Notice]:
     notices = []
     is_for_few = {"RED", "AMBER+STRICT"} & set(str(entry.get("marked")).split())
     if is_for_few and entry.get("kind") == "record" and not entry.get("sealed"):
-        notices.append(Notice(_("written in plain: every agency of this network has it"), is_alarm=True))
+        notices.append(Notice(_("written unencrypted: every agency in this network has a copy"), is_alarm=True))
     if entry.get("withdrawn"):
-        notices.append(Notice(_("TAKEN BACK: its text is hidden from other agencies"), is_alarm=True))
+        notices.append(Notice(_("WITHDRAWN: its text is hidden from other agencies"), is_alarm=True))
     return notices
 
 
@@ -113,9 +113,9 @@ def review_notices(entry: "EntryView | ShowAnswer") -> list[Notice]:
     if not entry.get("due"):
         return []
     if entry.get("closed"):
-        text = _("closed to searches: its review is due since {day}")
+        text = _("closed to searches: review overdue since {day}")
     else:
-        text = _("to be reviewed since {day}")
+        text = _("review due since {day}")
     command = _("hamkor review keep {id}, or erase").format(id=entry["short"])
     return [Notice(text.format(day=when(entry.get("review_ms"))[:10]), command=command, is_alarm=True)]
 
@@ -129,7 +129,7 @@ def fault_notices(entry: "ShowAnswer") -> list[Notice]:
         text = _("{count} steps have no effect: their agency has reached its size limit in this record")
         notices.append(Notice(text.format(count=count), is_alarm=True))
     if record_id := entry.get("waits_for"):
-        notices.append(Notice(_("waits for record {id}, which is not here").format(id=record_id[:12])))
+        notices.append(Notice(_("waiting for record {id}, which has not reached this node").format(id=record_id[:12])))
     return notices
 
 

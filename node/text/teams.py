@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 def team_lines(rows: Iterable["TeamRow"]) -> list[str]:
     """Return a line for each agency's definition of a team."""
     return [
-        _("{unit}: {agencies} (as {agency} says)").format(
+        _("{unit}: {agencies} (according to {agency})").format(
             unit=row["unit"], agencies=", ".join(row["agencies"]) or "-", agency=row["by"]
         )
         for row in rows

@@ -30,12 +30,14 @@ def megabytes(size_bytes: int, places: int = 2) -> Decimal:
 
 def describe_download(coming: "IncomingEntries") -> str:
     """Say how much of the ledger is here during a download, and when the rest will be."""
-    progress = _("{count} of {all} entries are here").format(
+    progress = _("{count} of {all} entries received").format(
         count=coming["here"], all=coming["here"] + coming["entries"]
     )
     if coming["seconds"] is not None:
         return f"{progress}; " + _("the rest takes about {time}").format(time=duration_text(coming["seconds"]))
-    return f"{progress}; " + (_("the rest is on its way") if coming["linked"] else _("the rest waits for a link"))
+    return f"{progress}; " + (
+        _("the rest is on its way") if coming["linked"] else _("the rest is waiting for a connection")
+    )
 
 
 def describe_file_times(size_bytes: int, peers: Sequence["PeerRow"]) -> Iterator[str]:

@@ -414,7 +414,7 @@ class Transport:
         if self.public < wire.peer and link is not None and not link.wire.inbound and not link.reason:
             if await link.wire.answers(self._limits.probe_timeout_s):
                 raise GoneError("there is a link already")
-            link.end("it no longer answers, and has connected anew")
+            link.end("it no longer answers, and has connected again")
 
     def _register(self, link: Link) -> tuple[Link | None, Link]:
         """Make `link` the peer's link without yielding. Return (the previous link, now closed, and this one)."""

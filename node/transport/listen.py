@@ -31,7 +31,7 @@ async def open_listeners(listen: Sequence[str]) -> list[trio.SocketListener]:
             raise UsageError("cannot listen: {error}", error=error) from None
         if error.errno == errno.EADDRINUSE:
             raise BusyError(
-                "cannot listen on {address}: another process has that port; choose another in hamkor.toml",
+                "cannot listen on {address}: another process is using that port; choose another port in hamkor.toml",
                 address=address,
             ) from None
         if error.errno == errno.EADDRNOTAVAIL:
@@ -41,8 +41,8 @@ async def open_listeners(listen: Sequence[str]) -> list[trio.SocketListener]:
             ) from None
         if error.errno == errno.EACCES:
             raise LocalError(
-                "cannot listen on {address}: a port below 1024 needs the capability CAP_NET_BIND_SERVICE, which the "
-                "Debian package's service has; or choose another port in hamkor.toml",
+                "cannot listen on {address}: a port below 1024 needs the capability CAP_NET_BIND_SERVICE; use the "
+                "Debian package's service, which has it, or choose another port in hamkor.toml",
                 address=address,
             ) from None
         raise LocalError("cannot listen on {address}: {strerror}", address=address, strerror=error) from None
@@ -64,5 +64,5 @@ def published_addresses(
         try:
             parse_target(address)
         except ValueError as error:
-            raise UsageError("cannot announce: {error}", error=error) from None
+            raise UsageError("cannot announce the address: {error}", error=error) from None
     return addresses

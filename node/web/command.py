@@ -21,12 +21,17 @@ def add(commands: Commands) -> None:
     runs(parser, page, "hamkor page", printing=False)
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
     one_of = parser.add_mutually_exclusive_group()
-    one_of.add_argument("--icon", action="store_true", help=_("put an icon for it into the menu of applications"))
+    one_of.add_argument("--icon", action="store_true", help=_("add a hamkor icon to the applications menu"))
     one_of.add_argument(
-        "--port", metavar="N", type=int, help=_("serve on this port of 127.0.0.1 for an SSH forward; open no browser")
+        "--port",
+        metavar="N",
+        type=int,
+        help=_("serve on this port of 127.0.0.1 for SSH forwarding; do not open a browser"),
     )
     parser.add_argument(
-        "--no-window", action="store_true", help=_("open no browser; print an address that works once, for a minute")
+        "--no-window",
+        action="store_true",
+        help=_("do not open a browser; print a one-time address, valid for a minute"),
     )
 
 
@@ -35,14 +40,14 @@ def page(session: Session, *, icon: bool, no_window: bool, port: int | None = No
     from node.web.window import install_icon, report_on_desktop  # not above: help needs none of this
 
     if icon:
-        say(_("hamkor is in the menu of applications now ({path})").format(path=install_icon(session)))
+        say(_("hamkor was added to the applications menu ({path})").format(path=install_icon(session)))
         return 0
     if port is not None and port not in _PORTS:
         raise UsageError("--port must be from {least} to {most}", least=_PORTS[0], most=_PORTS[-1])
     from node.web.server import open_page
 
     if no_window and port is None and "SSH_CONNECTION" in os.environ:
-        note(_("To use the page from the machine that you came from, forward a port and give it with --port."))
+        note(_("To use the page from your own computer, forward a port over SSH and give it with --port."))
     has_window = not (no_window or port)
     try:
         open_page(session, show_address=None if has_window else lambda address: say_lines([address]), port=port or 0)

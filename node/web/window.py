@@ -126,7 +126,7 @@ class Browser:
 def find_browser(folder: Path) -> Browser:
     """Return the first installed browser, set up for the page that keeps its files in `folder`. Raises LocalError."""
     if not (os.environ.get("DISPLAY") or os.environ.get("WAYLAND_DISPLAY")):
-        raise LocalError("this terminal has no screen to open a window on; --no-window prints the address")
+        raise LocalError("this terminal has no display to open a window on; use --no-window to print the address")
     for name in _BROWSERS:
         if (_SNAPS / name).exists():  # a snap sees neither hidden folders nor our runtime folder
             return Browser(_SNAPS / name, account_folder() / "snap" / name / "common" / f"hamkor-{folder.name}")

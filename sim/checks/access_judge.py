@@ -235,7 +235,7 @@ class Judge:
                 readable.add(row.id)
         repaired = self._repair_keys(catalogue, with_void_keys, keys)
         if repaired is None:
-            return ["invariant 9: people hand one another keys for ever"]
+            return ["invariant 9: people hand one another keys forever"]
         rings = {key.public: Ring(key) for key in keys}
         for row, note in notes:
             if row.id in readable:

@@ -55,8 +55,10 @@ def _expected_options(editors: ListEditors, history: list[Written]) -> _Options:
 def _shown_options(document: Document) -> _Options:
     if ITEMS not in document.merged:
         return {drug: {amount} for drug, amount in amounts_of(document.fields()[ITEMS]).items()}
-    shown: _Options = {}
+    options_by_element: _Options = {}
     for _path, options in document.merged[ITEMS].elements:
         for drug in amounts_of([option.value for option in options]):
-            shown.setdefault(drug, set()).update(amounts_of([option.value]).get(drug) for option in options)
-    return shown
+            options_by_element.setdefault(drug, set()).update(
+                amounts_of([option.value]).get(drug) for option in options
+            )
+    return options_by_element

@@ -112,7 +112,7 @@ def _expectations(name: str, inject: Mapping[str, Any], unsearchable: list[str],
         lost = [
             *_PLACEHOLDER.findall(" ".join(texts)),
             *words[_WORDS_MAX:],
-            *(f"comparison {one}" for one in other_comparisons),
+            *(f"comparison {comparison}" for comparison in other_comparisons),
         ]
         if lost:
             dropped.append(f"{name}-{index}: {', '.join(dict.fromkeys(lost))}")

@@ -36,14 +36,14 @@ _DEFAULT_JOIN_FOLDER: Final = Path("my-exercise")  # a default, so that it need 
 def add(commands: Commands) -> None:
     """Add `hamkor exercise` to the command line."""
     exercise_parser = add_parser(
-        commands, "exercise", _("a case that teams work over a network of its own, and a debrief")
+        commands, "exercise", _("run a training exercise on a separate network, with a debrief")
     )
     verbs = subcommands(exercise_parser)
     verbs.required = not can_ask()
     exercise_parser.set_defaults(run=offer_cases)
-    cases_parser = command(verbs, "cases", "", _("the cases that come with the program"), "hamkor exercise cases")
+    cases_parser = command(verbs, "cases", "", _("list the built-in cases"), "hamkor exercise cases")
     cases_parser.set_defaults(run=cases)
-    summary = _("read the file of an exercise, and say what is in it")
+    summary = _("check an exercise file and list its events")
     check = command(verbs, "check", "", summary, "hamkor exercise check my-case.toml")
     summary = _("make a draft from an exercise in MISP's Common Exercise Format (CEXF)")
     convert = command(verbs, "convert", "", summary, "hamkor exercise convert phishing.json -o my-case.toml")
@@ -54,60 +54,62 @@ def add(commands: Commands) -> None:
         verbs,
         "play",
         "",
-        _("play a case without people, over real nodes on this machine"),
+        _("play a case automatically, on real nodes on this machine"),
         "hamkor exercise play joint-seizure --auto --html debrief.html",
     )
     play.add_argument("--auto", action="store_true", help=_("play the file's moves automatically"))
-    speed_help = _("let the clock go N times as fast (default: it leaps from event to event)")
+    speed_help = _("run the clock N times as fast (default: jump from event to event)")
     play.add_argument("--speed", type=float, metavar="N", help=speed_help)
-    play.add_argument("--keep", type=Path, metavar="DIR", help=_("keep the exercise there"))
+    play.add_argument("--keep", type=Path, metavar="DIR", help=_("save the exercise in this folder"))
     for parser in (check, play):
-        parser.add_argument("case", metavar="CASE", help=_("a file, or the name of a case that comes with the program"))
+        parser.add_argument("case", metavar="CASE", help=_("a file, or the name of a built-in case"))
     start = command(
         verbs,
         "start",
         "",
-        _("lead an exercise that people play: found its network, tell them what happens"),
+        _("lead an exercise with players: create its network and send them events"),
         "hamkor exercise start joint-seizure --keep my-exercise",
     )
     start.add_argument(
         "case",
         metavar="CASE",
         nargs="?" if can_ask() else None,
-        help=_("as for play; or the folder of an exercise, to go on with it"),
+        help=_("a file, a built-in case, or the folder of an exercise to resume"),
     )
-    start.add_argument("--keep", type=Path, metavar="DIR", help=_("the folder to make it in"))
+    start.add_argument("--keep", type=Path, metavar="DIR", help=_("the folder for the exercise"))
+    start.add_argument("--away", metavar="TEAM,...", help=_("teams that play on their own machines; each gets a file"))
     start.add_argument(
-        "--away", metavar="TEAM,...", help=_("teams that play on machines of their own; each gets a file")
+        "--address", metavar="IP", help=_("with --away: the address at which the teams reach this machine")
     )
-    start.add_argument("--address", metavar="IP", help=_("with --away: where these machines reach this one"))
     start.set_defaults(run=start_case)
     join_parser = command(
         verbs,
         "join",
         "",
-        _("play as a team on this machine, by the code or the file that the instructor gave you"),
+        _("play as a team on this machine, using the code or file from the instructor"),
         "hamkor exercise join 192.0.2.7:4092 kutol-pahoh-gakab-sabih-japiv",
     )
     join_parser.add_argument(
         "team",
         nargs="+",
         metavar="FILE_OR_CODE",
-        help=_("that file, or the address and the code; or the folder, to go on"),
+        help=_("the instructor's file, the address and code, or a folder to resume"),
     )
-    keep_help = _("the folder to make it in (default: {name})").format(name=_DEFAULT_JOIN_FOLDER)
+    keep_help = _("the folder for the exercise (default: {name})").format(name=_DEFAULT_JOIN_FOLDER)
     join_parser.add_argument("--keep", type=Path, default=_DEFAULT_JOIN_FOLDER, metavar="DIR", help=keep_help)
     join_parser.set_defaults(run=join_case)
     debrief = command(
         verbs,
         "debrief",
         "",
-        _("the results, and how the news spread"),
+        _("show the results, and how information spread"),
         "hamkor exercise debrief my-exercise --html debrief.html",
     )
-    debrief.add_argument("folder", type=Path, metavar="DIR", help=_("where the exercise was kept"))
+    debrief.add_argument("folder", type=Path, metavar="DIR", help=_("the folder where the exercise was saved"))
     for parser in (play, start, debrief):
-        parser.add_argument("--html", type=Path, metavar="FILE", help=_("write the page to project and to print"))
+        parser.add_argument(
+            "--html", type=Path, metavar="FILE", help=_("write the debrief as a page to project or print")
+        )
     check.set_defaults(run=check_case)
     play.set_defaults(run=play_case)
     debrief.set_defaults(run=tell_debrief)
@@ -129,7 +131,7 @@ def case_of(name: str) -> "tuple[Case, bytes]":
         return parse_case(cases[name], f"{name}.toml"), cases[name]
     if "." not in name and "/" not in name and not Path(name).exists():
         raise UsageError(
-            "there is no case {name}; those that come with the program are {known}, others are files",
+            "there is no case {name}; give a file, or a built-in case: {known}",
             name=repr(name),
             known=", ".join(cases),
         )
@@ -167,7 +169,7 @@ def _ask_case() -> str:
         for name, case in sorted(cases_by_name.items(), key=lambda item: item[1].lasts_ms)
     }
     for path in sorted(Path().glob(f"{_DEFAULT_FOLDER}*/{CASE_FILE}")):
-        offered[str(path.parent)] = _("go on with {folder}").format(folder=path.parent)
+        offered[str(path.parent)] = _("resume {folder}").format(folder=path.parent)
     note(_("Which case will you lead?"))
     for number, text in enumerate(offered.values(), 1):
         note(f"  {number} {text}")
@@ -194,7 +196,7 @@ def _seat_lines(network: "Network", case: "Case") -> list[str]:
         return [_("each team opens a terminal, and types:"), *(f"  . {path}" for path in seats)]
     typed = [_seat_line(path) for path in seats]
     first = {team.unit: team.officers[0] for team in case.teams if len(team.officers) > 1}
-    lines = [_("Each player opens a window, types one line with its dot, and then: hamkor")]
+    lines = [_("Each player opens a terminal, types one line (with the dot), and then: hamkor")]
     for path, text in zip(seats, typed, strict=True):
         who, _at, unit = path.stem.rpartition("@")
         who = who or first.get(unit, "")
@@ -228,7 +230,7 @@ def check_case(args: argparse.Namespace) -> int:
         rows.append(
             (inject.name, ", ".join(inject.to), len(answers), sum(expectation.points for expectation in answers), text)
         )
-    table((_("inject"), _("to"), _("expected"), _("points"), _("what happens")), rows)
+    table((_("event"), _("to"), _("expected"), _("points"), _("what happens")), rows)
     return 0
 
 
@@ -244,11 +246,11 @@ def convert_case(args: argparse.Namespace) -> int:
     if args.json:
         print_json({"file": str(args.output), "left_out": left_out, "dropped": dropped})
         return 0
-    say(_("{path}: a draft; name the teams, and who is to answer how").format(path=args.output))
+    say(_("{path}: draft written; add the teams and their expected responses").format(path=args.output))
     for evaluation in left_out:
-        note(_("left out, because no search can find it: {what}").format(what=evaluation))
+        note(_("left out, because it cannot be expressed as a search: {what}").format(what=evaluation))
     for part in dropped:
-        note(_("left out, because an exercise here has no place for it: {what}").format(what=part))
+        note(_("left out, because hamkor exercises do not support it: {what}").format(what=part))
     return 0
 
 
@@ -263,17 +265,17 @@ def play_case(args: argparse.Namespace) -> int:
     if not args.auto:
         raise UsageError("to play a case without people, give --auto")
     if args.speed is not None and not 1 <= args.speed <= SPEED_MAX:
-        raise UsageError("a speed is from 1 to {most}", most=SPEED_MAX)
+        raise UsageError("the speed must be from 1 to {most}", most=SPEED_MAX)
     _refuse_existing(args.html)
     case, raw = case_of(args.case)
     if not case.moves:
-        raise UsageError("nobody plays here: this case has no [[move]]")
+        raise UsageError("this case cannot be played automatically: it has no [[move]]")
     folder = args.keep or Path(tempfile.mkdtemp(prefix="hamkor-exercise-"))
     tell: Callable[[str], None] = note if args.json else say
     try:
         network = found(case, raw, folder, case.title.in_(language_code))
         try:
-            tell(_("{count} nodes start.").format(count=len(network.nodes)))
+            tell(_("Starting {count} nodes.").format(count=len(network.nodes)))
             network.start()
             conductor = Conductor(network, case, language_code, played=True)
             conductor.prepare()
@@ -304,13 +306,13 @@ def start_case(args: argparse.Namespace) -> int:
     if begun:
         case, network = read_case(Path(args.case) / CASE_FILE), opened(Path(args.case))
     elif args.keep is None and not can_ask():
-        raise UsageError("say where the exercise is to be kept, with --keep DIR")
+        raise UsageError("give a folder for the exercise with --keep DIR")
     else:
         case, raw = case_of(args.case)
         away = _remote_teams(args, case)
         network = found(case, raw, args.keep or _free_folder(), case.title.in_(language_code), args.address or "")
     try:
-        note(_("{count} nodes start.").format(count=len(network.nodes)))
+        note(_("Starting {count} nodes.").format(count=len(network.nodes)))
         network.start()
         conductor = Conductor(network, case, language_code, played=False)
         if begun:
@@ -325,7 +327,7 @@ def start_case(args: argparse.Namespace) -> int:
         with expecting(files, args.address or "") as codes:
             for unit, code in codes.items():
                 lead.log.append(
-                    _("{unit} types on its machine, or takes {path} there:").format(unit=unit, path=files[unit])
+                    _("{unit} types this on its machine, or copies {path} to it:").format(unit=unit, path=files[unit])
                 )
                 lead.log.append(f"  hamkor exercise join {args.address}:{PORT} {code}")
             lead.log += _seat_lines(network, case)
@@ -335,7 +337,7 @@ def start_case(args: argparse.Namespace) -> int:
                 conduct(lead, note if args.json else say)
         conductor.pace(0)
         if not lead.ended:
-            note(_("to go on with it: {command}").format(command=f"hamkor exercise start {network.folder}"))
+            note(_("to resume: {command}").format(command=f"hamkor exercise start {network.folder}"))
             return 0
         for unit in [node.unit for node in network.nodes.values() if node.cut]:
             network.links(unit, up=True)
@@ -352,13 +354,13 @@ def _remote_teams(args: argparse.Namespace, case: "Case") -> list[str]:
     away = [unit.strip() for unit in (args.away or "").split(",") if unit.strip()]
     units = [team.unit for team in case.teams]
     if not set(away) <= set(units):
-        raise UsageError("name one or more of these teams, with commas between: {known}", known=", ".join(units))
+        raise UsageError("name one or more of these teams, separated by commas: {known}", known=", ".join(units))
     if bool(away) != bool(args.address):
-        raise UsageError("--away and --address go together")
+        raise UsageError("--away and --address must be used together")
     try:
         IPv4Address(args.address or "127.0.0.1")
     except ValueError:
-        raise UsageError("{address} is not an address such as 192.0.2.7", address=repr(args.address)) from None
+        raise UsageError("{address} is not an IPv4 address such as 192.0.2.7", address=repr(args.address)) from None
     return list(dict.fromkeys(away))
 
 
@@ -371,7 +373,7 @@ def join_case(args: argparse.Namespace) -> int:
     if len(args.team) == 1 and folder.is_dir():
         homes = sorted(path.parent for path in folder.glob("*/hamkor.toml"))
         if len(homes) != 1:
-            raise LocalError("{folder} holds no exercise", folder=folder)
+            raise LocalError("{folder} does not contain an exercise", folder=folder)
         network = Network(folder, {homes[0].name: ExerciseNode(homes[0].name, homes[0])})
     else:
         network = unpack(folder if len(args.team) == 1 else called(args.team), args.keep)
@@ -459,7 +461,10 @@ def tell_scores(found: "Debrief", spoken: str) -> None:
         for part in wrapped(f"{state}: {sentence(outcome)}", terminal_width() - len(start)):
             say(start + part)
     if len(results) < len(found.came):
-        say("  " + _("expectations whose inject was never sent: {count}").format(count=len(found.came) - len(results)))
+        say(
+            "  "
+            + _("expected responses whose event was never sent: {count}").format(count=len(found.came) - len(results))
+        )
     for spread in found.words:
         for knew in spread.teams if spread.deed is not None or found.is_complete else ():
             if why := stopped(spread, knew):

@@ -82,10 +82,10 @@ class Conductor:
         text, lines = inject.text.in_(self.language), []
         for units, up in ((inject.back, True), (inject.cut, False)):
             for unit in units:
-                template = _("{unit} has its links again") if up else _("{unit} has no links any more")
+                template = _("{unit} is connected again") if up else _("{unit} is disconnected")
                 if unit in self.network.away:
                     command = "hamkor online" if up else "hamkor offline"
-                    template = _("{unit} is on a machine of its own; call them, they are to type: {command}")
+                    template = _("{unit} plays on its own machine; call them and ask them to type: {command}")
                     template = template.replace("{command}", command)
                 else:
                     self.network.links(unit, up=up)
@@ -142,7 +142,7 @@ class Conductor:
             try:
                 until(lambda: bool(on) and self.network.has(unit, on), _RECORD_WAIT_S, "")
             except BusyError:
-                message = _("{officer} cannot go on: {name} has not reached them")
+                message = _("{officer} cannot continue: {name} has not reached them")
                 return message.format(officer=move.officer, name=move.on)
             self.network.run("show", on, "--why", "exercise", unit=unit)
         fields = with_ids(spoken_in(move.fields, self.language), self.ids)

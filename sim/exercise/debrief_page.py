@@ -14,7 +14,7 @@ from sim.exercise.score import ExpectationResult
 
 _WIDTH_PX, _NAME_PX, _LANE_PX, _TOP_PX = 940, 90, 34, 20
 _MARKS: Final = (  # the field, the shape that is drawn for it, and its label
-    ("could_ms", "circle", noted("could know it")),
+    ("could_ms", "circle", noted("could read it")),
     ("read_ms", "dot", noted("read it")),
     ("acted_ms", "square", noted("wrote about it")),
 )
@@ -26,8 +26,10 @@ def render_debrief(found: Debrief, language: str) -> str:
     parts = [
         _render_heading(found, title, language),
         _render_figures(found),
-        section(_("What was expected, and what came"), _render_scores(found, language)),
-        section(_("How the news spread"), "\n".join(_render_spread(found, spread, language) for spread in found.words)),
+        section(_("Expected and actual responses"), _render_scores(found, language)),
+        section(
+            _("How information spread"), "\n".join(_render_spread(found, spread, language) for spread in found.words)
+        ),
         section(_("What happened"), _render_timeline(found, language), "rows"),
         _render_footer(found),
     ]
@@ -37,7 +39,7 @@ def render_debrief(found: Debrief, language: str) -> str:
 
 
 def _render_heading(report: Debrief, title: str, language: str) -> str:
-    subtitle = _("{network}; played by {teams}; made {time}").format(
+    subtitle = _("{network}; played by {teams}; created {time}").format(
         network=report.network, teams=", ".join(team.unit for team in report.case.teams), time=when_of(report.made_ms)
     )
     about = report.case.about.in_(language)
@@ -63,9 +65,9 @@ def _translated_result(outcome: ExpectationResult) -> str:
 def _result_label(outcome: ExpectationResult) -> str:
     """Return the untranslated label of a result, such as "late" or "in time"."""
     if outcome.told_ms is None:
-        return noted("not told")
+        return noted("event not sent")
     if outcome.deed is None:
-        return noted("did not come") if outcome.is_judged else noted("not over")
+        return noted("no response") if outcome.is_judged else noted("not yet due")
     return noted("late") if outcome.late_ms else noted("in time")
 
 
@@ -75,7 +77,7 @@ def _render_figures(report: Debrief) -> str:
     verdict = _("sound") if audit.get("verdict") == "sound" else _("FAULTY")
     figures = (
         (f"{scored} / {most}", _("points")),
-        *((results.count(result), _(result)) for result in ("in time", "late", "did not come")),
+        *((results.count(result), _(result)) for result in ("in time", "late", "no response")),
         (
             verdict,
             _("audit: {signatures} signatures on {entries} entries").format(
@@ -99,22 +101,22 @@ def sentence(came: ExpectationResult) -> str:
     """Return a sentence that explains the score of one expectation."""
     limit = span(came.expected.within_ms)
     if came.told_ms is None:
-        return _("it was never told, so nothing was expected")
+        return _("the event was never sent, so no response was expected")
     if not came.is_judged:
-        return _("the exercise ended at {time}, before the {limit} were over; it does not count").format(
+        return _("the exercise ended at {time}, before the time limit of {limit}; not scored").format(
             time=clock(came.ended_ms), limit=limit
         )
     if came.deed is None:
-        return _("nothing came, though there were {limit} from {time} on").format(limit=limit, time=clock(came.told_ms))
+        return _("no response within {limit} of the event at {time}").format(limit=limit, time=clock(came.told_ms))
     what = f"{came.deed.type} {came.deed.step}".strip() + f" {came.deed.id[:7]}"
     where = {"what": what, "time": clock(came.deed.time_ms), "limit": limit}
     if came.late_ms:
         late = span(came.late_ms)
-        return _("{what} came at {time}, {late} after the {limit} that there were").format(late=late, **where)
+        return _("{what} was written at {time}, {late} after the time limit of {limit}").format(late=late, **where)
     if came.deed.time_ms < came.told_ms:
-        return _("{what} was there at {time}, before it was asked for").format(**where)
+        return _("{what} was written at {time}, before the event was sent").format(**where)
     after = span(came.deed.time_ms - came.told_ms + 30_000)  # to the nearest minute
-    return _("{what} came at {time}, after {after} of {limit}").format(after=after, **where)
+    return _("{what} was written at {time}, after {after} (limit: {limit})").format(after=after, **where)
 
 
 def _render_scores(report: Debrief, language: str) -> str:
@@ -131,7 +133,7 @@ def _render_scores(report: Debrief, language: str) -> str:
                 f"{outcome.points} / {outcome.expected.points}" if outcome.is_judged else "",
             )
         )
-    head = (_("team"), _("expected"), _("came"), _("what is behind it"), _("points"))
+    head = (_("team"), _("expected"), _("outcome"), _("explanation"), _("points"))
     return table(head, rows, ("s", "w", "s", "w", "n"))
 
 
@@ -141,11 +143,11 @@ def _render_scores(report: Debrief, language: str) -> str:
 def stopped(word: FactSpread, knew: TeamKnowledge) -> str:
     """Return why a fact did not reach one team's officers, or "" if they read it."""
     if word.deed is None:
-        return _("nobody wrote it down")
+        return _("nobody recorded it")
     if knew.could_ms is None:
         return _("it never reached them")
     if knew.read_ms is None:
-        return _("it was there from {time} on, and nobody read it").format(time=clock(knew.could_ms))
+        return _("it was available from {time}, but nobody read it").format(time=clock(knew.could_ms))
     return ""
 
 
@@ -153,9 +155,9 @@ def _render_spread(report: Debrief, spread: FactSpread, language: str) -> str:
     """Return the HTML figure that shows how one fact spread."""
     heading = f"<h3>{escaped(spread.fact.say.in_(language))}</h3>"
     if spread.deed is None and not report.is_complete:
-        return f"{heading}\n<p>{escaped(_('not judged: the exercise ended before all its events had happened'))}</p>"
+        return f"{heading}\n<p>{escaped(_('not scored: the exercise ended before all its events had happened'))}</p>"
     if spread.deed is None:
-        return f'{heading}\n<p class="late">{escaped(_("nobody wrote it down"))}</p>'
+        return f'{heading}\n<p class="late">{escaped(_("nobody recorded it"))}</p>'
     by = _("written by {unit} at {time}: {summary}").format(
         unit=spread.deed.unit, time=clock(spread.deed.time_ms), summary=in_words(spread.deed.summary)
     )
@@ -169,7 +171,7 @@ def _render_spread(report: Debrief, spread: FactSpread, language: str) -> str:
         )
         for knew in spread.teams
     ]
-    head = (_("team"), *(_(label) for _name, _shape, label in _MARKS), _("where the word stopped"))
+    head = (_("team"), *(_(label) for _name, _shape, label in _MARKS), _("why it was not read"))
     listed = table(head, rows, ("s", "s", "s", "s", "w"))
     legend = " · ".join(f"{sign} {_(label)}" for sign, (_name, _shape, label) in zip("○●□", _MARKS, strict=True))
     return (
@@ -205,7 +207,7 @@ def _render_lanes(report: Debrief, spread: FactSpread) -> str:
                 title = f"<title>{escaped(knew.unit)}: {escaped(_(caption))}, {clock(time_ms)}</title>"
                 mark = _SHAPES[shape].format(x=x(time_ms), y=y, left=x(time_ms) - 4, top=y - 4)
                 drawn.append(f"<g>{title}{mark}</g>")
-    label = escape(_("when each team could know it, read it and wrote about it"))
+    label = escape(_("when each team could read it, did read it and wrote about it"))
     return f'<svg viewBox="0 0 {_WIDTH_PX} {height}" role="img" aria-label="{label}">{"".join(drawn)}</svg>'
 
 
@@ -227,7 +229,7 @@ def _render_timeline(report: Debrief, language: str) -> str:
         rows.append(
             (clock(event.time_ms), escaped(event.text), _render_opened(event), f'<ul class="values">{items}</ul>')
         )
-    head = (_("time"), _("what happened"), _("opened"), _("what came of it"))
+    head = (_("time"), _("what happened"), _("opened"), _("responses"))
     return table(head, rows, ("s", "w", "", "w"))
 
 

@@ -52,7 +52,7 @@ def show(keep: Path | None, data: Path | None, *, json: bool) -> int:
     stays = False
     network = found(case, raw, folder, case.title.in_(language_code), unscored=unscored)
     try:
-        narrator.paragraph(_("Three agencies work an invented drug case on real nodes on this machine."))
+        narrator.paragraph(_("Three agencies work on a fictional drug case, on real nodes on this machine."))
         _start_nodes(network, narrator)
         conductor = _NarratedConductor(network, case, narrator)
         conductor.prepare()
@@ -97,8 +97,9 @@ def _start_nodes(network: Network, narrator: Narrator) -> None:
     narrator.phase(_("Nodes start: each is a process with its own copy of the ledger."))
     network.start(forked=True)
     message = _(
-        "{count} nodes are linked over libp2p, with no server: six mobile teams (imt), their coordinators (oct) and an "
-        "observer (control). Officers are named agency@team: mia is the police, scc customs, sss state security."
+        "{count} nodes are connected over libp2p, with no server: six mobile teams (imt), their coordinators (oct) "
+        "and an observer (control). Officers are named agency@team: mia is the police, scc customs, sss state "
+        "security."
     )
     narrator.detail(message.format(count=len(network.nodes)))
 
@@ -154,7 +155,7 @@ class _NarratedConductor(Conductor):
         if any(node.cut for node in self.network.nodes.values()):
             self._written_apart.append(self.ids[move.name])
         if move.do == "same":
-            self._print_event(_("{officer} writes that both reports are of one seizure").format(officer=move.officer))
+            self._print_event(_("{officer} marks both reports as the same seizure").format(officer=move.officer))
             return
         fields = spoken_in(move.fields, self.language)
         gist = next(fields[name] for name in _GIST_FIELDS if name in fields)
@@ -162,7 +163,7 @@ class _NarratedConductor(Conductor):
         self._print_event(_("{officer} writes {what}").format(officer=move.officer, what=what))
 
     def _write_on_both_sides(self, cut_units: Sequence[str]) -> None:
-        self._narrator.phase(_("Links are cut: a node without links keeps working on its own copy."))
+        self._narrator.phase(_("Connections are cut: an offline node keeps working on its own copy."))
         self._print_event(_("A storm cuts off {units}.").format(units=", ".join(cut_units)))
         self._narrator.phase(_("Both sides write, even on the same record, and neither sees the other."))
         comments = {
@@ -180,7 +181,7 @@ class _NarratedConductor(Conductor):
 
     def _merge(self, units: Sequence[str]) -> None:
         self._narrator.phase(_("They merge: the ledger is a CRDT, so no write is lost or overwritten."))
-        self._print_event(_("The links of {units} are back.").format(units=", ".join(units)))
+        self._print_event(_("{units} reconnected.").format(units=", ".join(units)))
         if _reach_every_node(self.network, self._written_apart, self._narrator):
             self._print_event(_("Every node has both comments on the alert, and the new seizure."))
 
@@ -190,7 +191,7 @@ class _NarratedConductor(Conductor):
 
 def _seal(network: Network, narrator: Narrator) -> bool:
     """Seal a report for two agencies. Return whether a reader's node finds it and a third agency's node cannot."""
-    narrator.phase(_("A sealed record is carried unread: only the chosen agencies can decrypt it."))
+    narrator.phase(_("A sealed record stays encrypted: only the chosen agencies can decrypt it."))
     words = ("add", "intel", "report_no=31", "reporting_unit=imt-4", "source_grade=B", "info_grade=2")
     text = f"narrative={INFORMANT}: +998901234567"
     record = network.write("scc@imt-4", *words, text, "--to", "imt-3", "--yes")
@@ -205,11 +206,11 @@ def _seal(network: Network, narrator: Narrator) -> bool:
         narrator.detail(translate(error.told))
         return False
     if finds("imt-1") or is_on_disk(network.nodes["imt-1"].home, INFORMANT):
-        narrator.detail(_("imt-1 can read what was sealed for others"))
+        narrator.detail(_("imt-1 can read a record that was sealed for others"))
         return False
     message = _(
-        "scc@imt-4 writes intel {record}, sealed for two agencies (scc, sss). imt-3 finds it by a name in it; imt-1"
-        " carries it, does not find it, and has that name nowhere on its disk."
+        "scc@imt-4 writes intel {record}, sealed for two agencies (scc, sss). imt-3 finds it by a name in it; imt-1 "
+        "stores it, cannot find it, and has that name nowhere on its disk."
     )
     narrator.detail(message.format(record=record[:7]))
     return True

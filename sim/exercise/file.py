@@ -42,7 +42,7 @@ def read_raw(path: Path) -> bytes:
     except OSError as error:
         raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
     if len(raw) > BYTES_MAX:
-        raise FormatError("{path} is larger than an exercise can be ({size} bytes)", path=path, size=BYTES_MAX)
+        raise FormatError("{path} is too large for an exercise file (limit: {size} bytes)", path=path, size=BYTES_MAX)
     return raw
 
 
@@ -90,7 +90,7 @@ class _CaseReader:
         )
         top.done()
         if not injects:
-            top.refuse("", translatable("nothing happens in this exercise: it has no [[inject]]"))
+            top.refuse("", translatable("this exercise has no events: add an [[inject]]"))
         teams = tuple(self._teams.values())
         case = Case(
             title,
@@ -111,7 +111,7 @@ class _CaseReader:
     def _read_start_time(self) -> int:
         begins = self._top.take("begins")
         if not isinstance(begins, datetime) or begins.tzinfo is None:
-            self._top.refuse("begins", translatable("this is a time with its zone, such as 2026-03-14T22:30:00+05:00"))
+            self._top.refuse("begins", translatable("expected a time with its zone, such as 2026-03-14T22:30:00+05:00"))
         return int(begins.timestamp() * 1000)
 
     def _read_agencies(self) -> None:
@@ -121,7 +121,8 @@ class _CaseReader:
                 part.refuse(
                     name,
                     translatable(
-                        "a short name has a-z, 0-9 and '-', at most 24 of them, and is not {control}", control=CONTROL
+                        "expected a short name of at most 24 characters (a-z, 0-9 and '-'), other than {control}",
+                        control=CONTROL,
                     ),
                 )
             self._agencies[name] = part.word(name)
@@ -133,7 +134,7 @@ class _CaseReader:
         for unit in teams.values:
             part = teams.part(unit)
             if CODE.fullmatch(unit) is None or unit in self._agencies or unit == CONTROL:
-                part.refuse("", translatable("a team has a short name of its own, of a-z, 0-9 and '-'"))
+                part.refuse("", translatable("each team needs its own short name, made of a-z, 0-9 and '-'"))
             agency = part.code("agency")
             officers = part.words("officers") or (agency,)
             for name in (agency, *officers):
@@ -153,7 +154,7 @@ class _CaseReader:
             part.done()
         if not 1 < len(self._teams) <= TEAMS_MAX:
             self._top.refuse(
-                "", translatable("an exercise has 2 to {most} teams: [teams.imt-1] and so on", most=TEAMS_MAX)
+                "", translatable("an exercise must have 2 to {most} teams: [teams.imt-1] and so on", most=TEAMS_MAX)
             )
 
     # -- what happens -----------------------------------------------------------------------------
@@ -161,14 +162,14 @@ class _CaseReader:
     def _register_name(self, part: Part, kind: str, name: str) -> str:
         """Reserve the name of an inject, expectation or move, and return it. A duplicate is refused."""
         if name in self._names:
-            part.refuse("name", translatable("{name} is the name of something else already", name=name))
+            part.refuse("name", translatable("the name {name} is already in use", name=name))
         self._names[name] = (kind, part)
         return name
 
     def _read_trigger(self, part: Part) -> When:
         triggers = [key for key in ("at", "upon", "answered", "found") if part.has(key)]
         if len(triggers) != 1:
-            part.refuse("", translatable("say when, with one of: at, upon, answered, found"))
+            part.refuse("", translatable("set the time with exactly one of: at, upon, answered, found"))
         wait_ms = part.span_ms("wait", "0s")
         latest_ms = part.span_ms("latest") if part.has("latest") else None
         if triggers == ["at"]:
@@ -200,7 +201,11 @@ class _CaseReader:
         cut, back = self._read_units(part, "cut"), self._read_units(part, "back")
         if not to and not cut and not back:
             part.refuse(
-                "", translatable("nothing happens here: name whom it is told (to), or whose links change (cut, back)")
+                "",
+                translatable(
+                    "this event does nothing: name the teams that receive it (to), or whose connections change "
+                    "(cut, back)"
+                ),
             )
         inject = Inject(name, when, to, part.text("text", None if to else ""), cut, back)
         part.done()
@@ -219,10 +224,10 @@ class _CaseReader:
             self._refuse_unknown(part, "by", agency, people)
         points = part.take("points", 1)
         if type(points) is not int or not 0 <= points <= 1000:
-            part.refuse("points", translatable("this is a whole number from 0 to 1000"))
+            part.refuse("points", translatable("expected a whole number from 0 to 1000"))
         early = part.take("early", default=False)
         if not isinstance(early, bool):
-            part.refuse("early", translatable("this is true or false"))
+            part.refuse("early", translatable("expected true or false"))
         expectation = Expected(
             self._register_name(part, "expect", part.code("name")),
             of,
@@ -342,7 +347,8 @@ class _CaseReader:
                 if wanted in seen:
                     chain = " < ".join([*seen, wanted])
                     part.refuse(
-                        "", translatable("this never happens, because each waits for the next: {chain}", chain=chain)
+                        "",
+                        translatable("these can never happen, because each waits for the next: {chain}", chain=chain),
                     )
                 seen.append(wanted)
                 next_ = after.get(wanted)
@@ -354,4 +360,4 @@ class _CaseReader:
         if not near:
             part.refuse(key, translatable("there is no {word} in this exercise", word=repr(word)))
         values = {"word": repr(word), "near": near[0]}
-        part.refuse(key, translatable("there is no {word} in this exercise; the nearest is {near}", **values))
+        part.refuse(key, translatable("there is no {word} in this exercise; did you mean {near}?", **values))

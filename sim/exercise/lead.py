@@ -17,14 +17,15 @@ _LOG_MAX: Final = 200
 _FIXED_LINES: Final = 9  # lines that are always on the screen, besides one for each team
 _SPACIOUS_LINES: Final = 12  # with more free lines than this, more events are shown
 _URGENT: Final = 4  # open expectations that take priority over the players' lines
-_HELP: Final = noted("""\
-pause                  the clock stands; go: it goes on
-speed 20               twenty times as fast
-tell NAME              let an inject happen now
-say imt-4,oct TEXT     tell teams something that is not in the file
-cut imt-4              its links fail; back imt-4: they return
-teams                  what the players type to begin
-end                    to the debrief""")
+_HELP: Final = noted(
+    "pause                  stop the clock; go: start it again\n"
+    "speed 20               run twenty times as fast\n"
+    "tell NAME              send an event now\n"
+    "say imt-4,oct TEXT     send teams a message that is not in the file\n"
+    "cut imt-4              disconnect a team; back imt-4: reconnect it\n"
+    "teams                  show what the players type to begin\n"
+    "end                    finish and show the debrief"
+)
 
 
 @dataclass(slots=True)
@@ -110,16 +111,16 @@ class Lead:
     def _pause(self, _rest: str) -> None:
         self.paused = True
         self.conductor.pace(0)
-        self._append_log(_("the clock stands"))
+        self._append_log(_("the clock is paused"))
 
     def _go(self, _rest: str) -> None:
         self.paused = False
         self.conductor.pace(self.speed)
-        self._append_log(_("the clock goes on"))
+        self._append_log(_("the clock is running"))
 
     def _set_speed(self, rest: str) -> None:
         if not rest.isdecimal() or not 1 <= int(rest) <= SPEED_MAX:
-            raise UsageError("a speed is from 1 to {most}", most=SPEED_MAX)
+            raise UsageError("the speed must be from 1 to {most}", most=SPEED_MAX)
         self.speed = int(rest)
         self._go("")
 
@@ -127,7 +128,9 @@ class Lead:
         remaining = {event.name: event for event in self.conductor.course.left()}
         if rest not in remaining:
             raise UsageError(
-                "there is no inject {name} left; there are {names}", name=repr(rest), names=", ".join(remaining)
+                "there is no unsent event {name}; the remaining events are {names}",
+                name=repr(rest),
+                names=", ".join(remaining),
             )
         self._append_log(self.conductor.carry_out(remaining[rest]))
 
@@ -135,7 +138,7 @@ class Lead:
         names, _space, text = rest.partition(" ")
         units = self._parse_units(names)
         if not text.strip():
-            raise UsageError("say what: say imt-4 TEXT")
+            raise UsageError("add the message: say imt-4 TEXT")
         self._append_log(self.conductor.say(units, text.strip()))
 
     def _cut(self, rest: str) -> None:
@@ -156,7 +159,7 @@ class Lead:
         team_units = [team.unit for team in self.conductor.case.teams]
         if not units or not set(units) <= set(team_units):
             raise UsageError(
-                "name one or more of these teams, with commas between: {known}", known=", ".join(team_units)
+                "name one or more of these teams, separated by commas: {known}", known=", ".join(team_units)
             )
         return units
 
@@ -189,10 +192,10 @@ class Lead:
             "",
             *self._team_lines(),
             "",
-            _("expected, and not there"),
+            _("expected responses"),
             *visible,
             "",
-            _("what comes next"),
+            _("next events"),
             *next_,
         ]
         return [fit(line, width) for line in [*lines, "", *log]]
@@ -210,7 +213,7 @@ class Lead:
         lines = []
         for team in self.conductor.case.teams:
             node = self.conductor.network.nodes.get(team.unit)
-            link = _("elsewhere") if node is None else _("CUT OFF") if node.cut else _("linked")
+            link = _("remote") if node is None else _("CUT OFF") if node.cut else _("connected")
             unread = ", ".join(self.unopened.get(team.unit, []))
             reading_state = _("has not opened: {names}").format(names=unread) if unread else _("nothing unread")
             lines.append(f"  {team.unit:<10} {link}, {reading_state}")
@@ -237,7 +240,7 @@ class Lead:
 
     def _event_line(self, event: Inject | Move) -> str:
         due_ms, units = self.conductor.course.time_of(event), ", ".join(_recipients(event))
-        time = _("waits for an answer") if due_ms is None else local(due_ms).strftime("%H:%M")
+        time = _("waiting for a response") if due_ms is None else local(due_ms).strftime("%H:%M")
         return f"  {event.name:<16} {time}" + ("  " + _("for {units}").format(units=units) if units else "")
 
     def _player_lines(self, event: Inject | Move) -> list[str]:

@@ -61,7 +61,7 @@ class Part:
     def __init__(self, values: object, file: str, lines: Lines, table: str, at: int = 0) -> None:
         self._file, self._lines, self._table, self._at = file, lines, table, at
         if not isinstance(values, dict):
-            self.refuse("", translatable("this is a table, with NAME = VALUE on each line"))
+            self.refuse("", translatable("expected a table, with NAME = VALUE on each line"))
         self.values: Mapping[str, Any] = values
         self._read_keys: set[str] = set()
 
@@ -81,7 +81,7 @@ class Part:
         tables = self.take(key, [])
         if not isinstance(tables, list) or len(tables) > EVENTS_MAX:
             self.refuse(
-                key, translatable("these are written as [[{key}]], at most {most} of them", key=key, most=EVENTS_MAX)
+                key, translatable("expected at most {most} tables, each written as [[{key}]]", key=key, most=EVENTS_MAX)
             )
         for index, table in enumerate(tables):
             yield Part(table, self._file, self._lines, key, index)
@@ -101,14 +101,14 @@ class Part:
         """Return the non-empty string under `key`, without surrounding space."""
         text = self.take(key, default)
         if not isinstance(text, str) or not (text.strip() or text == default):
-            self.refuse(key, translatable("this is a text in quotes"))
+            self.refuse(key, translatable("expected text in quotes"))
         return text.strip()
 
     def code(self, key: str, default: str | None = None) -> str:
         """Return the short name under `key`: at most 24 of a-z, 0-9 and '-'."""
         name = self.word(key, default)
         if name and CODE.fullmatch(name) is None:
-            self.refuse(key, translatable("a short name has a-z, 0-9 and '-', at most 24 of them"))
+            self.refuse(key, translatable("expected a short name of at most 24 characters (a-z, 0-9 and '-')"))
         return name
 
     def words(self, key: str) -> tuple[str, ...]:
@@ -116,7 +116,7 @@ class Part:
         texts = self.take(key, [])
         texts = [texts] if isinstance(texts, str) else texts
         if not isinstance(texts, list) or not all(isinstance(text, str) for text in texts):
-            self.refuse(key, translatable('this is a list, such as ["imt-1", "imt-4"]'))
+            self.refuse(key, translatable('expected a list, such as ["imt-1", "imt-4"]'))
         return tuple(dict.fromkeys(texts))
 
     def text(self, key: str, default: str | None = None) -> Text:
@@ -129,7 +129,8 @@ class Part:
         )
         if not texts or not value or not value.keys() <= set(LANGUAGES):
             self.refuse(
-                key, translatable('this is a text, or one for each language: { en = "...", uz = "...", ru = "..." }')
+                key,
+                translatable('expected text, or one text for each language: { en = "...", uz = "...", ru = "..." }'),
             )
         return Text({name: translation.strip() for name, translation in value.items()})
 
@@ -138,11 +139,11 @@ class Part:
         text = self.take(key, default)
         match = _SPAN.fullmatch(text.strip()) if isinstance(text, str) and text.strip() else None
         if match is None:
-            self.refuse(key, translatable('this is a length of time, such as "90s", "15m" or "1h 30m"'))
+            self.refuse(key, translatable('expected a duration, such as "90s", "15m" or "1h 30m"'))
         days, hours, minutes, seconds = (int(digits or 0) for digits in match.groups())
         span_ms = (((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000
         if span_ms > SPAN_MAX_MS:
-            self.refuse(key, translatable("an exercise lasts at most {days} days", days=SPAN_MAX_MS // 86_400_000))
+            self.refuse(key, translatable("an exercise can last at most {days} days", days=SPAN_MAX_MS // 86_400_000))
         return span_ms
 
     def done(self) -> None:
@@ -150,4 +151,4 @@ class Part:
         for key in self.values:
             if key not in self._read_keys:
                 near = get_close_matches(key, sorted(self._read_keys), 1, 0.0)
-                self.refuse(key, translatable("nothing here has that name; the nearest is {near}", near=near[0]))
+                self.refuse(key, translatable("unknown key; did you mean {near}?", near=near[0]))

@@ -101,7 +101,7 @@ def unpack(file: Path | BytesIO, folder: Path) -> Network:
     """Unpack a team's archive into an empty folder. Raises LocalError, or FormatError if it is no such archive."""
     name = file if isinstance(file, Path) else "-"
     if folder.exists() and any(folder.iterdir()):
-        raise LocalError("{folder} is not empty; an exercise needs a folder of its own", folder=folder)
+        raise LocalError("{folder} is not empty; an exercise needs an empty folder", folder=folder)
     try:
         with zipfile.ZipFile(file) as packed:
             members = [member for member in packed.infolist() if not member.is_dir()]
@@ -110,14 +110,14 @@ def unpack(file: Path | BytesIO, folder: Path) -> Network:
             }
             outside = any(member.filename.startswith("/") or ".." in member.filename.split("/") for member in members)
             if len(homes) != 1 or outside or sum(member.file_size for member in members) > _BYTES_MAX:
-                raise FormatError("{path} holds no team of an exercise", path=name)
+                raise FormatError("{path} does not contain an exercise team", path=name)
             for member in members:
                 path = folder / member.filename
                 path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
                 path.touch(mode=stat.S_IRUSR | stat.S_IWUSR)
                 path.write_bytes(packed.read(member))
     except zipfile.BadZipFile:
-        raise FormatError("{path} holds no team of an exercise", path=name) from None
+        raise FormatError("{path} does not contain an exercise team", path=name) from None
     except OSError as error:
         raise LocalError("{path} cannot be read: {strerror}", path=name, strerror=error) from None
     unit = homes.pop()
@@ -136,14 +136,14 @@ def join(network: Network, say: Callable[[str], None]) -> None:
     seats = network.seats_of(unit, [key_file.stem for key_file in keys])
     try:
         network.start()
-        say(_("{unit} plays here. Open a terminal, and type:").format(unit=unit))
+        say(_("{unit} plays on this machine. Open a terminal and type:").format(unit=unit))
         for seat in seats:
             say(f"  . {seat}")
         while True:
             follow(network, unit)
             time.sleep(_FOLLOW_S)
     except KeyboardInterrupt:
-        say(_("to go on with it: {command}").format(command=f"hamkor exercise join {network.folder}"))
+        say(_("to resume: {command}").format(command=f"hamkor exercise join {network.folder}"))
     finally:
         network.stop()
 

@@ -148,10 +148,10 @@ class DeskWorld:
             frozenset[EntryId | str]((*host.held, *host.unopened)) | {notice.desk for notice in host.notices}
             for host in hosts
         ]
-        known = known_by_host[0].intersection(*known_by_host)
+        known_everywhere = known_by_host[0].intersection(*known_by_host)
         if agency in self._losing:  # a new node may take a lost one's place, and knows only of what was sent
-            return known & {entry.id for entry in self._sent if isinstance(entry, HitMessage)}
-        return known
+            return known_everywhere & {entry.id for entry in self._sent if isinstance(entry, HitMessage)}
+        return known_everywhere
 
     # -- the weather ----------------------------------------------------------------------------------
 
@@ -179,7 +179,7 @@ class DeskWorld:
     def _settle_and_judge(self, story: HitStory) -> list[str]:
         """End all faults, wait until logs that ran ahead have had their rounds, and return the violations."""
         self.stage.calm = True
-        self.stage.note("everything is mended")
+        self.stage.note("everything is repaired")
         for host in (*self._nodes, *self._posts.values()):
             host.skew_ms = 0
             self._recover(host)
@@ -241,7 +241,7 @@ class DeskWorld:
         )
         self.stage.count("lost node", f"{host.actor.name} is lost")
         host.is_lost, host.is_on = True, False
-        circle, own_keys = Grantee(_ROOTS[agency], spare.unit), {one.key.public for one in _list_actors(agency)}
+        circle, own_keys = Grantee(_ROOTS[agency], spare.unit), {actor.key.public for actor in _list_actors(agency)}
         messages = (entry for entry in self._sent if isinstance(entry, HitMessage))
         sealed = {entry.id: entry for entry in messages if entry.author in own_keys and circle in entry.readers}
         inbox = [entry for entry in self._sent if isinstance(entry, _Notice) or entry.id not in sealed]

@@ -54,18 +54,22 @@ class StoryRecord:
 
     def violations(self) -> Iterator[str]:
         """Yield a violation if the targets that were not dropped keep other things than the record names."""
-        kept = {thing for wish in self.wishes if wish.id not in self.dropped for thing in wish.things.values()}
+        watched_things = {
+            thing for wish in self.wishes if wish.id not in self.dropped for thing in wish.things.values()
+        }
         named = set() if self.is_retracted else set(self.things.values())
-        if named - kept:
-            yield f"missed: record {self.id.hex()[:7]} names {sorted(named - kept)}, which nobody keeps"
-        if kept - named and not self.is_deferred:
-            yield f"invented: {sorted(kept - named)} is still kept for record {self.id.hex()[:7]}"
+        if named - watched_things:
+            yield f"missed: record {self.id.hex()[:7]} names {sorted(named - watched_things)}, which nobody keeps"
+        if watched_things - named and not self.is_deferred:
+            yield f"invented: {sorted(watched_things - named)} is still kept for record {self.id.hex()[:7]}"
 
 
 def correct(things: Mapping[str, int], count: int, spell: Callable[[int], str], rng: Random) -> dict[str, int]:
     """Return a record's things after a correction that removes one, adds one of `count`, or does both."""
-    kept: Sequence[int] = [*things.values()]
-    removed = rng.sample(kept, min(len(kept), rng.choice((0, 1, 1))))
-    others = [thing for thing in range(count) if thing not in kept]
+    current_things: Sequence[int] = [*things.values()]
+    removed = rng.sample(current_things, min(len(current_things), rng.choice((0, 1, 1))))
+    others = [thing for thing in range(count) if thing not in current_things]
     added = rng.sample(others, min(len(others), rng.choice((0, 1, 1))))
-    return {text: thing for text, thing in things.items() if thing not in removed} | {spell(one): one for one in added}
+    return {text: thing for text, thing in things.items() if thing not in removed} | {
+        spell(added_thing): added_thing for added_thing in added
+    }

@@ -138,7 +138,10 @@ class HitStory:
         record.add_version(self._world.time_ms(officer))
         self._records.append(record)
         self._world.stage.count("records", f"{officer.name} writes record {record.id.hex()[:7]}")
-        record.wishes += [self._write_target(officer, one, record.mode, record.id) for one in record.first_targets(rng)]
+        record.wishes += [
+            self._write_target(officer, first_target, record.mode, record.id)
+            for first_target in record.first_targets(rng)
+        ]
 
     def _change_record(self, record: StoryRecord) -> None:
         """Let its author correct, retract or restore a record, and their program keep and drop targets to match."""

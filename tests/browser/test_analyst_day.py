@@ -57,7 +57,7 @@ def test_search_is_narrowed_sorted_and_exported(units: Units, officer: Officer) 
     officer.see("#hits tbody tr:first-child", "Расулов Жасур")
     officer.click("#export summary")
     officer.follow("#export button", "Excel")
-    officer.see("main", "Records in it: 3")
+    officer.see("main", "Records in the file: 3")
     assert [path.suffix for path in (units.folder / "hamkor-saved").iterdir()] == [".xlsx"]
 
 

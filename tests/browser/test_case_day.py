@@ -76,7 +76,7 @@ def test_question_from_the_case_is_open_until_its_answer_comes(units: Units, off
 def test_case_is_closed_after_a_warning_and_printed(officer: Officer) -> None:
     officer.fill("#close input", "Passed to the prosecutor")
     officer.click("#close button")
-    officer.see("dialog", "E-17 waits for imt-4")
+    officer.see("dialog", "E-17 has not been accepted by imt-4")
     officer.follow("dialog button", "Yes")
     officer.see("#status", "closed")
     officer.click("#paper")

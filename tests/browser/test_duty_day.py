@@ -84,19 +84,19 @@ def test_all_that_waits_is_settled_on_the_first_screen(units: Units, officer: Of
 
 def test_alert_goes_by_usb_drive_to_a_unit_without_a_link(units: Units, officer: Officer, tmp_path: Path) -> None:
     units.nodes["karimov"].kill()
-    officer.see("#waiting", "Units not heard: 1")
+    officer.see("#waiting", "Units not heard from: 1")
     officer.follow("#write [href='/new/alert']")
-    officer.click("label:has([value=oct])", "not heard")
+    officer.click("label:has([value=oct])", "not heard from")
     officer.fill("[name=instruction]", "Carried by hand")
     officer.follow("#writing .primary")
     officer.see("[role=alert]", "NOT SENT")
-    officer.follow("footer a", "Not heard: oct")
-    officer.see("#unit-oct", "Not heard for")
+    officer.follow("footer a", "Not heard from: oct")
+    officer.see("#unit-oct", "No contact for")
     officer.click("#exchange summary")
     officer.fill("[name=folder]", str(tmp_path))
     officer.inspect("network")
     officer.follow("#exchange button")
-    officer.see("[role=status]", "Left on the drive")
+    officer.see("[role=status]", "Written to the drive")
     assert units.run("karimov", "stick", str(tmp_path))["took"]["alerts"] == 1
 
 

@@ -38,7 +38,7 @@ def test_first_record_reaches_the_agency(tmp_path: Path, tmp_path_factory: pytes
         newcomer.see("#waiting", "this computer, imt-7")
         newcomer.inspect("start-waiting")
         admin.certify()
-        newcomer.see("#code", "needs a code of its own")
+        newcomer.see("#code", "needs its own invitation code")
         newcomer.fill("[name=code]", admin.give_code())
         newcomer.press_on("Enter")
         admin.certify()

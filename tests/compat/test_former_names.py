@@ -65,7 +65,7 @@ def test_former_name_is_the_same_module():
 
 def test_former_name_runs_as_a_program():
     """As a service file or a script of 0.1 may have it."""
-    for former, answer in (("node.indexer", "--help is not a hamkor home"), ("protocol.make_vectors", "usage:")):
+    for former, answer in (("node.indexer", "--help is not a node folder"), ("protocol.make_vectors", "usage:")):
         run = subprocess.run([sys.executable, "-m", former, "--help"], capture_output=True, text=True, check=False)
         assert run.stdout.startswith(answer), former
 

@@ -152,7 +152,7 @@ def test_either_dials_the_other_and_nobody_is_blamed(two: Cluster, dialler: int)
     keys = [bytes.fromhex(peer["key"])]
     assert peer["program"] == RELEASED.program
     assert [row["name"] for row in new.ask("cannot", can="sealed", keys=keys)] == [old.name]
-    until(lambda: new.status()["programs"] == {RELEASED.program: 1, THIS.program: 1}, 30, "its own word")
+    until(lambda: new.status()["programs"] == {RELEASED.program: 1, THIS.program: 1}, 30, "its own version")
     until(lambda: "version" in [row["kind"] for row in old.ask("log", limit=1000)["entries"]], 30, "it is carried")
 
     old.stop()
@@ -196,4 +196,4 @@ def test_released_node_that_reads_void_certificates_is_to_be_upgraded(two: Clust
     assert status == 1
     assert "node-0 and node-1" in out
     assert "the logs that differ: officer 0" in out
-    assert "node-1 runs hamkor 0.1, which reads void certificates: upgrade it" in out
+    assert "node-1 runs hamkor 0.1, which accepts void certificates: upgrade it" in out

@@ -93,6 +93,14 @@ ARGUMENTS = {
 }  # fmt: skip
 NEED_MORE = {"signed", "void"}  # asked without what they need, so both must refuse alike
 VARYING = {"now_ms", "free_bytes", "disk", "program", "programs"}
+REWORDED_NOTES = {  # patterns of the release's sentences about entries, and today's wording
+    "says who reads a compartment": "defines who can read a compartment",
+    "changes who reads a compartment": "changes who can read a compartment",
+    "hands keys of a compartment to its readers": "gives a compartment's keys to its readers",
+    r"hands the sealed record (\S+) on to more readers": r"shares the sealed record \1 with more readers",
+    "hands on what was added to the sealed record": "shares the additions to the sealed record",
+    "of hit or no hit;": "part of a hit/no-hit check;",
+}
 
 
 def run_program(source: Path, folder: Path, program: str, given: object = None) -> str:
@@ -113,6 +121,14 @@ def stable(answer):
     if isinstance(answer, dict):
         return {name: stable(value) for name, value in answer.items() if name not in VARYING}
     return [stable(value) for value in answer] if isinstance(answer, list) else answer
+
+
+def with_reworded_notes(answer):
+    """Return an answer of the release with today's wording in its sentences for people."""
+    text = json.dumps(answer)
+    for old, new in REWORDED_NOTES.items():
+        text = re.sub(old, new, text)
+    return json.loads(text)
 
 
 @pytest.fixture(scope="module")
@@ -146,7 +162,7 @@ def test_every_request_gets_the_answer_that_the_release_gave(release: Path, home
     then = ask_everything(release, release, homes)
     assert {op for op, answer in then.items() if isinstance(answer, dict) and "refused" in answer} <= NEED_MORE
     assert len(then["find"]["hits"]) == len(then["alerts"]["rows"]) == len(then["moves"]) == 1
-    assert without_additions(ask_everything(ROOT, release, homes), then) == then
+    assert without_additions(ask_everything(ROOT, release, homes), then) == with_reworded_notes(then)
 
 
 def test_lists_shared_records_and_targets_read_as_they_did(release: Path, homes: Path) -> None:

@@ -39,9 +39,9 @@ def test_log_that_is_ahead_bars_the_key_for_ever(tmp_path: Path, signed: int) ->
     mark = Mark.create(tmp_path / "m", KEY)
     if signed:
         mark.advance(signed - 1, identity(signed - 1))
-    with pytest.raises(MarkError, match="second one"):
+    with pytest.raises(MarkError, match="second copy is in use"):
         Mark.open(tmp_path / "m", KEY).check(signed + 1, identity(signed))
-    with pytest.raises(MarkError, match="second one"):  # also when the log is as it was
+    with pytest.raises(MarkError, match="second copy is in use"):  # also when the log is as it was
         Mark.open(tmp_path / "m", KEY).check(signed, identity(signed - 1) if signed else None)
 
 
@@ -262,7 +262,7 @@ def test_the_harmless_cause_is_told_first(tmp_path: Path, monkeypatch: pytest.Mo
 
     monkeypatch.setattr("keys.mark.birth_ns_of", lambda _file: 1)
     Mark.create(tmp_path / "m", KEY).advance(4, identity(4))
-    assert "let the two nodes link" in refusal(2)
+    assert "let the two nodes sync" in refusal(2)
     assert "rekey" not in refusal(2)
     monkeypatch.setattr("keys.mark.birth_ns_of", lambda _file: 2)  # the key was moved to a stick
     assert ["delete this one file" in refusal(size) for size in (4, 5, 6)] == [False, True, False]

@@ -118,7 +118,7 @@ def test_why_a_node_is_not_well_is_told_in_the_readers_language() -> None:
     russian = [text for _, text in failure_rows({"unwell": rows})]
     use("en")
     assert [text for _, text in failure_rows({"unwell": rows})] == [
-        "signing: /srv/a cannot be read: EIO", "peers: nowhere in the settings is no address of a node",
+        "signing: /srv/a cannot be read: EIO", "peers: nowhere in the settings is not a node address",
     ]  # fmt: skip
     assert russian[1].endswith("nowhere в настройках — не адрес узла")
     assert "cannot" not in russian[0]

@@ -141,7 +141,7 @@ def test_account_of_several_officers_is_refused(account: Path, folder: str, caps
     key_file(account, "mia", "agency")  # that of the agency is no other officer's
     key_file(account / folder, "karimov")
     assert hamkor("unlock", "--key", str(path), give=WORDS) == 4
-    assert "the key of karimov is on this account, too" in capsys.readouterr().err
+    assert "this account also has the key of karimov" in capsys.readouterr().err
     assert find_unlocked_key() is None
 
 

@@ -98,7 +98,7 @@ def test_what_setup_prints_leads_to_a_linked_node(machine: Debian) -> None:
     assert "systemd-creds encrypt" in machine.service("StatusText")
     type_passphrase(machine, "\n".join(hand_over), "another")
     machine.fails(start, "admin")
-    assert "does not open the node's key" in machine.service("StatusText")
+    assert "does not unlock the node's key" in machine.service("StatusText")
     assert machine.service("ActiveState") == "failed"
     type_passphrase(machine, "\n".join(hand_over), "the node")
     machine.runs(f"{start}; sudo test -S {HOME}/control.sock", "admin")

@@ -267,7 +267,7 @@ def comparable(text: str) -> str:
 
 def is_about_delivery(line: str) -> bool:
     """Commands print this only if standard error is a terminal, and after the other notices."""
-    return line.startswith("Saved here")
+    return line.startswith("Saved on this node")
 
 
 @pytest.fixture(scope="module")

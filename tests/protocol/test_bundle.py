@@ -32,7 +32,7 @@ def test_another_network_is_told_before_anything_is_read() -> None:
 
 def test_where_it_was_cut_is_said() -> None:
     raw = bundle_bytes(FRAME)
-    with pytest.raises(FormatError, match="cut short at byte 60, within a message"):
+    with pytest.raises(FormatError, match="truncated at byte 60, in a message"):
         list(read_bundle(BytesIO(raw[:60]), NETWORK))
 
 
@@ -45,7 +45,7 @@ def test_damage_is_pinned_to_its_message() -> None:
 
 def test_a_stated_size_over_the_limit_is_refused_before_it_is_read() -> None:
     raw = bundle_bytes()[:48] + b"\xff\xff\xff\xff"
-    with pytest.raises(FormatError, match="states a message of 4294967295 bytes"):
+    with pytest.raises(FormatError, match="declares a message of 4294967295 bytes"):
         list(read_bundle(BytesIO(raw), NETWORK))
 
 

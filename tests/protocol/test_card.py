@@ -20,7 +20,7 @@ def test_a_card_comes_back() -> None:
 
 
 def test_another_key_cannot_make_a_card() -> None:
-    with pytest.raises(FormatError, match="the key that it is of"):
+    with pytest.raises(FormatError, match="signed by its own key"):
         encode_card_file(CARD, OFFICER)
 
 
@@ -32,7 +32,7 @@ def filed(signer: SigningKey, context: bytes = CONTEXT, agency: str = "mia") -> 
 
 def test_a_card_signed_by_another_key_is_refused() -> None:
     raw = filed(OFFICER)
-    with pytest.raises(AdmissionError, match="does not verify") as caught:
+    with pytest.raises(AdmissionError, match=r"signature on the card .* is not valid") as caught:
         decode_card_file(raw)
     assert caught.value.reason == "signature"
 

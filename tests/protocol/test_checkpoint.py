@@ -86,12 +86,12 @@ def test_what_does_not_add_up_leaves_the_state_as_it_was() -> None:
         [body] = draft(NODE, NETWORK, ROOT, [head(1, 4), head(3, 1)], before)
         whole, wrong = chain.take(1, body)
         assert whole is None
-        assert "it says" in wrong
+        assert "but it claims" in wrong
         assert chain.state == state
     [body] = draft(NODE, NETWORK, ROOT, [head(1, 4), head(3, 1)], state)
     assert chain.take(2, body)[0] is not None
-    assert chain.take(3, None) == (None, "its body is not here")
-    assert CheckpointChain().take(0, body) == (None, "it is not full, and none comes before it")
+    assert chain.take(3, None) == (None, "its body is missing")
+    assert CheckpointChain().take(0, body) == (None, "it is not a full checkpoint, and no full one comes before it")
 
 
 def test_a_note_is_what_signed_note_verifiers_read() -> None:

@@ -70,7 +70,7 @@ def test_nothing_is_signed_at_an_impossible_place(place: Place) -> None:
 
 def test_the_largest_body_fits_and_one_byte_more_does_not() -> None:
     assert open_row(row(body=bytes(BODY_BYTES_MAX)), START).body_size == BODY_BYTES_MAX
-    with pytest.raises(FormatError, match="at most"):
+    with pytest.raises(FormatError, match="but the limit is"):
         row(body=bytes(BODY_BYTES_MAX + 1))
 
 

@@ -122,7 +122,7 @@ def test_bounds_are_met_exactly() -> None:
 
 
 def test_a_frame_over_the_limit_is_refused_before_it_is_read() -> None:
-    with pytest.raises(FormatError, match="from 2 to"):
+    with pytest.raises(FormatError, match="it must have 2 to"):
         decode_frame(bytes(FRAME_BYTES_MAX + 1))
 
 

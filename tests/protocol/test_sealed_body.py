@@ -130,7 +130,7 @@ def test_largest_content_fits_in_a_body_and_a_larger_one_is_refused() -> None:
     body = seal_content(contents("record", (), bytes(largest)), ONE, SPACE, CONTEXT, bytes)
     assert len(body) == 89 + PADDED_BYTES_MAX <= BODY_BYTES_MAX
     assert open_content(body, body_key(body, ONE, CONTEXT), CONTEXT).body == bytes(largest)
-    with pytest.raises(FormatError, match="attach larger things"):
+    with pytest.raises(FormatError, match="attach larger content"):
         seal_content(contents("record", (), bytes(largest + 1)), ONE, SPACE, CONTEXT, bytes)
 
 

@@ -69,7 +69,7 @@ def test_a_key_has_no_text_form() -> None:
 def test_two_texts_where_one_is_needed_are_not_guessed(tmp_path: Path) -> None:
     (tmp_path / "mail").write_text(TEXT + to_text(OTHER))
     assert handed.all_handed(tmp_path / "mail", "card") == [FILE, OTHER]
-    with pytest.raises(UsageError, match="there are 2 texts"):
+    with pytest.raises(UsageError, match="contains 2 texts"):
         handed.handed(tmp_path / "mail", "card")
 
 

@@ -124,7 +124,7 @@ def test_instructor_leads_leaves_and_goes_on(
         assert exercise("start", case, "--keep", kept) == 0
         shown = capsys.readouterr()
         assert f"hamkor exercise start {kept}" in shown.err
-        assert "there is no inject 'turck' left; there are truck, next" in shown.out
+        assert "there is no unsent event 'turck'; the remaining events are truck, next" in shown.out
 
         home, key = ((kept / name).resolve() for name in ("imt-1", "keys/scc@imt-1.key"))
         assert f"export HAMKOR_HOME={home}\nexport HAMKOR_KEY={key}\n" == (kept / "imt-1.sh").read_text()
@@ -145,7 +145,7 @@ def test_instructor_leads_leaves_and_goes_on(
         found = json.loads(capsys.readouterr().out)
         assert (found["points"], found["points_max"], found["audit"]) == (0, 0, "sound")
         assert exercise("debrief", kept) == 0
-        assert "not over: the exercise ended at 22:3" in capsys.readouterr().out  # it was told before
+        assert "not yet due: the exercise ended at 22:3" in capsys.readouterr().out  # it was told before
     finally:
         for file in files:
             file.close()

@@ -36,23 +36,23 @@ MINUTE_MS = 60_000
 @pytest.mark.parametrize(
     ("old", "new", "said"),
     [
-        ('at = "5m"', 'at = "5 minutes"', "small.toml, line 15: at: this is a length of time"),
-        ('at = "5m"', 'att = "5m"', "line 13: say when, with one of: at, upon, answered, found"),
-        ('wait = "2m"', 'wiat = "2m"', "line 25: wiat: nothing here has that name; the nearest is wait"),
-        ('cut = "imt-1"', 'cut = "imt-2"', "line 27: cut: there is no 'imt-2' in this exercise; the nearest is imt-4"),
+        ('at = "5m"', 'at = "5 minutes"', "small.toml, line 15: at: expected a duration"),
+        ('at = "5m"', 'att = "5m"', "line 13: set the time with exactly one of: at, upon, answered, found"),
+        ('wait = "2m"', 'wiat = "2m"', "line 25: wiat: unknown key; did you mean wait?"),
+        ('cut = "imt-1"', 'cut = "imt-2"', "line 27: cut: there is no 'imt-2' in this exercise; did you mean imt-4?"),
         ('answered = "truck"', 'answered = "turck"', "line 24: answered: there is no 'turck'"),
         (
             'answered = "truck"',
             'upon = "next"',
-            "line 22: this never happens, because each waits for the next: next < next",
+            "line 22: these can never happen, because each waits for the next: next < next",
         ),
         ('as = "scc@imt-4"', 'as = "mia@imt-4"', "line 43: as: there is no 'mia@imt-4'"),
         ('kind = "alert"', 'kind = "alarm"', 'line 46: kind: "alarm" is not one of'),
         ("type:alert 01B", "type: 01B", "line 34: find: type: needs a value"),
         ('agency = "scc"\n[teams.imt-4]', 'agency = "sss"\n[teams.imt-4]', "line 9: agency: there is no 'sss'"),
         ('lasts = "1h"', 'lasts = "1h', "small.toml is not valid TOML: Illegal character"),
-        ("points = 3", "points = true", "line 37: points: this is a whole number"),
-        ('lasts = "1h"', 'lasts = "15d"', "line 3: lasts: an exercise lasts at most 14 days"),
+        ("points = 3", "points = true", "line 37: points: expected a whole number"),
+        ('lasts = "1h"', 'lasts = "15d"', "line 3: lasts: an exercise can last at most 14 days"),
     ],
 )
 def test_mistake_is_named_with_its_line(old: str, new: str, said: str) -> None:
@@ -166,7 +166,7 @@ def test_act_of_an_admin_scores() -> None:
     ("old", "new", "said"),
     [
         ('admins = ["scc"]', "", "by: there is no 'scc' in this exercise"),
-        ('do = "revoke"', 'do = "revok"', "do: there is no 'revok' in this exercise; the nearest is revoke"),
+        ('do = "revoke"', 'do = "revok"', "do: there is no 'revok' in this exercise; did you mean revoke?"),
         ('key = "scc@imt-1"', 'key = "scc@imt-2"', "key: there is no 'scc@imt-2'"),
         ('key = "scc@imt-1"', "", "key is missing"),
     ],
@@ -263,7 +263,7 @@ def test_file_that_holds_no_team_writes_nothing(tmp_path: Path, names: list[str]
             packed.writestr(zipfile.ZipInfo(name), "x")
     (tmp_path / "b.team").write_bytes(b"PK")
     for file in ("a.team", "b.team"):
-        with pytest.raises(FormatError, match="holds no team of an exercise"):
+        with pytest.raises(FormatError, match="does not contain an exercise team"):
             unpack(tmp_path / file, tmp_path / "new")
     assert {path.name for path in tmp_path.rglob("*")} == {"a.team", "b.team"}
 
@@ -358,7 +358,7 @@ def test_instructors_screen_fits_the_terminal(name: str, height: int) -> None:
     first = min(case.injects, key=lambda one: course.time_of(one) or 1 << 62)
     lead.seat_of = {team.unit: f". {team.unit}.sh" for team in case.teams}
     lines = lead.view(79, height)
-    at = lines.index("what comes next")
+    at = lines.index("next events")
     assert lines[at + 1].endswith(f"for {', '.join(first.to)}")
     assert (lines[at + 2].endswith(f"types:  . {first.to[0]}.sh"), len(lines)) == (True, height - 2)
     lead.obey("what")

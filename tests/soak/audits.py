@@ -11,7 +11,7 @@ from pathlib import Path
 
 from tests.support.cluster import Node
 
-_COPIED = "copied while its node wrote to it"
+_COPIED = "copied while the node was writing to it"
 _WRITES_S = 1.0  # between the halves of a store that is copied by hand
 
 

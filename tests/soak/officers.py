@@ -146,7 +146,7 @@ class Officer(threading.Thread):
             raise BusyError(said)  # it met that before the node did, and has it mended at the next start
         if done.returncode == StorageError.exit_code:
             raise StorageError(said)
-        if done.returncode == HomeError.exit_code and re.search("another hamkor process|store .* is gone", said):
+        if done.returncode == HomeError.exit_code and re.search("another hamkor process|store .* is missing", said):
             raise BusyError(said)  # a daemon that starts: it has no socket yet, or makes its store anew
         raise LocalError(f"hamkor add ended with {done.returncode}: {said}")
 

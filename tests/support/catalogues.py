@@ -22,6 +22,7 @@ from tests.support.paths import ROOT
 FOLDER = ROOT / "node" / "locale"
 KEYWORDS = {  # which argument is a sentence that somebody sees
     "_": 0, "noted": 0, "translatable": 0, "Problem": 1,
+    "NoEffectError": 0, "SheetChoiceError": 0, "TypeChoiceError": 0,  # errors that are not in keys.errors
     "mapping": 1, "exactly": 2, "_array": 3, "take": 1, "read_file": 2, "_body": 2,  # what is wrong, by its name
     **{name: int(name == "AdmissionError") for name, kind in vars(errors).items() if isinstance(kind, type)},
 }  # fmt: skip

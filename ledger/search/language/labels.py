@@ -49,23 +49,23 @@ def split_label(text: str) -> Labelled:
 
 def drop_labels(words: Sequence[tuple[str, bool]]) -> list[tuple[str, bool]]:
     """Return a query's (word, is it a phrase) without the labels that stand before a number or a name."""
-    kept: list[tuple[str, bool]] = []
+    unlabelled: list[tuple[str, bool]] = []
     for is_phrase, group in groupby(words, key=lambda word: word[1]):
         texts = [text for text, _ in group]
-        kept += [(text, is_phrase) for text in (texts if is_phrase else _drop_from_words(texts))]
-    return kept
+        unlabelled += [(text, is_phrase) for text in (texts if is_phrase else _drop_from_words(texts))]
+    return unlabelled
 
 
 def _drop_from_words(words: Sequence[str]) -> list[str]:
-    kept, rest = list[str](), list(words)
+    unlabelled, rest = list[str](), list(words)
     while rest:
         text = " ".join(rest[: _LABELS_MAX + _VALUE_WORDS_MAX])
         kind, value = split_label(text)
         is_number = _VALUE_START.match(value) and sum(map(str.isdigit, value)) >= _VALUE_DIGITS_MIN
         if value != text and _LEADING.match(text) and (kind == "person" or is_number):
             rest[: _LABELS_MAX + _VALUE_WORDS_MAX] = value.split()
-        kept.append(rest.pop(0))
-    return kept
+        unlabelled.append(rest.pop(0))
+    return unlabelled
 
 
 def _kind_of(label: re.Match[str]) -> LabelKind:

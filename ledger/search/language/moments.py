@@ -49,7 +49,8 @@ def span(name: str, text: str, now_ms: int, tense: Tense = "past") -> tuple[int,
     if len(readings := typed_moments(cleaned, now_ms, tense)) > 1:
         raise UsageError("{name} may be any of: {choices}; write one of these", name=text, choices=", ".join(readings))
     raise UsageError(
-        "{name}:{text} is no time; write 2026, 2026-03, 2026-03-14, 2026-03-14 22:40, 22:40 or, for days ago, 7d",
+        "{name}:{text} is not a valid time; write 2026, 2026-03, 2026-03-14, 2026-03-14 22:40, 22:40 or, for days "
+        "ago, 7d",
         name=name,
         text=text,
     )

@@ -208,7 +208,9 @@ def _pair_up(run: Sequence[NameWord]) -> tuple[list[NamePair], list[NamePair]]:
         return [NamePair(second, first) if is_given_first else NamePair(first, second)], []
     surnames = [index for index, word in enumerate(names) if is_surname(word.folded)]
     if 0 < len(surnames) < len(names):
-        return [NamePair(names[at], given) for at in surnames for given in _find_given_names(names, at, surnames)], []
+        return [
+            NamePair(names[at], given_name) for at in surnames for given_name in _find_given_names(names, at, surnames)
+        ], []
     return _pair_without_endings(names) if len(names) <= _UNMARKED_WORDS_MAX else ([], [])
 
 
@@ -260,13 +262,15 @@ def _pair_without_endings(names: Sequence[NameWord]) -> tuple[list[NamePair], li
 
 def _respell(pair: NamePair, run: Sequence[NameWord]) -> Iterator[NamePair]:
     """Yield the other ways in which the names of a pair are written: joined to the next word, or without an ending."""
-    surname, given = pair
-    for following in run[run.index(given) + 1 :][:1]:
-        is_half = given.folded in name_words.FIRST_HALVES or following.folded in name_words.SECOND_HALVES
+    surname, given_name = pair
+    for following in run[run.index(given_name) + 1 :][:1]:
+        is_half = given_name.folded in name_words.FIRST_HALVES or following.folded in name_words.SECOND_HALVES
         if is_half and following.role == "name" and following != surname:
-            yield NamePair(surname, NameWord(given.typed + following.typed.lower(), given.folded + following.folded))
-    if surname.stem is not None and (run[0] == given or surname.stem.typed == surname.typed):
-        yield NamePair(surname.stem, given)
-    if _ARTICLE.match(given.folded):
-        spelling = _ARTICLE.sub("abdu", given.folded)
+            yield NamePair(
+                surname, NameWord(given_name.typed + following.typed.lower(), given_name.folded + following.folded)
+            )
+    if surname.stem is not None and (run[0] == given_name or surname.stem.typed == surname.typed):
+        yield NamePair(surname.stem, given_name)
+    if _ARTICLE.match(given_name.folded):
+        spelling = _ARTICLE.sub("abdu", given_name.folded)
         yield NamePair(surname, NameWord(spelling.title(), spelling))

@@ -64,6 +64,6 @@ def _replace_letter_o(key: str) -> str | None:
             "".join("0" if index in chosen else sign for index, sign in enumerate(key))
             for chosen in combinations(positions, count)
         )
-        if found := list(filter(_is_plate, spellings)):
-            return found[0] if len(found) == 1 else None
+        if valid_spellings := list(filter(_is_plate, spellings)):
+            return valid_spellings[0] if len(valid_spellings) == 1 else None
     return None

@@ -21,8 +21,8 @@ def read_alert_target(text: str) -> list[tuple[TargetKind, str]]:
         return [("plate", plate) for plate in readings]
     if numbers := read_phone(text).numbers:
         return [("phone", number) for number in numbers]
-    found: list[tuple[TargetKind, str]] = [("plate", plate) for plate in plates(text)]
-    found += [("phone", number) for number in phones(text)]
-    found += [("name", f"{pair.surname.folded} {pair.given.folded}") for pair in read_person(text).pairs]
+    targets: list[tuple[TargetKind, str]] = [("plate", plate) for plate in plates(text)]
+    targets += [("phone", number) for number in phones(text)]
+    targets += [("name", f"{pair.surname.folded} {pair.given.folded}") for pair in read_person(text).pairs]
     compact = plate_key(split_label(text).value)  # such as a foreign plate of an unknown shape
-    return found or [("other", compact or " ".join(text.split()))]
+    return targets or [("other", compact or " ".join(text.split()))]

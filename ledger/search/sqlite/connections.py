@@ -164,14 +164,14 @@ def problem(path: Path, error: sqlite3.Error) -> StorageError:
     match code & 0xFF:  # the primary result code, without the extended bits
         case sqlite3.SQLITE_FULL:
             return StorageError(
-                "the disk is full, so the search index {path} cannot follow: make room on it", path=path
+                "the disk is full, so the search index {path} cannot be updated: free some disk space", path=path
             )
         case sqlite3.SQLITE_READONLY | sqlite3.SQLITE_CANTOPEN if not path.parent.exists():
-            return StorageError("the home {path} was renamed or removed: restart the node", path=path.parent)
+            return StorageError("the node folder {path} was renamed or removed: restart the node", path=path.parent)
         case sqlite3.SQLITE_READONLY | sqlite3.SQLITE_CANTOPEN | sqlite3.SQLITE_PERM | sqlite3.SQLITE_AUTH:
             return StorageError(
-                "the search index {path} cannot be written: it and its folder must belong to the user that the "
-                "node runs as (sudo chown -R), on a disk that may be written",
+                "the search index {path} cannot be written: it and its folder must belong to the user that the node "
+                "runs as (sudo chown -R), on a writable disk",
                 path=path,
             )
         case sqlite3.SQLITE_BUSY | sqlite3.SQLITE_LOCKED:

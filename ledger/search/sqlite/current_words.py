@@ -1,6 +1,6 @@
 """The words of corrected records as they stand now, so that a value that was corrected away does not count.
 
-The table `words` has what each entry said, for ever. Once a step changes a record's fields or tags, the record gets a
+The table `words` has what each entry said, forever. Once a step changes a record's fields or tags, the record gets a
 row in `current_words`, and that row alone decides what its fields match. `rewritten` lists those records, each with
 the arrival of the last such step.
 """

@@ -80,7 +80,7 @@ def snapshot_of_notes(path: Path) -> bytes:
 
 def _unusable(path: Path, error: sqlite3.Error) -> LocalError:
     is_damaged = error.sqlite_errorcode in (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB)
-    hint = translatable("take it from a copy of this node; without it, an import may sign erased rows again")
+    hint = translatable("restore the file from a copy of this node; without it, an import may sign erased rows again")
     return LocalError(
         "the list of imported rows, {path}, cannot be used: {why}",
         hint=hint if is_damaged else "",

@@ -243,8 +243,8 @@ class Projection(Search):
             needed_bytes += self._path.with_name(f"{self._path.name}-wal").stat().st_size
         if disk.free < min(_RESERVED_BYTES, disk.total // 8) + needed_bytes:
             raise StorageError(
-                "the disk is nearly full, and the rest of it is for what people write: the search index {path} cannot "
-                "follow until there is room",
+                "the disk is nearly full, and the remaining space is reserved for new entries: the search index "
+                "{path} is not updated until you free some space",
                 path=self._path,
             )
 
@@ -350,7 +350,7 @@ class Projection(Search):
             raise problem(self._path, error) from None
         except OSError as error:
             raise StorageError(
-                "the search index {path} cannot be made anew: {strerror}", path=self._path, strerror=error.strerror
+                "the search index {path} cannot be rebuilt: {strerror}", path=self._path, strerror=error.strerror
             ) from None
         finally:
             with suppress(OSError):
@@ -398,7 +398,7 @@ class MemoryIndex(Projection):
                 self._db.rollback()
             if not isinstance(error, sqlite3.Error):
                 raise
-            raise StorageError("what is sealed cannot be searched: {error}", error=error) from None
+            raise StorageError("sealed records cannot be searched: {error}", error=error) from None
 
     def voices(self, ledger: Ledger) -> Voices:
         """Return who may speak for each unit, by unit names alone: only a sealed record's readers can write to it."""

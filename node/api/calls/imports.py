@@ -22,7 +22,7 @@ class ImportAnswer(TypedDict):
 
 def _read_path(raw: Value, _name: str) -> str:
     if not isinstance(raw, str):
-        raise LocalError('an import names its file in "path"')
+        raise LocalError('an import must give its file in "path"')
     return raw
 
 

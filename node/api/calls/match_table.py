@@ -32,7 +32,7 @@ class MatchTableAnswer(SealedCoverage):
 
 def _read_order(raw: Value, _name: str) -> str:
     if raw not in ORDERS:
-        raise UsageError("matches are sorted by one of: {names}", names=", ".join(ORDERS))
+        raise UsageError("matches can be sorted by one of: {names}", names=", ".join(ORDERS))
     return str(raw)
 
 

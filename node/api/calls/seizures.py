@@ -66,7 +66,7 @@ class StatsAnswer(SealedCoverage):
 
 def _read_grouping(raw: Value, _name: str) -> str:
     if raw not in ("substance", "region", "month", "agency", "unit"):
-        raise UsageError("statistics are by substance, region, month or agency")
+        raise UsageError("statistics can be grouped by substance, region, month or agency")
     return str(raw)
 
 

@@ -33,7 +33,7 @@ class PrepareAnswer(TypedDict):
 
 def _read_public_key(raw: Value, _name: str) -> bytes:
     if not isinstance(raw, bytes) or len(raw) != 32:
-        raise FormatError('"key" is a public key of 32 bytes')
+        raise FormatError('"key" must be a public key of 32 bytes')
     return raw
 
 
@@ -67,10 +67,10 @@ class SubmitRequest(NodeRequest[SubmitAnswer]):
         match raw:
             case {"key": bytes() as key, "seq": int() as seq, "prev": None | bytes(), "rows": [*rows]} if rows:
                 if len(key) != 32 or seq < 0 or not all(isinstance(row, bytes) for row in rows):
-                    raise FormatError("a submitted run has a 32-byte key, a seq, and rows of bytes")
+                    raise FormatError("a submitted run must have a 32-byte key, a seq, and rows of bytes")
                 return super().parse(raw)
             case _:
-                raise FormatError('a submitted run is {"key", "seq", "prev", "rows"}')
+                raise FormatError('a submitted run must be {"key", "seq", "prev", "rows"}')
 
     def fields(self) -> dict[str, Value]:
         """Return the arguments. "prev" is sent even if it is None, as it is for the first entry of a log."""

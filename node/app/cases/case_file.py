@@ -130,9 +130,9 @@ def _handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[Record
         give, take = move["give"], move["take"]
         names = {"exhibit": exhibit["exhibit_no"], "giver": sender_name(give), "taker": give.get("to")}
         if take is None:
-            text, differences = _("{giver} gave {exhibit} to {taker}, who has not taken it yet").format(**names), []
+            text, differences = _("{giver} gave {exhibit} to {taker}, who has not accepted it yet").format(**names), []
         else:
-            text = _("{taker} took {exhibit} over from {giver}").format(**names)
+            text = _("{taker} accepted {exhibit} from {giver}").format(**names)
             differences = describe_handover_differences(give, take)
         differences += move_doubts(move)
         last = take or give
@@ -177,12 +177,14 @@ def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[C
     for move in exhibit["moves"]:
         give, take = move["give"], move["take"]
         if take is None:
-            text = _("{exhibit} waits for {taker}").format(exhibit=exhibit["exhibit_no"], taker=give.get("to"))
+            text = _("{exhibit} has not been accepted by {taker} yet").format(
+                exhibit=exhibit["exhibit_no"], taker=give.get("to")
+            )
             yield CaseTask(text, exhibit["id"])
             continue
         is_explained = take.get("remark") or take["id"] in commented_ids
         if not is_explained and (differences := describe_handover_differences(give, take)):
-            text = _("Nobody has explained {exhibit}: {differences}")
+            text = _("No explanation yet for {exhibit}: {differences}")
             yield CaseTask(
                 text.format(exhibit=exhibit["exhibit_no"], differences="; ".join(differences)), exhibit["id"]
             )
@@ -193,14 +195,16 @@ def _message_tasks(questions: Sequence[RfiRow], records: Sequence[StateRow]) -> 
         yield CaseTask(_("no answer yet from {units}").format(units=", ".join(units_owing(row))), row["id"])
     for record in records:
         if record["type"] == "alert" and record["state"] == "stands" and record["fields"].get("kind") != "cancel":
-            yield CaseTask(_("An alert of {unit} is still in force").format(unit=sender_name(record)), record["id"])
+            yield CaseTask(_("An alert from {unit} is still in force").format(unit=sender_name(record)), record["id"])
 
 
 def _describe_gaps(member_count: int, records: Sequence[StateRow]) -> list[str]:
     gaps = []
     if missing := min(member_count, MEMBERS_MAX) - len(records):
         gaps.append(
-            _("Records of this case that are erased, sealed for others or not here: {count}").format(count=missing)
+            _("Records of this case that are erased, sealed for others or not on this node: {count}").format(
+                count=missing
+            )
         )
     if member_count > MEMBERS_MAX:
         gaps.append(_("shown: {count} of {all}").format(count=MEMBERS_MAX, all=member_count))

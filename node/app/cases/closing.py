@@ -23,7 +23,7 @@ def close_case(session: Session, id_: str, outcome: str) -> WriteResult:
         tasks = load_case_file(session, node, case).tasks if case is not None else ()
     for task in tasks:
         notify(Notice(task.text, is_alarm=True))
-    if tasks and not agreed(_("This is still open. Close the case all the same?"), default=False):
+    if tasks and not agreed(_("These items are still open. Close the case anyway?"), default=False):
         return declined()
     remark = write_step(session, target, "comment", {"text": _("Outcome: {text}").format(text=outcome)})
     return remark + write_changes(session, target, "amend", {"status": "closed"})

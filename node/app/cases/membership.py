@@ -50,7 +50,7 @@ def add_to_case(session: Session, record_id: str, case_id: str, *, remove: bool 
         written = write_link(session, case_id, record_id, INCLUDES, remove=remove)
     else:
         written = write_link(session, record_id, case_id, PART_OF, remove=remove)
-    text = _("{id} was taken out of the case {case}.") if remove else _("{id} is now in the case {case}.")
+    text = _("{id} was removed from the case {case}.") if remove else _("{id} is now in the case {case}.")
     return written.with_notices(Notice(text.format(id=record_id[:7], case=case_id[:7])))
 
 

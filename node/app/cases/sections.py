@@ -31,7 +31,7 @@ def list_sections(case_file: CaseFile, now_ms: int) -> list[CaseSection]:
     ]
     sections = [
         CaseSection(_("Seized so far"), [CaseLine("", total) for total in case_file.seized]),
-        CaseSection(_("The story so far"), [*map(_event_line, case_file.events)]),
+        CaseSection(_("Case history"), [*map(_event_line, case_file.events)]),
         CaseSection(_("People, vehicles and phones"), [*map(_associate_line, case_file.associates)]),
         CaseSection(_("Exhibits"), exhibits),
         CaseSection(_("Open questions"), questions),

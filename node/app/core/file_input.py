@@ -24,7 +24,7 @@ def handed(path: Path, kind: str) -> bytes:
     files = all_handed(path, kind)
     if len(files) > 1:
         raise UsageError(
-            "there are {count} texts of this kind in {path}, and only one is needed: remove the others",
+            "{path} contains {count} texts of this kind, but only one is needed: remove the others",
             count=len(files),
             path=path,
         )
@@ -85,7 +85,7 @@ def _make_size_error(path: Path, size_max: int, kind: str) -> LocalError:
 def _read_file_or_paste(path: Path, size_max: int, kind: str) -> bytes:
     if path != Path("-"):
         return read_file(path, size_max, _WHAT[kind])
-    prompt = _("Paste the text here, from BEGIN HAMKOR {name} to its end:").format(name=kind.upper())
+    prompt = _("Paste the whole text here, starting with BEGIN HAMKOR {name}:").format(name=kind.upper())
     raw = current_prompter().ask_paste(prompt, size_max)
     if len(raw) > size_max:
         raise _make_size_error(path, size_max, kind)

@@ -23,5 +23,5 @@ def parse_id_prefix(prefix: str) -> str:
     """Return an id prefix in lower case and without surrounding spaces. Raises UsageError if it is not one."""
     normalized = prefix.strip().lower()
     if _ID.fullmatch(normalized) is None:
-        raise UsageError("{id} is not an id: an id is up to 64 of 0-9 and a-f", id=repr(prefix))
+        raise UsageError("{id} is not an id: an id is up to 64 characters from 0-9 and a-f", id=repr(prefix))
     return normalized

@@ -178,4 +178,4 @@ def count_on(bar: ProgressDisplay, items: Iterable[_Item], total: int) -> Iterat
 
 
 def _cannot_ask(question: str) -> UsageError:
-    return UsageError("nobody is there to answer: {question}", question=question)
+    return UsageError("input is needed, but there is no terminal to ask on: {question}", question=question)

@@ -24,5 +24,5 @@ def officer_keys_in(folder: Path) -> dict[Path, KeyOwner]:
 def no_key_error() -> UsageError:
     """Return the error for an action that needs an officer's key when none was named or found."""
     return UsageError(
-        "whose key?", hint=translatable("give it with --key or in HAMKOR_KEY; to make one: hamkor help writing")
+        "no key was given", hint=translatable("give it with --key or in HAMKOR_KEY; to create one: hamkor help writing")
     )

@@ -29,20 +29,20 @@ def try_passphrases(path: Path, ask: Callable[[], bytes], *, offer_unlock: bool 
     offer_unlock = offer_unlock and read_owner(path).rank == "officer"
     for tries_left in reversed(range(_TRIES)):
         if offer_unlock and _count_prompt(path) == 2:
-            notify(Notice("", _("To type it only once in a shift: hamkor unlock")))
+            notify(Notice("", _("To type it only once per shift: hamkor unlock")))
         try:
             return load_key_file(path, ask())
         except PassphraseError:
             if not tries_left:
                 raise
-            notify(Notice(_("Wrong passphrase. Check the keyboard's language and Caps Lock."), is_alarm=True))
+            notify(Notice(_("Wrong passphrase. Check the keyboard layout and Caps Lock."), is_alarm=True))
     raise AssertionError("the last try returns or raises")
 
 
 def goes_on() -> bool:
     """Ask whether the person wants three more tries at the passphrase."""
     with suppress(EOFError):
-        return agreed(_("Wrong three times. Try again?"))
+        return agreed(_("Wrong passphrase three times. Try again?"))
     return False
 
 
@@ -71,10 +71,10 @@ def choose_passphrase(what: str, *, is_optional: bool = False) -> bytes:
             advice = _(
                 "If this node must start unattended, press Ctrl-C and run the command again with --no-passphrase."
             )
-            notify(Notice(_("An empty passphrase protects nothing."), advice))
+            notify(Notice(_("The passphrase cannot be empty."), advice))
         elif not passphrase:
-            notify(Notice(_("an empty passphrase protects nothing")))
-        elif passphrase == ask_passphrase(_("Once more: ")):
+            notify(Notice(_("the passphrase cannot be empty")))
+        elif passphrase == ask_passphrase(_("Repeat the passphrase: ")):
             return passphrase
         else:
             notify(Notice(_("the two passphrases differ")))
@@ -92,7 +92,7 @@ def read_passphrase(descriptor: int) -> bytes:
         while len(raw) <= _PASSPHRASE_BYTES_MAX and (part := os.read(descriptor, 1)) not in (b"", b"\n"):
             raw += part
     except (OSError, OverflowError) as error:
-        why = error if isinstance(error, OSError) else translatable("there is no such descriptor")
+        why = error if isinstance(error, OSError) else translatable("there is no such file descriptor")
         raise UsageError("descriptor {descriptor} cannot be read: {why}", descriptor=descriptor, why=why) from None
     if len(raw) > _PASSPHRASE_BYTES_MAX:
         raise UsageError(

@@ -17,8 +17,8 @@ def tell_plain(home: Home, officer: PublicKey, *, already_said: bool = False) ->
         warned_keys = home.told_path.read_text(encoding="ascii", errors="replace")
     if already_said or officer.hex() in warned_keys.split():
         return
-    text = _("what you write is in plain: every agency of this network can read it, and keeps it.")
-    notify(Notice(text, _("For some only: hamkor seizure --to WHO, hamkor new TYPE --to WHO")))
+    text = _("your record is unencrypted: every agency in this network can read it and keeps a copy.")
+    notify(Notice(text, _("To limit the readers: hamkor seizure --to WHO, hamkor new TYPE --to WHO")))
     with suppress(OSError):  # then it is told again
         owned_file(home.told_path)
         with home.told_path.open("a", encoding="ascii") as file:

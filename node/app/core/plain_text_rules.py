@@ -31,8 +31,8 @@ def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> No
     tlp = never_plain(changed)
     if tlp and not never_plain(before):
         raise UsageError(
-            "this record was written in plain, and every agency has it: TLP {tlp} cannot take that back. Write a "
-            "new, sealed one; or mark this AMBER, so that every reading is logged",
+            "this record is unencrypted, and every agency already has it: TLP {tlp} cannot undo that. Write a new, "
+            "sealed record, or mark this one AMBER so that every read is logged",
             hint=translatable("to seal a record: hamkor add TYPE --to WHO"),
             tlp=tlp,
         )
@@ -44,6 +44,6 @@ def refuse_editor(*, sealed: bool) -> None:
         raise UsageError(
             "an editor would leave sealed text on the disk.",
             hint=translatable(
-                "Leave out --edit and the text, and you are asked for it; for a new record: hamkor new TYPE --to WHO"
+                "Leave out --edit and the text to be prompted for it; for a new record: hamkor new TYPE --to WHO"
             ),
         )

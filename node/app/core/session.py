@@ -199,14 +199,14 @@ class Session:
             passphrase = read_passphrase(self.passphrase_fd)
         elif not current_prompter().can_ask_passphrase():
             raise UsageError(
-                "no terminal to ask for the passphrase on", hint=translatable("give it with --passphrase-fd N")
+                "there is no terminal to ask for the passphrase", hint=translatable("give it with --passphrase-fd N")
             )
         elif new:
             passphrase = choose_passphrase(what, is_optional=is_optional)
         else:
             passphrase = ask_passphrase(_("Passphrase for {what}: ").format(what=translate(what)))
         if new and not normalize_passphrase(passphrase):
-            raise KeyFileError("an empty passphrase protects nothing; nothing was made")
+            raise KeyFileError("the passphrase cannot be empty; nothing was created")
         return passphrase
 
     def unlock(self, path: Path, *ranks: str) -> tuple[SigningKey, KeyOwner]:
@@ -217,7 +217,7 @@ class Session:
         owner = read_owner(path)
         if owner.rank not in ranks:
             raise KeyFileError(
-                "{path} holds the key of {rank} {name}; this needs a key of {ranks}",
+                "{path} holds the key of {rank} {name}; this needs a key of rank {ranks}",
                 path=path,
                 rank=translatable(owner.rank),
                 name=owner.name,

@@ -37,9 +37,7 @@ def text_of(words: Sequence[str], question: str, typed: str = "") -> str:
         option = next((word.name for word in dashed_words(typed) if word.name in _OPTIONS), None)
         if option is None:
             return typed
-        advice = _(
-            "--{option} has no effect within the text. Take it out, or press Ctrl-C and give it with the command"
-        )
+        advice = _("--{option} has no effect inside the text. Remove it, or press Ctrl-C and give it with the command")
         notify(Notice("", advice.format(option=option), is_alarm=True))
 
 
@@ -74,7 +72,7 @@ def kept_until_signed(session: Session, about: str, content: Value, *, secret: b
         yield
     except BaseException:
         if not secret:
-            notify(Notice("", _("NOT SENT. What you typed is kept: the same command offers it again.")))
+            notify(Notice("", _("NOT SENT. Your text is saved: run the same command to use it again.")))
         raise
     keep_unsigned(session, about, None)
 

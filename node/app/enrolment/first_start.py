@@ -108,7 +108,7 @@ def open_code(session: Session, typed: str) -> OpenCode:
     invitation = decode_invitation(answer.file)
     charter = verify_charter(decode_charter_file(invitation.charter_file))
     if is_member and charter.network_id != session.home.charter().network_id:
-        raise LocalError("this code is of another network than this machine's node")
+        raise LocalError("this code is for a different network than the node on this computer")
     authority = authority_in(invitation)
     host = authority.of(answer.node) if answer.node else None
     return OpenCode(visit, invitation, charter.network, authority, host.agency if host else "")
@@ -120,7 +120,7 @@ def create_newcomer(session: Session, opened: OpenCode, newcomer: Newcomer) -> P
     A new node's key gets the officer's passphrase. If anything is refused, nothing is created.
     """
     if not normalize_passphrase(newcomer.passphrase):
-        raise UsageError("an empty passphrase protects nothing")
+        raise UsageError("the passphrase cannot be empty")
     session, path = _NewcomerSession(session, newcomer.passphrase), new_key_path(newcomer.name)
     roles = roles_of("officer", ())
     if has_node(session):

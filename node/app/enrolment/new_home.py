@@ -69,7 +69,7 @@ def refuse_home(session: Session, *, plan: NodePlan) -> None:
     """Raise HomeError if the new home already exists, and otherwise do what `check_new_node` does."""
     path = session.new_home_path
     if (path / SETTINGS).exists():
-        raise HomeError("{path} is a hamkor home already; nothing was changed", path=path)
+        raise HomeError("{path} is already a hamkor node folder; nothing was changed", path=path)
     check_new_node(plan)
 
 
@@ -81,7 +81,9 @@ def check_new_node(plan: NodePlan) -> None:
     parse_proxy(plan.proxy or "")
     for address in [*(plan.listen or ()), *plan.announce]:
         if not address.startswith("/"):
-            raise UsageError("{address} is no address; one looks like /ip4/192.0.2.7/tcp/4090", address=repr(address))
+            raise UsageError(
+                "{address} is not a valid address; an example is /ip4/192.0.2.7/tcp/4090", address=repr(address)
+            )
 
 
 def listen_addresses(plan: NodePlan) -> tuple[str, ...]:
@@ -137,8 +139,8 @@ def check_agency(plan: NodePlan, agencies: Sequence[str]) -> None:
     """Raise LocalError unless the plan's agency is one of `agencies`."""
     if plan.agency is None or plan.agency not in agencies:
         raise LocalError(
-            "{agency} is not an agency of this charter; its agencies are {names}. One admitted later needs a new"
-            " invitation: hamkor setup FILE",
+            "{agency} is not an agency of this charter; its agencies are {names}. An agency admitted later needs a "
+            "new invitation: hamkor setup FILE",
             agency=plan.agency,
             names=", ".join(agencies),
         )
@@ -220,7 +222,7 @@ def import_invitation(home: Home, invitation: Invitation) -> ImportAnswer:
     invited_network_id = verify_charter(decode_charter_file(invitation.charter_file)).network_id
     if invited_network_id != home.charter().network_id:
         raise NetworkMismatchError(
-            "the invitation is to network {theirs}, this home is of {network_id}",
+            "the invitation is for network {theirs}, but this node folder belongs to {network_id}",
             theirs=invited_network_id.hex()[:12],
             network_id=home.charter().network_id.hex()[:12],
         )

@@ -37,7 +37,7 @@ class Visit:
         self._secret = from_words(" ".join(code))
         if len(self._secret) != SECRET_BYTES:
             raise UsageError(
-                "a code has {count} words after the address; these are {given}",
+                "a code has {count} words after the address, but you gave {given}",
                 count=SECRET_BYTES // 2,
                 given=len(self._secret) // 2,
             )
@@ -52,12 +52,14 @@ class Visit:
         self.own_host = visited.own_host
         if not visited.answer:
             raise LocalError(
-                "{host} does not know these words. Check them: the code still works, unless it was used before",
+                "{host} does not recognise these words. Check them: the code still works, unless it was used before",
                 host=self.host,
             )
         answer = open_answer(self._secret, visited.answer, question)
         if answer.state == "taken":
-            raise UsageError("this code was used by another machine; if it was not yours, tell whoever gave it to you")
+            raise UsageError(
+                "this code was used by another computer; if it was not yours, tell the person who gave you the code"
+            )
         self._node = answer.node
         return answer
 

@@ -95,7 +95,7 @@ def number_written(text: str, unit: str, choose: Choose) -> str | None:
         return numbers[0] if numbers else None
     options = [amount_text(number, unit) for number in numbers]
     rarely_thousands = unit in ("kg", "l")
-    question = _("{number}: which is it?").format(number=text)
+    question = _("{number}: which do you mean?").format(number=text)
     return numbers[choose(question, options if rarely_thousands else Unranked(options))]
 
 
@@ -146,7 +146,7 @@ def confirm_large_changes(before: Mapping[str, Value], changed: Mapping[str, Val
         ]
         if factors and min(factors)[0] >= _SUSPECT_FACTOR:
             factor, old_text = min(factors)
-            message = _("{what}: {was} → {now}. That is a {times}-fold change.")
+            message = _("{what}: {was} → {now}. The values differ by a factor of {times}.")
             notify(Notice(message.format(what=subject[0], was=old_text, now=text, times=round(factor)), is_alarm=True))
             if not agreed(_("Is that what you mean?"), default=False):
                 return False

@@ -48,7 +48,7 @@ def read_json(
         documents = [_parse_line(line, f"{source}, line {number}", fraction) for number, line in lines]
     for value in documents[0] if len(documents) == 1 and isinstance(documents[0], list) else documents:
         if not isinstance(value, dict):
-            raise FormatError("{source}: each entry is a JSON object of fields", source=source)
+            raise FormatError("{source}: each entry must be a JSON object of fields", source=source)
         yield value
 
 
@@ -87,7 +87,7 @@ def _read_blocks(file: BinaryIO, source: str) -> Iterator[bytes]:
             raise _too_large(source)
         if containers > _CONTAINERS_MAX:
             raise FormatError(
-                "{source} has over {count} objects and lists, near line {line}; cut it into parts",
+                "{source} has over {count} objects and lists, near line {line}; split it into parts",
                 source=source,
                 count=_CONTAINERS_MAX,
                 line=line,
@@ -98,7 +98,7 @@ def _read_blocks(file: BinaryIO, source: str) -> Iterator[bytes]:
 
 def _too_large(source: str) -> FormatError:
     return FormatError(
-        "{source} is over {input_bytes_max} bytes; cut it into parts", source=source, input_bytes_max=INPUT_BYTES_MAX
+        "{source} is over {input_bytes_max} bytes; split it into parts", source=source, input_bytes_max=INPUT_BYTES_MAX
     )
 
 
@@ -127,7 +127,7 @@ def parse_json(text: str, fraction: Callable[[str], str] = str) -> Value:
     except RecursionError:
         raise _too_deep() from None
     except MemoryError:
-        raise FormatError("the JSON does not fit into this computer's memory; cut it into parts") from None
+        raise FormatError("the JSON does not fit into this computer's memory; split it into parts") from None
     if text.count("{") + text.count("[") > _DEPTH_MAX:
         _check_depth(value)
     return value
@@ -202,7 +202,11 @@ def _copy_with(container: Value, parts: tuple[str | int, ...], value: Value, nam
         elements = container if isinstance(container, list) else []
         index = len(elements) if part < 0 else part
         if index > min(len(elements), _ITEMS_MAX):
-            raise UsageError("{name}: there are {count} items; give the next one", name=name, count=len(elements))
+            raise UsageError(
+                "{name}: the list has {count} items; use an existing index or the next one",
+                name=name,
+                count=len(elements),
+            )
         new_element = _copy_with(elements[index] if index < len(elements) else None, parts[1:], value, name)
         return [*elements[:index], new_element, *elements[index + 1 :]]
     fields = container if isinstance(container, dict) else {}
@@ -255,7 +259,7 @@ def _set_in_place(fields: dict[str, Value], name: str, value: Value) -> None:
             index = len(container) if part < 0 else part
             if index > min(len(container), _ITEMS_MAX):
                 raise UsageError(
-                    "{name}: item {index} comes before item {count} was given",
+                    "{name}: give item {count} before item {index}",
                     name=name,
                     index=index,
                     count=len(container),
@@ -281,7 +285,7 @@ def _split_name(name: str) -> tuple[str | int, ...]:
     while position < len(name):
         match = _NAME_PART.match(name, position)
         if match is None or (position > 0 and match[1] and name[position - 1] != "."):
-            raise UsageError("{name} is no field name; write a.b, list[] or list[0].a", name=repr(name))
+            raise UsageError("{name} is not a valid field name; write a.b, list[] or list[0].a", name=repr(name))
         parts.append(match[1] if match[1] else int(match[2]) if match[2] else -1)
         position = match.end()
         if position < len(name) and name[position] == ".":
@@ -289,5 +293,5 @@ def _split_name(name: str) -> tuple[str | int, ...]:
             if position == len(name):
                 raise UsageError("{name} ends with a dot", name=repr(name))
     if not parts or not isinstance(parts[0], str) or len(parts) > _DEPTH_MAX:
-        raise UsageError("{name} is no field name; write a.b, list[] or list[0].a", name=repr(name))
+        raise UsageError("{name} is not a valid field name; write a.b, list[] or list[0].a", name=repr(name))
     return tuple(parts)

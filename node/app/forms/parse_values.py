@@ -144,7 +144,7 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
     numbers = _amounts_in(text)
     if len(numbers) != 1:
         raise UsageError(
-            "{text}: say one substance with one amount a line, such as: heroin 24.35 kg powder", text=repr(original)
+            "{text}: write one substance and one amount per line, such as: heroin 24.35 kg powder", text=repr(original)
         )
     number = numbers[0]
     before, after = text[: number.start()].split(), text[number.end() :].split()
@@ -164,7 +164,7 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
     }
     amount = number[0].replace(" ", "") if had_two_units else number_written(number[0], unit, choose)
     if amount is None:
-        raise UsageError("{number} is no number; write 24.35 or 1250", number=number[0])
+        raise UsageError("{number} is not a number; write 24.35 or 1250", number=number[0])
     amount, unit = (in_kilograms(amount, unit), "kg") if kilograms_in(unit) else (rounded(amount), unit)
     if len(forms) == 1:
         form = forms.pop()
@@ -234,7 +234,7 @@ def parse_item_with_checks(text: str, choose: Choose, earlier: Sequence[Value] =
     if drug["unit"] == "kg" and Decimal(str(drug["amount"])) >= _DOUBTED_KG:
         units = ("kg", "g")
         options = Unranked(amount_text(str(drug["amount"]), unit) for unit in units)
-        drug["unit"] = units[choose(_("That is very much. Which is right?"), options)]
+        drug["unit"] = units[choose(_("That is a very large amount. Which is correct?"), options)]
     return drug
 
 
@@ -258,7 +258,7 @@ def _parse_unit(after: Sequence[str], number: str, counted: Sequence[str], choos
     if counted == ["tablet"] and number.isdecimal():  # "1200 tramadol tabletka"
         return "tablet", 0
     units = ("kg", "g", "mg", "tablet", "package", "plant", "l", "ml")
-    return units[choose(_("{number} of which unit?").format(number=number), Unranked(map(unit_text, units)))], 0
+    return units[choose(_("{number}: in which unit?").format(number=number), Unranked(map(unit_text, units)))], 0
 
 
 # -- where, when, in what -----------------------------------------------------------------------------
@@ -289,7 +289,8 @@ def time_of(text: str, now_ms: int, choose: Choose = choose, *, or_day: bool = F
     time = time_written(text, choose, now_ms)
     if time is None or not (or_day or "T" in time):
         raise UsageError(
-            "{text} is no time; write now, 22:40, yesterday 22:40, 14.03 22:40 or 2026-03-14 22:40", text=repr(text)
+            "{text} is not a valid time; write now, 22:40, yesterday 22:40, 14.03 22:40 or 2026-03-14 22:40",
+            text=repr(text),
         )
     return possible_date("seized_at", time, text, now_ms)
 
@@ -303,7 +304,7 @@ def time_written(text: str, choose: Choose, now_ms: int | None = None, tense: Te
     if len(times) < 2:
         return times[0] if times else None
     options = Unranked(value_text(time) if time.endswith(":00+05:00") else time for time in times)
-    return times[choose(_("{text}: which is it?").format(text=text), options)]
+    return times[choose(_("{text}: which do you mean?").format(text=text), options)]
 
 
 def date_written(text: str, choose: Choose, now_ms: int | None = None, tense: Tense = "past") -> str | None:
@@ -335,5 +336,5 @@ def plate_of(text: str) -> str:
     """Parse a typed plate. Raises UsageError unless it is exactly one plate."""
     key = plate_written(text)
     if key is None:
-        raise UsageError("{text} is no plate alone; one looks like 01A777BC", text=repr(text))
+        raise UsageError("{text} is not a plate; give only the plate number, such as 01A777BC", text=repr(text))
     return key

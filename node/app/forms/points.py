@@ -50,11 +50,13 @@ def parse_point(session: Session, text: str) -> Value:
         if not all(re.search("[.,]", number) for number in pair.groups()):  # "38,41" is one number, and not two
             raise UsageError("write both coordinates with decimals, such as 38.41, 67.96")
         parts = (re.split("[.,]", number) for number in pair.groups())
-        latitude, longitude = (f"{whole}.{decimals[:_DECIMALS_MAX]}" for whole, decimals in parts)
+        latitude, longitude = (f"{degrees}.{decimals[:_DECIMALS_MAX]}" for degrees, decimals in parts)
         return {"latitude": latitude, "longitude": longitude}
     places = _find_towns(text) | _find_locations(session, text)
     if not places:
-        raise UsageError("no town or location of this name is known; pick the place on the map, or paste coordinates")
+        raise UsageError(
+            "no town or location with this name was found; pick the place on the map, or paste coordinates"
+        )
     labels = Unranked(places)
     return places[labels[choose(_("Which place?"), labels) if len(labels) > 1 else 0]]
 

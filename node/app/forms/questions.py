@@ -248,7 +248,9 @@ def _parse_code(name: str, codes: Sequence[str], text: str) -> str:
         ]
         if len(matches) == 1:
             return matches[0]
-    raise UsageError("{text} is none of these; type a number from 1 to {count}", text=repr(text), count=len(codes))
+    raise UsageError(
+        "{text} is not one of the choices; type a number from 1 to {count}", text=repr(text), count=len(codes)
+    )
 
 
 def _parse_unfitted(kind: str, text: str, fitted: Value) -> Value:
@@ -261,9 +263,9 @@ def _parse_unfitted(kind: str, text: str, fitted: Value) -> Value:
     if kind == "plate":
         return plate_of(text)
     if kind == "country":
-        raise UsageError("{text} is no country that is known here; type its name", text=repr(text))
+        raise UsageError("{text} is not a known country; type the country's name", text=repr(text))
     if kind == "phone":
-        raise UsageError("{text} is no phone number; one looks like 90 123 45 67", text=repr(text))
+        raise UsageError("{text} is not a phone number; an example is 90 123 45 67", text=repr(text))
     return fitted
 
 
@@ -271,7 +273,7 @@ def parse_grams(text: str) -> str:
     """Parse a typed mass into grams. "2.410" is asked about, like "2,410". Raises UsageError."""
     amount = parse_amount(text.strip(), "g", choose)
     if amount is None:
-        raise UsageError("{text} is no mass; write 2410.5 or 2 kg 410 g", text=repr(text))
+        raise UsageError("{text} is not a valid mass; write 2410.5 or 2 kg 410 g", text=repr(text))
     return amount[0]
 
 

@@ -62,7 +62,7 @@ def _regions_of(names: Sequence[str]) -> set[str]:
 
 def _places_named(place: str) -> list[Sequence[str]]:
     """Return, for each name in a text, the gazetteer's concepts that it may stand for."""
-    found: list[Sequence[str]] = []
+    candidates: list[Sequence[str]] = []
     for part in place.split(","):
         words = words_of(fold(part))
         if not _ROUTE_WORDS.isdisjoint(words):
@@ -71,8 +71,8 @@ def _places_named(place: str) -> list[Sequence[str]]:
         posts = [name for word in words if is_post for name in concepts(["post", word]) if name.endswith("posti")]
         exact = [posts] if posts else [names for _start, _end, names in named(words)]
         own_words = [word for word in words if not is_kind(word)]
-        found += exact or [places_spelt_like("".join(own_words))]
-    return found
+        candidates += exact or [places_spelt_like("".join(own_words))]
+    return candidates
 
 
 def parse_region(place: str, choose: Choose) -> str:

@@ -110,7 +110,7 @@ def _ask_which(name: str, codes: Sequence[str], new_code: str, choose: Choose, *
 
     If nobody can be asked, the name keeps its own code, unless it `needs_answer`.
     """
-    question = _("{name} is no drug that is known here; is it one of these?").format(name=name)
+    question = _("{name} is not a known drug; is it one of these?").format(name=name)
     options = [substance_name(code, language()) for code in codes]
     options.append(_("none: keep the word {word}").format(word=new_code))
     try:

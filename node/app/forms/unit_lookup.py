@@ -80,7 +80,11 @@ class UnitNames:
         candidates = matches or self._other_units
         if len(candidates) > _OFFERED_MAX:
             candidates = sorted(get_close_matches(phrase.casefold(), candidates, _OFFERED_MAX, 0))
-        question = _("{name} may be several units. Which?") if matches else _("No unit is called {name}. Which is it?")
+        question = (
+            _("{name} matches several units. Which one?")
+            if matches
+            else _("No unit is called {name}. Which do you mean?")
+        )
         options = Unranked([*(label_with_title(unit, self.units) for unit in candidates), _("type it again")])
         index = choose(question.format(name=f"«{phrase}»"), options)
         return [candidates[index]] if index < len(candidates) else self.meant("")

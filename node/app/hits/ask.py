@@ -96,10 +96,10 @@ def ask_agencies(
     why = (session.why or "").strip()
     if not why and not can_ask():
         raise UsageError(
-            "say why you ask: your desk reads it, and whoever keeps the same target",
+            "a reason is required: your desk reads it, and so does anyone who watches the same target",
             hint=translatable("give it with --why"),
         )
-    why = why or text_of([], _("Why do you ask?"))
+    why = why or text_of([], _("Why are you asking?"))
     targets = pack_targets(selectors, mode, why, callback_phone(session, phone))
     with session.node() as node:
         ids = write_targets(session, node, targets)
@@ -127,7 +127,9 @@ def find_latest_report(session: Session, words: str) -> HitReport | None:
                 return HitReport()
             latest = max(rows, key=lambda row: row["time_ms"]).copy()
             latest["answers"] = [_without_other_calls(agency, forms) for agency in latest["answers"]]
-            latest["kept_here"] = [one for one in latest.get("kept_here", ()) if _share_a_form(one["selectors"], forms)]
+            latest["kept_here"] = [
+                keeper for keeper in latest.get("kept_here", ()) if _share_a_form(keeper["selectors"], forms)
+            ]
             return _make_report(node, answer, [latest], (), OnRecord())
     except UsageError:  # the node still runs an older program
         return None
@@ -145,16 +147,16 @@ def _make_report(
         text = _("not asked, since they have no desk: {agencies}").format(agencies=", ".join(no_desk))
         advice.append(Notice("  " + text))
     if rows and rows[0]["mode"] != ONCE and any(agency["progress"] == "done" for agency in rows[0]["answers"]):
-        text = _("Kept until {day}").format(day=when(rows[0]["until_ms"])[:10])
-        advice.append(Notice(text, _("who asks about it: hamkor hits")))
+        text = _("Watched until {day}").format(day=when(rows[0]["until_ms"])[:10])
+        advice.append(Notice(text, _("to see who asks about it: hamkor hits")))
     if not is_complete:
-        advice.append(Notice(_("Not all have answered. What comes later is news.")))
+        advice.append(Notice(_("Not all agencies have answered. Later answers will appear in your news.")))
     elif not any(map(has_call, rows)) and rows[0]["mode"] != "silent":
         is_known_here = on_record.has_alert or any(row.get("kept_here") for row in rows)
-        all_clear = _("Nobody says: call us. An agency may have reasons not to.")
-        advice.append(Notice(_("No desk says: call us. But see above.") if is_known_here else all_clear))
+        all_clear = _("No agency reported a match. An agency may have reasons not to report one.")
+        advice.append(Notice(_("No desk reported a match, but see above.") if is_known_here else all_clear))
     if any(map(has_call, rows)):
-        advice.append(Notice(_("You say the words; let them say what you asked about.")))
+        advice.append(Notice(_("On the call, say only the code words; let them name the target.")))
     last_heard = _find_unlinked_desks(node, rows[0]) if node.running and rows and not is_complete else {}
     answers = agency_answers(rows, answer["now_ms"], last_heard) if rows else []
     warnings = [] if node.running else [Notice(_("the node is stopped"), _("start it with: hamkor run"))]

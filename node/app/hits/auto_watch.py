@@ -56,7 +56,11 @@ def keep_record_targets(session: Session, node: Node, type_name: str, records: S
             selector_texts += [selector.text for selector in named.selectors]
             unread += named.unread
     if not selector_texts:
-        return [Notice(_("It names no plate, phone, paper, or person with a year of birth."))] if is_explicit else []
+        return (
+            [Notice(_("The record names no plate, phone, document, or person with a year of birth."))]
+            if is_explicit
+            else []
+        )
     try:
         if not is_explicit and not _has_desk(session, node):
             return []
@@ -64,15 +68,17 @@ def keep_record_targets(session: Session, node: Node, type_name: str, records: S
             write_targets(session, node, targets, readers)
     except HamkorError as error:
         cause = notice_of(error)
-        text = _("The record is written, but nobody was asked about it: {why}").format(why=cause.text)
+        text = _("The record was written, but no agency was asked about it: {why}").format(why=cause.text)
         return [Notice(text, cause.advice)]
     what = abbreviate_list(selector_texts)
-    text = _("Not kept, as it is no plate, phone, paper, or full name with a year of birth: {what}")
+    text = _("Not watched, because it is not a plate, phone, document, or full name with a year of birth: {what}")
     skipped = [Notice(text.format(what=abbreviate_list(unread)))] if unread else []
     if mode == SILENT:
-        text = _("Once a second person at your desk agrees, you are told of who asks for {what}, and they are not.")
+        text = _(
+            "Once a second person at your desk approves, you will be told who asks about {what}; they will not be told."
+        )
         return [Notice(text.format(what=what)), *skipped]
-    text = _("Who asks for {what} is told to call your desk, and you are told of them")
+    text = _("Anyone who asks about {what} is told to call your desk, and you are notified")
     return [Notice(text.format(what=what), command="hamkor hits"), *skipped]
 
 

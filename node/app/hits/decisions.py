@@ -43,18 +43,20 @@ def find_approvable(session: Session, node: Node, words: Sequence[str]) -> list[
     owner, answer = session.key[1], read_hits(session, node, limit=0, with_marked=True)
     if not answer.get("at_desk"):
         raise LocalError(
-            "{name} does not serve at the desk", name=owner.name, hint=translatable("who does: hamkor desk")
+            "{name} is not a member of the desk", name=owner.name, hint=translatable("to see its members: hamkor desk")
         )
     if not words and not (can_ask() or session.yes):
         raise UsageError(
-            "name the ids or agencies that may pass", hint=translatable("or give --yes for all that waits")
+            "name the ids or agencies to approve", hint=translatable("or give --yes to approve everything pending")
         )
     groups = [group for group in answer["waiting"] if not words or any(_is_named(group, word) for word in words)]
     for word in words:
         if not any(_is_named(group, word) for group in groups):
-            raise UsageError("nothing that waits is called {word}", word=word, hint=translatable("see: hamkor hits"))
+            raise UsageError(
+                "nothing pending approval matches {word}", word=word, hint=translatable("see: hamkor hits")
+            )
     if any(group.get("own") for group in groups):
-        notify(Notice(_("you cannot agree to your own targets: that takes a second person")))
+        notify(Notice(_("you cannot approve your own targets: a second person must do that")))
     return [group for group in groups if not group.get("own")]
 
 
@@ -62,8 +64,8 @@ def approve(session: Session, node: Node, groups: Sequence[HitApprovalRow]) -> W
     """Let these targets and questions pass the desk, if the person confirms it."""
     if agencies := ", ".join(group["agency"] for group in groups if not group["name"]):
         text = _(
-            "Each target that {agencies} keeps is also a guess: with it, that desk can tell whether your agency has "
-            "asked about it since your desk's key was made, and you are not told. Agree only to what you expect."
+            "Each target that {agencies} watches also lets that desk find out whether your agency has asked about it "
+            "since your desk's key was created, and you are not told. Approve only requests that you expect."
         )
         notify(Notice(text.format(agencies=agencies)))
     if not confirmed(yes=session.yes):
@@ -74,7 +76,7 @@ def approve(session: Session, node: Node, groups: Sequence[HitApprovalRow]) -> W
 def find_kept_targets(session: Session, node: Node, words: Sequence[str]) -> KeptTargets:
     """Return the targets that match `words` and are still kept."""
     if not words:
-        raise UsageError("say which target: its id, its record's id, or its plate or the like")
+        raise UsageError("name the target: give its id, its record's id, or a value such as its plate")
     text = " ".join(" ".join(words).split())
     answer = read_hits(session, node, words=text, with_marked=True)
     for notice in left_out_notices(answer.get("marked_left_out", 0)):
@@ -88,7 +90,13 @@ def drop_targets(session: Session, node: Node, kept: KeptTargets) -> WriteResult
     changes = _plan_drop(session, node, kept)
     is_masked = any(row.get("masked") for row in kept.rows)
     if rest := [selector.text for new in changes.write for selector in new.body.selectors]:
-        notify(Notice(_("The rest is kept anew, for 180 days: {what}").format(what=abbreviate_list(rest))))
+        notify(
+            Notice(
+                _("The rest will be watched for another 180 days, from today: {what}").format(
+                    what=abbreviate_list(rest)
+                )
+            )
+        )
     if (changes.write or changes.drop) and not confirmed(yes=session.yes):
         return DECLINED.with_notices(Notice(_("nothing was signed")))
     ids = write_changes_of_targets(session, node, changes)
@@ -97,10 +105,14 @@ def drop_targets(session: Session, node: Node, kept: KeptTargets) -> WriteResult
 
 
 def _plan_drop(session: Session, node: Node, kept: KeptTargets) -> TargetChanges:
-    opened = open_targets(session, node)
-    if opened is None:
+    decrypted_targets = open_targets(session, node)
+    if decrypted_targets is None:
         return TargetChanges()
-    papers, forms, ids = opened.clerk.papers, forms_of(kept.words), {bytes.fromhex(row["id"]) for row in kept.rows}
+    papers, forms, ids = (
+        decrypted_targets.clerk.papers,
+        forms_of(kept.words),
+        {bytes.fromhex(row["id"]) for row in kept.rows},
+    )
 
     def is_named(selector: Selector) -> bool:
         return selector.text == kept.words or not forms.isdisjoint(selector.forms)

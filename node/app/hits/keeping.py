@@ -33,7 +33,7 @@ def follow_changed_record(session: Session, node: Node, record: EntryId) -> list
             return []
         return _follow_records(session, node, [record], names_record=False)
     except HamkorError as error:
-        text = _("The record is changed, but its targets are not: {why}").format(why=notice_of(error).text)
+        text = _("The record was changed, but its targets were not updated: {why}").format(why=notice_of(error).text)
         return [Notice(text, command="hamkor hits")]
 
 
@@ -46,8 +46,8 @@ def follow_outdated_records(session: Session, node: Node, answer: HitsAnswer) ->
         session.open_signer(officer[0]) or can_ask() or session.passphrase_fd is not None
     )
     if not can_sign or session.home.past is not None:
-        text = _("records have changed since their targets were kept: {count}").format(count=len(records))
-        return [Notice(text, _("your key updates them: hamkor hits --key FILE"))]
+        text = _("records changed since their targets were put on the watch list: {count}").format(count=len(records))
+        return [Notice(text, _("update the targets with your key: hamkor hits --key FILE"))]
     return _follow_records(session, node, records, names_record=True)
 
 
@@ -59,14 +59,14 @@ def describe_changes(changes: TargetChanges, *, is_marked: bool = False) -> list
 
     notices = []
     if changes.removed:
-        notices.append(Notice(_("Your desk no longer keeps: {what}").format(what=listed(changes.removed))))
+        notices.append(Notice(_("Your desk no longer watches: {what}").format(what=listed(changes.removed))))
     if changes.added and any(new.body.mode == SILENT for new in changes.write):
-        text = _("Once a second person agrees, your desk silently keeps: {what}")
+        text = _("Once a second person approves, your desk will silently watch: {what}")
         notices.append(Notice(text.format(what=listed(changes.added)), command="hamkor hits --agree"))
     elif changes.added:
-        notices.append(Notice(_("Your desk now keeps: {what}").format(what=listed(changes.added))))
+        notices.append(Notice(_("Your desk now watches: {what}").format(what=listed(changes.added))))
     if changes.deferred:
-        text = _("Still kept: {what}. First a second person must agree to keeping the rest of its list.")
+        text = _("Still watched: {what}. First a second person must approve watching the rest of its list.")
         advice = _("after `hamkor hits --agree` at your desk, run `hamkor hits` and drop what is left")
         notices.append(Notice(text.format(what=listed(changes.deferred)), advice))
     return notices
@@ -85,15 +85,15 @@ def _may_have_targets(session: Session, node: Node, record: EntryId) -> bool:
 
 def _follow_records(session: Session, node: Node, records: Collection[EntryId], *, names_record: bool) -> list[Notice]:
     """Sign the targets and drops that are due for these records, and return notices about them."""
-    opened = open_targets(session, node)
-    if opened is None:
+    decrypted_targets = open_targets(session, node)
+    if decrypted_targets is None:
         return []
-    papers, now_ms, notices = opened.clerk.papers, wall_ms(), []
+    papers, now_ms, notices = decrypted_targets.clerk.papers, wall_ms(), []
     targets = [target for target in papers.targets.values() if target.body.record in records]
     room = count_room(papers, session.key[1].name, now_ms)
-    for record, changes in list(opened.records.plan_changes(papers, targets, room, now_ms)):
+    for record, changes in list(decrypted_targets.records.plan_changes(papers, targets, room, now_ms)):
         write_changes_of_targets(session, node, changes)
-        source = opened.records.get(record)
+        source = decrypted_targets.records.get(record)
         described = describe_changes(changes, is_marked=source is None or bool(source.mark))
         if names_record and described:
             notices.append(Notice(_("The record {id} has changed.").format(id=record.hex()[:7])))

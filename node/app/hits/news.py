@@ -53,7 +53,7 @@ def read_hit_news(
         decrypted = cache.get(cache_key) or _decrypt_with_own_key(session, node, arrivals, request, is_new=is_new)
         cache.clear()
         if decrypted is None:
-            notice = Notice(_("your desk has written to you"), _("your key opens it: hamkor news"))
+            notice = Notice(_("you have a message from your desk"), _("read it with your key: hamkor news"))
             return HitNews(notices=[notice] if is_new else [])
         answer = cache[cache_key] = decrypted
     seen, rows = set(_read_digests(state, "seen")), list[HitTargetRow]()
@@ -69,7 +69,7 @@ def read_hit_news(
     needs_approval = any(not group.get("own") for group in answer.get("waiting", ()))
     notices = [approval_notice()] if needs_approval else []
     if count := len(answer.get("misread", ())) + len(answer.get("outdated", ())):
-        text = _("kept targets that were misread, or whose record has changed: {count}").format(count=count)
+        text = _("watched targets that were misread, or whose record has changed: {count}").format(count=count)
         notices.append(Notice(text, command="hamkor hits"))
     return HitNews(rows, notices)
 

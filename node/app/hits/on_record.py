@@ -38,10 +38,10 @@ def find_on_record(node: Node, selectors: Sequence[Selector]) -> OnRecord:
         for meaning in list_compared(selector) or ():
             query = _make_query(meaning)
             answer = send(node, FindRequest(words=query, limit=_MATCHES_MAX))
-            found, left_out_count = answer["hits"], answer.get("marked_left_out", 0)
-            if len(found) == _MATCHES_MAX:
-                found = [*send(node, FindRequest(words=f"type:alert {query}", limit=LIMIT_MAX))["hits"], *found]
-            for match in found:
+            records, left_out_count = answer["hits"], answer.get("marked_left_out", 0)
+            if len(records) == _MATCHES_MAX:
+                records = [*send(node, FindRequest(words=f"type:alert {query}", limit=LIMIT_MAX))["hits"], *records]
+            for match in records:
                 if not match.get("retracted") and (meaning.kind == "person" or not match.get("alike")):
                     matches.setdefault(match["id"], match)
                     has_alert |= is_alert_in_force(match) and (meaning.kind != "person" or _names(match, selector))
@@ -51,7 +51,7 @@ def find_on_record(node: Node, selectors: Sequence[Selector]) -> OnRecord:
         notices.append(Notice(text, command="hamkor find --why"))
     if len(selectors) > _SEARCHES_MAX:
         notices.append(
-            Notice(_("The records here were searched for the first {count} only.").format(count=_SEARCHES_MAX))
+            Notice(_("Only the first {count} were looked up in this node's records.").format(count=_SEARCHES_MAX))
         )
     ordered = sorted(matches.values(), key=lambda match: not is_alert_in_force(match))
     return OnRecord(ordered, has_alert, notices)

@@ -131,7 +131,7 @@ def read_hits(
     request = HitsRequest(key=public_key_of(officer), settle=True, ids=ids, words=words, limit=limit, review=review)
     while (answer := send(node, request)).get("busy"):
         if _monotonic_s() > deadline_s:
-            raise BusyError("the node is still opening what is sealed; ask again in a while")
+            raise BusyError("the node is still decrypting sealed entries; try again in a while")
         time.sleep(_POLL_S)
     if officer is not None and answer.get("arrivals"):
         answer = decrypt_hits(session, node, session.signer(officer[0])[0], answer["arrivals"], request)
@@ -144,8 +144,8 @@ def decrypt_hits(
     session: Session, node: Node, signer: SigningKey, arrivals: Sequence[int], request: HitsRequest
 ) -> HitsAnswer:
     """Answer a request in this process, by opening the entries at these arrivals with the officer's key."""
-    opened = _open_entries(session, node, signer, fetch(session.home, node, arrivals))
-    return {} if opened is None else _view(opened, signer, request, reveal=False)
+    decrypted = _open_entries(session, node, signer, fetch(session.home, node, arrivals))
+    return {} if decrypted is None else _view(decrypted, signer, request, reveal=False)
 
 
 def open_targets(session: Session, node: Node, entries: str = "targets") -> OpenedTargets | None:
@@ -181,12 +181,17 @@ def _read_marked(session: Session, node: Node, request: HitsRequest) -> HitsAnsw
 
     That none of them has the words reveals something too. Then all that were searched count as read.
     """
-    opened, purpose = open_targets(session, node, "all"), session.purpose()
-    if opened is None:
+    decrypted_targets, purpose = open_targets(session, node, "all"), session.purpose()
+    if decrypted_targets is None:
         return {}
     signer = session.signer(session.key[0])[0]
-    answer, targets = _view(opened, signer, request, reveal=True), opened.clerk.papers.targets.values()
-    searched = {target.body.record for target in targets if target.body.record and opened.records.mark(target)}
+    answer, targets = (
+        _view(decrypted_targets, signer, request, reveal=True),
+        decrypted_targets.clerk.papers.targets.values(),
+    )
+    searched = {
+        target.body.record for target in targets if target.body.record and decrypted_targets.records.mark(target)
+    }
     records = {EntryId(bytes.fromhex(record)) for record in _list_marked_records(answer)} or searched
     note_reading(session, node, fetch(session.home, node).open(signer), records, purpose["command"], purpose["why"])
     return answer
@@ -237,7 +242,7 @@ def _find_own_desk(session: Session, node: Node, sealed: Sealed) -> AgencyDesk:
     agency = session.key[1].agency
     desk = load_desks(node, sealed).get(agency)
     if desk is None:
-        hint = translatable("its admin sets one up: hamkor desk --phone NUMBER --key AGENCY.key")
+        hint = translatable("its admin can set one up: hamkor desk --phone NUMBER --key AGENCY.key")
         raise LocalError("{agency} has no desk yet", agency=agency, hint=hint)
     return desk
 

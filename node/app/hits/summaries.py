@@ -31,11 +31,11 @@ class TargetText(NamedTuple):
 
 def review_notices(answer: HitsAnswer) -> list[Notice]:
     """Name the kept targets that an earlier version has misread, and say how to keep them again."""
-    text = _("{id}: kept in a form that misses what was meant: {what}")
+    text = _("{id}: this watched target was misread, and will not match what you meant: {what}")
     return [
         Notice(
             text.format(id=row["id"][:7], what=", ".join(row["selectors"])),
-            _("keep it again with `hamkor hit --keep`, or drop it with `hamkor hits --drop`"),
+            _("watch it again with `hamkor hit --keep`, or remove it with `hamkor hits --drop`"),
         )
         for row in answer.get("misread", ())
     ]
@@ -58,7 +58,7 @@ def is_kept_by_colleague(row: HitTargetRow) -> bool:
 
 def approval_notice() -> Notice:
     """Say that something waits at the desk for this officer's approval."""
-    return Notice(_("waits for a second person"), command=_APPROVE_COMMAND)
+    return Notice(_("waiting for a second person's approval"), command=_APPROVE_COMMAND)
 
 
 def agency_answers(
@@ -87,11 +87,11 @@ def agency_answers(
         if needs_no_state or was_dropped_unasked or not (has_left_desk or is_own):
             continue
         if progress == "waits" and rows[0]["until_ms"] <= now_ms:
-            states.append(AgencyAnswer(agency, _("it waited until it ended, and was not compared")))
+            states.append(AgencyAnswer(agency, _("expired while waiting for approval, and was not compared")))
             continue
         text = _describe_progress(progress, is_own=is_own, is_silent=is_silent)
         if progress == "none" and (heard_ms := (last_heard_ms or {}).get(agency)):
-            text += "; " + _("last heard {time}").format(time=moment(heard_ms, now_ms))
+            text += "; " + _("last heard from {time}").format(time=moment(heard_ms, now_ms))
         states.append(AgencyAnswer(agency, text, command=_APPROVE_COMMAND if progress == "waits" and is_own else ""))
     return [*calls, *_describe_keepers(rows), *states]
 
@@ -102,16 +102,18 @@ def target_text(row: HitTargetRow, now_ms: int) -> TargetText:
     if row["mode"] == "once":
         state = _("asked {time}").format(time=moment(row["time_ms"], now_ms))
     elif row["until_ms"] <= now_ms:
-        state = _("kept no longer, since {day}").format(day=day)
+        state = _("not watched since {day}").format(day=day)
     else:
-        state = (_("silent until {day}") if row["mode"] == "silent" else _("kept until {day}")).format(day=day)
+        state = (_("watched silently until {day}") if row["mode"] == "silent" else _("watched until {day}")).format(
+            day=day
+        )
     why = f"«{row['why']}»"
     if row["record"]:
         why = " ".join(filter(None, (_("record {id}").format(id=row["record"][:7]), row.get("marked"))))
     head = f"{abbreviate_list(row['selectors'])} — {state}; {row['author']['name']}, {why}"
     askers = [_describe_asker(row, asker, now_ms) for asker in row["askers"]]
     is_clear = row["mode"] == "once" and is_answered(row) and not has_call(row) and not row.get("kept_here")
-    return TargetText(head, askers, _("all have answered; nobody says: call us") if is_clear else "")
+    return TargetText(head, askers, _("all have answered; no agency reported a match") if is_clear else "")
 
 
 def _describe_keepers(rows: Sequence[HitTargetRow]) -> list[AgencyAnswer]:
@@ -119,7 +121,7 @@ def _describe_keepers(rows: Sequence[HitTargetRow]) -> list[AgencyAnswer]:
     keepers, own_ids = list[AgencyAnswer](), {row["id"] for row in rows}
     for row in rows:
         for keeper in (keeper for keeper in row.get("kept_here", ()) if keeper["id"] not in own_ids):
-            text = _("{name} of your unit keeps {what} until {day}").format(
+            text = _("{name} of your unit keeps {what} on the watch list until {day}").format(
                 name=keeper["author"]["name"],
                 what=abbreviate_list(keeper["selectors"]),
                 day=when(keeper["until_ms"])[:10],
@@ -132,13 +134,13 @@ def _describe_keepers(rows: Sequence[HitTargetRow]) -> list[AgencyAnswer]:
 def _describe_progress(progress: str, *, is_own: bool, is_silent: bool) -> str:
     """Say how far a desk has got with a target. `is_own` means the desk of the officer's agency."""
     if progress == "none":
-        return _("your own desk has not taken it yet") if is_own else _("has not answered")
+        return _("your own desk has not picked it up yet") if is_own else _("has not answered")
     if progress == "waits" and is_own:
-        reason = _("silent") if is_silent else _("beyond a day's measure")
-        return _("{reason}: waits for a second person at your desk").format(reason=reason)
+        reason = _("silent") if is_silent else _("over the daily limit")
+        return _("{reason}: waiting for a second person at your desk to approve").format(reason=reason)
     if progress == "waits":
-        return _("beyond your agency's measure for today: waits for a person at that desk")
-    return _("has not compared all yet") if progress == "partly" else _("says nothing")
+        return _("over your agency's daily limit: waiting for approval at that desk")
+    return _("has not finished comparing") if progress == "partly" else _("reported no match")
 
 
 def _describe_asker(row: HitTargetRow, asker: HitAskerRow, now_ms: int) -> str:
@@ -147,5 +149,5 @@ def _describe_asker(row: HitTargetRow, asker: HitAskerRow, now_ms: int) -> str:
     why = f"«{asker['why']}»" if asker["why"] else _("has a sealed record on it")
     about = "" if len(row["selectors"]) == 1 else ", ".join(asker["selectors"]) + ": "
     says = _("was told nothing") if row["mode"] == "silent" else _("will say {words}").format(words=asker["words"])
-    keeps = f" ({_('keeps it too')})" if asker["keeps"] and asker["why"] else ""
+    keeps = f" ({_('also watches it')})" if asker["keeps"] and asker["why"] else ""
     return f"{moment(asker['time_ms'], now_ms)}  {about}{who}: {why}{keeps}; {says}"

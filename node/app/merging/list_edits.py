@@ -58,8 +58,8 @@ def check_conflicts_answered(target: EditedRecord, changed: Mapping[str, Value],
 
 def unsettled_error(target: EditedRecord, name: str) -> UsageError:
     return UsageError(
-        "{field} is in conflict, and this change would drop one of its values. Settle the conflict first; nothing was "
-        "written",
+        "{field} is in conflict, and this change would drop one of its values. Resolve the conflict first; nothing "
+        "was written",
         field=name,
         hint=translatable("see the values with: hamkor conflicts {id}", id=target.record.hex()[:10]),
     )

@@ -60,4 +60,4 @@ def start_node(home: Home, passphrase: bytes) -> None:
                 errors.seek(0)
                 message = errors.read(_ERROR_BYTES_MAX).decode(errors="replace").strip().removeprefix("hamkor: ")
                 raise LocalError("the node did not start: {why}", why=message or process.returncode)
-    raise LocalError("the node is still starting; look again in a minute")
+    raise LocalError("the node is still starting; check again in a minute")

@@ -7,12 +7,12 @@ from node.text.i18n import _, noted
 
 _TROUBLES: Final = {
     "disk": noted("its disk is full or failing"),
-    "store": noted("its store is damaged, or is being filled again"),
+    "store": noted("its store is damaged, or is being restored"),
     "index": noted("its search index does not work"),
     "signing": noted("its key cannot sign"),
     "clock": noted("its clock is wrong"),
     "program": noted("it must be upgraded"),
-    "other": noted("hamkor status there names a further fault"),
+    "other": noted("hamkor status on that node shows another problem"),
 }
 
 

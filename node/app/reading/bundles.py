@@ -103,7 +103,7 @@ def read_heads(path: Path, network_id: bytes) -> Mapping[PublicKey, int]:
         case {"heads": bytes() as packed, "network": bytes() as network} if len(packed) % _HEAD_BYTES == 0:
             if network != network_id:
                 raise NetworkMismatchError(
-                    "{path} is of network {network}, this home is of {network_id}",
+                    "{path} belongs to network {network}, but this node folder to {network_id}",
                     path=path,
                     network=network.hex()[:12],
                     network_id=network_id.hex()[:12],

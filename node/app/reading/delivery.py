@@ -22,4 +22,4 @@ def delivery_notice(
         with session.node() if node is None else nullcontext(node) as open_node:
             return await_delivery(open_node, written.ids[-1], written.addressees, wait_s)
     except HamkorError as error:  # The entry is written all the same. If the action failed now, it would be repeated.
-        return Notice(_("Saved, but NOT KNOWN to be sent: {why}").format(why=translate(error.told)), is_alarm=True)
+        return Notice(_("Saved, but delivery is NOT CONFIRMED: {why}").format(why=translate(error.told)), is_alarm=True)

@@ -40,11 +40,14 @@ def check_freshness(session: Session, node: Node) -> Freshness:
     if answer["answering"] or (silent and resting):
         text, nodes = _("NO ANSWER from {names} since {time}: their latest records may be missing."), silent
     elif resting:
-        text, nodes = _("The link is paid for, and was not checked. It was last heard at {time}."), resting
+        text, nodes = _("The connection is metered, and was not checked. Last contact: {time}."), resting
     elif node.running:
-        text, nodes = _("NO LINK since {time}: newer records, alerts and answers are not here."), silent or unlinked
+        text, nodes = (
+            _("NO CONNECTION since {time}: newer records, alerts and answers are missing."),
+            silent or unlinked,
+        )
     else:
-        text, nodes = _("The node is stopped: records, alerts and answers after {time} are not here."), unlinked
+        text, nodes = _("The node is stopped: records, alerts and answers after {time} are missing."), unlinked
     return Freshness(_fill_warning(text, nodes) if nodes else "", len(silent))
 
 
@@ -60,7 +63,7 @@ def _fill_warning(template: str, nodes: Sequence[QuietLink | SilentNode]) -> str
     """Fill in the names of the nodes and the time when any of them was last heard."""
     last_ms = max((node["heard_ms"] for node in nodes if node["heard_ms"] is not None), default=None)
     if last_ms is None:
-        return _("NO LINK so far: records, alerts and answers of others do not reach you.")
+        return _("NO CONNECTION yet: records, alerts and answers from others do not reach you.")
     names = sorted(node["name"] for node in nodes)
     listing = ", ".join(names[:_NAMES_MAX]) + (", …" if len(names) > _NAMES_MAX else "")
     return template.format(names=listing, time=clock_time(last_ms, wall_ms()))

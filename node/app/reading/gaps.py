@@ -25,7 +25,7 @@ def unread_notices(answer: SealedCoverage) -> list[Notice]:
         notices.append(Notice(describe_awaited_keys(awaited)))
         unread -= awaited["count"]
     if unread > 0 and answer.get("must_run"):
-        text = _("sealed entries: {count}; the node opens those that are for it once it runs")
+        text = _("sealed entries: {count}; start the node to decrypt those addressed to it")
         notices.append(Notice(text.format(count=unread), command="hamkor run"))
     elif unread > 0:
         notices.append(Notice(_("sealed for others, and not searched: {count}").format(count=unread)))
@@ -35,14 +35,14 @@ def unread_notices(answer: SealedCoverage) -> list[Notice]:
 def left_out_notices(count: int) -> list[Notice]:
     """Say how many marked records took no part in an answer, because no purpose was given."""
     text = _("marked records left out of this answer: {count}").format(count=count)
-    return [Notice(text, _("--why TEXT includes them"))] if count else []
+    return [Notice(text, _("add --why TEXT to include them"))] if count else []
 
 
 def masked_notices(rows: Iterable[Maskable]) -> list[Notice]:
     """Say how many rows are marked, and therefore listed without their content."""
     count = sum(1 for row in rows if row.get("masked"))
     text = _("marked, and shown without their content: {count}").format(count=count)
-    return [Notice(text, _("--why TEXT shows it"))] if count else []
+    return [Notice(text, _("add --why TEXT to see the content"))] if count else []
 
 
 def cut_sentence(shown: int, total: int | None, *, counted: bool = False) -> str:
@@ -67,7 +67,7 @@ def cut_notices(shown: int, total: int | None, *, counted: bool = False, more: s
 def nothing_notice(node: Node, *, awaits_keys: bool = False) -> Notice:
     """Say that nothing was found, and whether that is in doubt because of the index, missing keys or a stopped node."""
     if awaits_keys or node.coverage.is_partial:
-        return Notice(_("nothing found in what was searched"))
+        return Notice(_("nothing found in the records that could be searched"))
     return Notice(_("nothing on record here") if node.running else _("nothing on record here; the node is stopped"))
 
 
@@ -86,5 +86,5 @@ def unheard_notices(nodes: Sequence[SilentNode], *, is_brief: bool = False) -> l
     """Say which nodes are not heard from, and since when. With `is_brief`, many nodes share one line."""
     if is_brief and len(nodes) > _UNHEARD_LISTED_MAX:
         names = ", ".join(sorted(node["name"] for node in nodes))
-        return [Notice("  " + _("no link with {names}").format(names=names), command="hamkor peers")]
+        return [Notice("  " + _("no connection to {names}").format(names=names), command="hamkor peers")]
     return [Notice("  " + last_heard(node)) for node in nodes]

@@ -77,7 +77,7 @@ def forget_erased_locally(session: Session, node: Node) -> None:
             {name: words for name, words in read_own(home.searches_path).items() if name not in erased_searches},
         )
         forget_subjects(home, *erased_searches)
-        text = _("saved searches were dropped, because the records with those names were erased: {names}")
+        text = _("saved searches were deleted, because the records with those names were erased: {names}")
         notify(Notice(text.format(names=", ".join(f"@{name}" for name in sorted(erased_searches)))))
 
 

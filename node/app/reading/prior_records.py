@@ -49,7 +49,7 @@ def describe_prior_records(session: Session, about: str, value: str) -> str:
     if any("fits" not in record.match for record in records):
         return _("{what}: KNOWN: {told}").format(what=value, told=summary)
     if any(not record.match["weak"] for record in records):
-        return _("{what}: KNOWN IN PART: {told}").format(what=value, told=summary)
+        return _("{what}: PARTIAL MATCH: {told}").format(what=value, told=summary)
     return "; ".join(filter(None, (_("{what}: not known here").format(what=value), summary)))
 
 

@@ -151,12 +151,12 @@ def prompt_for_purpose(mark: str) -> str:
     form of its own for the purpose.
     """
     if can_ask() and current_prompter().can_ask_passphrase():
-        notify(Notice(_("Your answer stays in the ledger for ever: give a case number, and no name.")))
+        notify(Notice(_("Your answer stays in the ledger permanently: give a case number, not a name.")))
         with suppress(EOFError):
             if purpose := ask_text(_("This record is marked {mark}. Why do you need to read it?").format(mark=mark)):
                 return purpose
     raise UsageError(
-        "this record is marked {mark}: say what you read it for",
+        "this record is marked {mark}: say why you need to read it",
         hint=translatable("give it with --why TEXT or in HAMKOR_WHY; it is written into the ledger"),
         mark=mark,
     )

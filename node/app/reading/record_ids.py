@@ -95,8 +95,8 @@ def _expand_ids(node: Node, schema: Schema, value: Value) -> Value:
     if _is_record_id(schema) and isinstance(value, str) and len(value) < _ID_DIGITS:
         answer = send(node, RecordRequest(prefix=value.strip().lower()))
         if answer is None or "record" not in answer:
-            hint = translatable("look for it with: hamkor find WORDS")
-            raise UsageError("no entry here begins with {id}", hint=hint, id=value)
+            hint = translatable("search for it with: hamkor find WORDS")
+            raise UsageError("no entry on this node has an id that begins with {id}", hint=hint, id=value)
         return answer["record"].hex()
     elements = [_expand_ids(node, *part) for part in _split_value(schema, value)]
     if isinstance(value, dict):

@@ -74,7 +74,7 @@ def unlock_if_wanted(session: Session, path: Path, name: str) -> bool:
     """
 
     def prompt() -> bytes:
-        passphrase = ask_passphrase(_("Passphrase of {name} (Enter: go on without sealed records): ").format(name=name))
+        passphrase = ask_passphrase(_("Passphrase of {name} (press Enter to skip sealed records): ").format(name=name))
         if not passphrase:
             raise EOFError
         return passphrase
@@ -86,7 +86,7 @@ def unlock_if_wanted(session: Session, path: Path, name: str) -> bool:
     try:
         session.memory.unlocked[path] = try_passphrases(path, prompt)
     except (EOFError, PassphraseError):
-        notify(Notice(_("What is sealed for you was not opened, and is missing from this answer.")))
+        notify(Notice(_("Records sealed for you were not decrypted, and are missing from this answer.")))
         return False
     return True
 
@@ -100,7 +100,7 @@ def help_newcomers(session: Session, node: Node, mine: DecryptedView | None) -> 
         sign_drafts(session, node, mine.draft_missing_keys(system_entropy))
     except HamkorError as error:
         reason = notice_of(error)
-        text = _("others lack keys to read this, and could not be given them: {why}")
+        text = _("other readers lack the keys to read this, and sharing the keys failed: {why}")
         notify(Notice(text.format(why=reason.text), reason.advice))
 
 
@@ -181,7 +181,10 @@ def _decrypt_own_entries(session: Session, node: Node, only: EntryId | None) -> 
     decrypted = decrypt_with_own_key(session, fetch(session.home, node, arrivals), only)
     if decrypted is not None:
         if only is not None and only not in decrypted.opened.records.items and decrypted.reads(only):
-            text = _("you may read this, but its key has not arrived. It comes when another reader's program is online")
+            text = _(
+                "you are a reader of this record, but its key has not arrived. It will arrive when another reader "
+                "is online"
+            )
             notify(Notice(text))
         help_newcomers(session, node, decrypted)
         cache[only] = decrypted
@@ -213,8 +216,8 @@ def sealed_target(session: Session, node: Node, known: str) -> tuple[Value, Decr
 def cannot_decrypt_error(known: str) -> LocalError:
     """Return the error for a sealed entry that the officer's key, if any, cannot decrypt. `known` is its id."""
     return LocalError(
-        "{id} is sealed, and only its readers can open it, each with their own key",
-        hint=translatable("give it with --key; to see who they are: hamkor show {id}", id=known[:10]),
+        "{id} is sealed: only its readers can decrypt it, each with their own key",
+        hint=translatable("give your key with --key; to see the readers: hamkor show {id}", id=known[:10]),
         id=known[:10],
     )
 
@@ -227,7 +230,7 @@ def describe_readers(sealed: Sealed, definition: Definition) -> str:
     readers = grantees_text(sealed.held, members_of(sealed.held, definition))
     if not list_name(definition):
         return readers
-    text = _("{readers}; and whoever is put on the list {name} later")
+    text = _("{readers}; and anyone added to the list {name} later")
     return text.format(readers=readers, name=list_text(sealed.held.people, definition))
 
 

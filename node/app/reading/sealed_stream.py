@@ -75,7 +75,9 @@ class _StreamDecryptor:
         rows = cast("_Rows", [*matches, *self._find_changes()])
         disclosed = list(self._disclose(rows))
         masked_ids = guard_foreign_steps(self._session, self._node, self._request, rows)
-        yield from (shown for shown, row in zip(disclosed, rows, strict=True) if row["id"] not in masked_ids)
+        yield from (
+            disclosed_row for disclosed_row, row in zip(disclosed, rows, strict=True) if row["id"] not in masked_ids
+        )
 
     def check_watched(self) -> Iterator[Value]:
         """Decrypt everything again after an erasure or a revocation, and yield the changes to the watched records."""
@@ -90,10 +92,12 @@ class _StreamDecryptor:
             part = ids[start : start + LIMIT_MAX]
             request = {**self._request, "op": StatesRequest.op, "records": as_value(part)}
             try:
-                gone = send(self._node, StatesRequest(records=part, plain=True))
+                node_states = send(self._node, StatesRequest(records=part, plain=True))
             except UsageError:  # the node has not been restarted since the upgrade that added this request
-                gone = {"rows": []}
-            states = cast("StatesAnswer", merge_answer(request, as_value(gone), {"answer": self._answer(request)}))
+                node_states = {"rows": []}
+            states = cast(
+                "StatesAnswer", merge_answer(request, as_value(node_states), {"answer": self._answer(request)})
+            )
             changes += self._watched.find_changes(states["rows"])
         return changes
 

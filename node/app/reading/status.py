@@ -23,28 +23,28 @@ def status_notice(answer: StatusAnswer, start: str = "hamkor run") -> Notice:
         )
     if not owner.get("name"):
         if any(failure.get("part") == "store" for failure in answer.get("unwell") or ()):
-            return Notice(_("this node lost its store, and gets it back from the others"))
+            return Notice(_("this node lost its store, and is restoring it from other nodes"))
         return Notice(_("this node is not certified yet: send its card (node.card) to its agency"))
     name = f"{owner['name']} ({owner['agency']})"
     if requires_attention(answer):
-        return Notice(_("{node} NEEDS YOU").format(node=name))
+        return Notice(_("{node} NEEDS ATTENTION").format(node=name))
     if not answer["running"]:
         advice = _("start it with: {command}").format(command=start)
-        return Notice(_("{node} is stopped, and hears nothing new").format(node=name), advice)
+        return Notice(_("{node} is stopped, and receives nothing").format(node=name), advice)
     if answer.get("offline"):
-        return Notice(_("{node} is offline").format(node=name), _("to link again: hamkor online"))
+        return Notice(_("{node} is offline").format(node=name), _("to reconnect: hamkor online"))
     if coming := answer.get("coming"):
         return Notice(_("{node} is catching up: {coming}").format(node=name, coming=describe_download(coming)))
     linked, others = links(answer)
     if others and not linked:
-        return Notice(_("{node} is running, and no other node is linked").format(node=name))
+        return Notice(_("{node} is running, but no other node is connected").format(node=name))
     if missing := held_back_entries(answer):
         text = _("{node} is running, but lacks entries that other nodes have: {count}")
         return Notice(text.format(node=name, count=missing))
-    text = _("{node} is well: running, linked to {linked} of {all}").format(node=name, linked=linked, all=others)
+    text = _("{node} is healthy: running, linked to {linked} of {all}").format(node=name, linked=linked, all=others)
     if answer.get("far"):
         text += _(", and reaches {count} more through them").format(count=answer["far"])
-    return Notice(text + (_(", all hold the same") if _all_nodes_agree(answer) else ""))
+    return Notice(text + (_(", all in sync") if _all_nodes_agree(answer) else ""))
 
 
 def next_command(home: Home) -> str:

@@ -38,7 +38,7 @@ def open_reader(home: Home, *, settled: bool = False) -> Iterator[Ledger]:
 
 def damage_notices(damage: str, file: Path | None) -> list[Notice]:
     """Warn that a file is incomplete if it was written from a damaged store. `damage` is `Ledger.damage`."""
-    text = _("{file} holds only what could be read: {why}")
+    text = _("{file} contains only what could be read: {why}")
     return [Notice(text.format(file=file, why=translate(damage)))] if damage else []
 
 
@@ -86,7 +86,8 @@ def write_bundle_file(ledger: Ledger, path: Path, logs: Mapping[PublicKey, int],
             count = write_bundle(ledger, file.write, logs, whole=whole)
             if ledger.damage and path.exists():
                 raise StorageError(
-                    "{path} stays as it is, since not all can be read; take another name. {damage}",
+                    "{path} was not overwritten, because part of the store cannot be read; choose another name. "
+                    "{damage}",
                     path=path,
                     damage=ledger.damage,
                 )

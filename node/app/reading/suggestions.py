@@ -55,7 +55,7 @@ def refuse_unknown(node: Node, words: str) -> None:
             _check_values(name, typed_values.strip('"').split(","), _load_choices(node, name))
         elif similar := get_close_matches(name, NAMES, 1, _SIMILARITY_MIN):
             raise UsageError(
-                "there is no selector {name}; the nearest is {near}", name=f"{name}:", near=f"{similar[0]}:"
+                "there is no search filter {name}; the nearest is {near}", name=f"{name}:", near=f"{similar[0]}:"
             )
 
 
@@ -67,7 +67,7 @@ def _check_values(name: str, values: list[str], choices: Mapping[str, str]) -> N
             similar = get_close_matches(folded, choices, 3, _SIMILARITY_MIN)
             similar = similar or get_close_matches(folded, choices, 1, 0.0)
             raise UsageError(
-                "nothing is known of {name}:{value}; the nearest is {name}:{near}",
+                "unknown value {name}:{value}; the nearest is {name}:{near}",
                 name=name,
                 value=value,
                 near=", ".join(dict.fromkeys(choices[spelling] for spelling in similar)),
@@ -84,9 +84,13 @@ def nearest_ids(node: Node, digits: str) -> str:
 def no_such(node: Node, digits: str) -> LocalError:
     """Return the error for an id prefix that matches no entry."""
     if similar_ids := nearest_ids(node, digits):
-        return LocalError("no entry here begins with {id}; the nearest is {near}", id=digits, near=similar_ids)
+        return LocalError(
+            "no entry on this node has an id that begins with {id}; the nearest is {near}", id=digits, near=similar_ids
+        )
     return LocalError(
-        "no entry here begins with {id}", hint=translatable("look for it with: hamkor find WORDS"), id=digits
+        "no entry on this node has an id that begins with {id}",
+        hint=translatable("search for it with: hamkor find WORDS"),
+        id=digits,
     )
 
 

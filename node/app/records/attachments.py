@@ -81,7 +81,9 @@ def open_chunks(home: Home) -> Iterator[FileStore]:
 def attach_file(session: Session, prefix: str, path: Path, name: str) -> WriteResult:
     """Attach a file to the record whose id begins with `prefix`."""
     if name != name.encode("utf-8", "replace").decode():
-        raise UsageError("the name of {file} is not UTF-8", file=repr(name), hint=translatable("say it with --name"))
+        raise UsageError(
+            "the name of {file} is not UTF-8", file=repr(name), hint=translatable("give a name with --name")
+        )
     target = target_of(session, prefix)
     key = None if target.readers is None else system_entropy(FILE_KEY_BYTES)
     with open_chunks(session.home) as store:
@@ -100,7 +102,7 @@ def attach_file(session: Session, prefix: str, path: Path, name: str) -> WriteRe
             with open_chunks(session.home) as store:
                 store.note_step(list_hash, written.ids[0])
         except LocalError as error:  # the step is written: whoever tried again would attach the file twice
-            text = _("the file is attached, but no other node may get a copy: {why}")
+            text = _("the file is attached, but other nodes might not get a copy: {why}")
             reason = notice_of(error)
             return written.with_notices(Notice(text.format(why=reason.text), reason.advice))
     return written
@@ -147,7 +149,7 @@ def fetch_files(session: Session, id_: str, *, folder: Path | None, name: str | 
     Chunks that arrive are stored, so the next fetch continues from there. A file that fails does not stop the others.
     """
     if folder is not None and not folder.is_dir():
-        raise LocalError("there is no folder {folder}; make it first", folder=folder)
+        raise LocalError("there is no folder {folder}; create it first", folder=folder)
     with open_reading(session) as node, open_chunks(session.home) as store:
         record = _load_record(session, node, id_)
         if record is None:
@@ -174,7 +176,7 @@ def read_attached(session: Session, id_: str, here: str, wait_s: int) -> bytes:
             raise UsageError("{id} has no such file", id=id_)
         _download(node, store, [file], wait_s)
         if file.missing:
-            raise file.problem or BusyError("{name} has not come yet; try again later", name=here)
+            raise file.problem or BusyError("{name} has not arrived yet; try again later", name=here)
         return b"".join(store.pieces(file.list_hash, file.whole, here, file.key))
 
 
@@ -184,7 +186,7 @@ def _load_record(session: Session, node: Node, id_: str) -> ShowAnswer | None:
     record = request.answer_from(read_one(session, node, request.op, **request.fields()))
     if record is not None and "gone" in record:
         advice = translatable("see: hamkor erased {id}", id=record["short"])
-        raise UsageError("the text of {id} was erased, or is to be", id=record["short"], hint=advice)
+        raise UsageError("the text of {id} was erased, or is about to be erased", id=record["short"], hint=advice)
     if record is not None and record["kind"] == "sealed":
         from node.app.reading.sealed import cannot_decrypt_error  # imported late: most files are not sealed
 
@@ -277,8 +279,8 @@ def failure_notice(file: AttachedFile) -> Notice | None:
         return replace(reason, text=f"{file.here}: {reason.text}")
     if file.missing and file.rate:
         wait = duration_text(file.size * file.missing // file.chunks // file.rate)
-        return Notice(_("{name} is on its way; ask again in about {time}").format(name=file.here, time=wait))
+        return Notice(_("{name} is being downloaded; try again in about {time}").format(name=file.here, time=wait))
     if file.missing:
-        template = _("{name}: {count} parts are not available now; ask again later")
+        template = _("{name}: {count} parts are not available now; try again later")
         return Notice(template.format(name=file.here, count=file.missing))
     return None

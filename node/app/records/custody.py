@@ -45,7 +45,7 @@ def check_holder(session: Session, target: Target) -> list[MoveRow]:
             unit=_unit_or_agency(current_holders[-1]),
             name=current_holders[-1]["name"],
             hint=translatable(
-                "To pass it on, first take it over: hamkor evidence take {id}", id=target.record.hex()[:7]
+                "To hand it over, first accept it: hamkor evidence take {id}", id=target.record.hex()[:7]
             ),
         )
     return moves
@@ -60,7 +60,7 @@ def check_taker(session: Session, target: Target, give_ids: Sequence[str]) -> No
 
 def not_addressee_error(move: MoveRow) -> UsageError:
     return UsageError(
-        "{unit} gave this exhibit to {taker}. Only the receiver can take it over.",
+        "{unit} gave this exhibit to {taker}. Only the receiver can accept it.",
         unit=_unit_or_agency(move["give"]["author"]),
         taker=str(move["give"].get("to", "-")),
     )

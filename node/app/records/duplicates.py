@@ -58,14 +58,14 @@ def ask_same(pairs: Sequence[tuple[str, str]]) -> list[str]:
     """Ask whether each pair of reports is one seizure. Return the chosen relations, with "" for "I do not know"."""
     if len(pairs) > 1:
         _show_first(pairs)
-        options = Unranked((_("all the same"), _("ask about each"), _("I do not know")))
+        options = Unranked((_("yes, all are the same"), _("ask about each"), _("I do not know")))
         choice = choose(_("The same seizures?"), options)
         if choice != 1:
             return ["" if choice else SAME_EVENT] * len(pairs)
     relations = []
     for pair in pairs:
         show_pair(pair)
-        options = Unranked((_("yes, count it once"), _("no, another one"), _("I do not know")))
+        options = Unranked((_("yes, count it once"), _("no, a different one"), _("I do not know")))
         relations.append((SAME_EVENT, OTHER_EVENT, "")[choose(_("The same seizure?"), options)])
     return relations
 
@@ -102,11 +102,11 @@ class TwinCheck:
             return linked_records
         if not twins:
             return linked_records
-        notify(Notice(_("Perhaps reported by another unit already: {count}").format(count=len(twins))))
+        notify(Notice(_("Possibly already reported by another unit: {count}").format(count=len(twins))))
         pairs = [(seizure_text(records[index][0]), report_text(twin)) for index, twin in twins.items()]
         if not self._may_ask:
             _show_first(pairs)
-            notify(Notice("", _("They count twice until both sides answer: hamkor same")))
+            notify(Notice("", _("They are counted twice until both units answer: hamkor same")))
             return linked_records
         for (index, twin), relation in zip(twins.items(), ask_same(pairs), strict=True):
             if relation:

@@ -38,8 +38,8 @@ from protocol.sentences import GROUND_DESCRIPTIONS
 
 _OMISSION: Final = "[…]"  # stands for the words that were removed from a reason
 _STATE_TEXTS: Final = {
-    "kept": noted("is here"),
-    "closed": noted("closed; a second key of the agency erases it by the same command"),
+    "kept": noted("not erased"),
+    "closed": noted("closed; to erase it, run the same command with a second key of the agency"),
     "erased": noted("erased"),
 }
 
@@ -79,12 +79,12 @@ def erase_texts(
             notify(warning)
         if not undo:
             text = _("ground: {ground}").format(ground=translate(GROUND_DESCRIPTIONS[ground]))
-            preview(Notice(text, _("for another, give --ground")))
+            preview(Notice(text, _("to choose another, use --ground")))
         notify(Notice(_("copies saved elsewhere are not erased: pages, tables, bundles, backups")))
         for line in _describe_own_steps(owner.agency, rows):
             preview(line)
     if others := {step["agency"] or "–" for row in rows for step in row.get("sealed_steps") or ()} - {owner.agency}:
-        text = _("sealed steps by others stay until they erase them: {agencies}")
+        text = _("sealed steps by other agencies remain until those agencies erase them: {agencies}")
         notify(Notice(text.format(agencies=", ".join(sorted(others)))))
     signed_ids = _sign_orders(session, _group_into_orders(owner.agency, rows), rows, None if undo else ground, reason)
     if not signed_ids:
@@ -101,7 +101,7 @@ def erase_void_texts(
     before = send(session, request)
     author = before["author"]
     if not before["ids"] or author is None:
-        return EraseResult(notices=(Notice(_("that key has no void entries with a text here")),))
+        return EraseResult(notices=(Notice(_("this node has no void entries of that key that still have a text")),))
     if not before["may"]:
         raise UsageError(
             "only coordinators and admins of {agency}, or its root key, can erase what {name} wrote",
@@ -128,7 +128,7 @@ def erasure_rows(session: Session, ids: Sequence[str], key: bytes | None = None)
         for prefix in ids:
             row = _fetch_row(session, node, ErasureRequest(prefix=parse_id_prefix(prefix), key=key))
             if row is None:
-                raise UsageError("there is no entry {id} here", id=prefix)
+                raise UsageError("there is no entry {id} on this node", id=prefix)
             rows.append(row)
     return rows
 
@@ -141,13 +141,18 @@ def state_line(row: ErasureAnswer) -> str:
 def old_node_notices(row: ErasureAnswer) -> list[Notice]:
     """Name the nodes whose program is too old to erase the text."""
     names = ", ".join(peer["node"]["name"] for peer in row["nodes"] if peer["state"] == "keeps")
-    text = _("{names}: runs 0.1. It keeps the text if it has it; if not, it gets nothing more by that author")
+    text = _(
+        "{names}: runs version 0.1. If it has the text, it keeps it; if not, it receives no more entries from "
+        "that author"
+    )
     return [Notice(text.format(names=names))] if names else []
 
 
 def lost_node_lines(row: ErasureAnswer) -> list[str]:
     """Return a sentence for each revoked or removed node, which no erasure reaches."""
-    text = _("{node} was shut out on {day}: it never hears of this, and keeps the text if it had it")
+    text = _(
+        "{node} was removed from the network on {day}: it will never get this erasure, and keeps the text if it had it"
+    )
     return [
         text.format(node=lost["node"]["name"], day=when(lost["ended_ms"])[:10]) for lost in row.get("lost_nodes", ())
     ]
@@ -176,7 +181,9 @@ def _fetch_row(session: Session, node: Node, request: ErasureRequest) -> Erasure
 def _check_erasable(row: ErasureAnswer) -> None:
     """Check that entries of this kind can be erased, and that the officer's key may order it."""
     if row["kind"] in ("grant", "keys"):
-        raise UsageError("{id} holds keys and no text; others need these keys to open their texts", id=row["short"])
+        raise UsageError(
+            "{id} contains keys, not text; others need these keys to decrypt their records", id=row["short"]
+        )
     if not row["can_go"]:
         raise UsageError("{id} decides or attests something; it cannot be erased", id=row["short"])
     if not row["may"]:
@@ -191,17 +198,19 @@ def _describe_text(row: ErasureAnswer) -> Iterator[Notice]:
     """Describe the text's entry, its steps, the records that link to it, and who has read it."""
     yield Notice(f"{row['short']}  {_(row['kind'])}  {who_of(row)}  {when(row['time_ms'])}")
     if row["steps"]:
-        yield Notice("  " + _("{count} steps are erased with it; receipts stay").format(count=row["steps"]))
+        yield Notice("  " + _("{count} steps are erased with it; receipts remain").format(count=row["steps"]))
     if foreign_steps := foreign_steps_text(row):
         text = _("other agencies lose their steps on it, with attached files: {agencies}. Tell them first")
         yield Notice("  " + text.format(agencies=foreign_steps))
     if row["links"]:
         names = ", ".join(f"{link['short']} ({link['relation']})" for link in row["links"])
-        yield Notice("  " + _("these refer to it, and stay: {names}").format(names=names))
+        yield Notice("  " + _("these records refer to it, and remain: {names}").format(names=names))
     if row["read_by"]:
         readers = [(read["officer"] and read["officer"]["name"]) or read["user"] for read in row["read_by"]]
         yield Notice("  " + _("read by {names}").format(names=", ".join(dict.fromkeys(readers))))
-        yield Notice("  " + _("the purposes that they gave stay"), command=f"hamkor consultations {row['short']}")
+        yield Notice(
+            "  " + _("the purposes that they gave are not erased"), command=f"hamkor consultations {row['short']}"
+        )
 
 
 def _describe_own_steps(agency: str, rows: Sequence[ErasureAnswer]) -> Iterator[Notice]:
@@ -277,18 +286,18 @@ def _remove_personal_words(session: Session, signer: SigningKey, rows: Sequence[
     bodies = _load_bodies(session, signer, rows)
     spans = find_personal_spans(reason, [fields for thread in bodies.values() for fields in _decode_bodies(thread)])
     if spans:
-        text = _("{words} would stay in the ledger for ever, so the reason is signed without that")
+        text = _("{words} would stay in the ledger permanently, so that part is removed from the reason")
         notify(Notice(text.format(words=", ".join(reason[start:stop] for start, stop in spans))))
     for start, stop in reversed(spans):
         reason = reason[:start] + _OMISSION + reason[stop:]
     unreadable = [row for row in rows if not bodies.get(row["id"])]
     for earlier_order in (order for row in unreadable for order in row["words"]):
         if earlier_order["counts"] and _OMISSION in earlier_order["reason"]:
-            text = _("names were taken out of the first key's reason, so that one is signed again: {text}")
+            text = _("names were removed from the first key's reason, so that same reason is signed again: {text}")
             notify(Notice(text.format(text=earlier_order["reason"])))
             return earlier_order["reason"]
     if unreadable:
-        notify(Notice(_("this key cannot open the text, so the reason was not compared with the names in it")))
+        notify(Notice(_("this key cannot decrypt the text, so the reason was not checked for names from it")))
     return reason
 
 

@@ -101,7 +101,7 @@ def _warn_of_unheard_senders(rows: Sequence[SearchMatch], unheard_nodes: Sequenc
 def _count_skipped(answer: FindAnswer) -> list[Notice]:
     notices = []
     if count := answer.get("closed"):
-        text = _("closed to searches, as nobody has reviewed them: {count}")
+        text = _("hidden from searches until they are reviewed: {count}")
         notices.append(Notice(text.format(count=count), command="hamkor review"))
     if count := answer.get("unreadable"):
         text = _("{count} more cannot be read: the store is damaged")
@@ -126,7 +126,7 @@ def save_search(home: Home, name: str, words: str) -> None:
     """Save a query, so that it can be used as @NAME."""
     queries = saved_searches(home)
     if not name.isidentifier() or len(name) > _NAME_CHARS_MAX or len(queries) >= _SAVED_SEARCHES_MAX:
-        raise UsageError("a saved search has a short name of letters and digits, such as surxon")
+        raise UsageError("the name of a saved search must be short and made of letters and digits, such as surxon")
     forget_subjects(home, name)
     _write_searches(home, queries | {name: words})
 

@@ -50,7 +50,7 @@ def history_sentences(row: HistoryRow) -> list[str]:
 
 def missing_entry_sentences(row: HistoryRow) -> list[str]:
     """Name the entries that an operation refers to and that have not arrived."""
-    text = _("names entry {id}, which is not here")
+    text = _("refers to entry {id}, which is not on this node")
     return [text.format(id=entry_id[:12]) for entry_id in row.get("not_here") or ()]
 
 

@@ -33,7 +33,7 @@ def write_link(session: Session, prefix: str, other: str, relation: str, *, remo
 def _find_ends(session: Session, prefix: str, other: str, relation: str, *, content: bool) -> tuple[Target, Target]:
     """Return the two records of a link. Raises UsageError if they cannot be linked in this way."""
     source = target_of(session, prefix, content=content)
-    refusal = translatable("{id} is sealed, and this link would reveal it in plain", id=other)
+    refusal = translatable("{id} is sealed, and an unencrypted link would reveal it", id=other)
     target = target_of(session, other, sealed="" if source.mine is not None else refusal)
     if source.record == target.record:
         raise UsageError("a record cannot be linked to itself")

@@ -29,7 +29,7 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
         ids = ", ".join(op[:10] for op in candidates)
         raise UsageError("{id} has several proposals; name one of: {ids}", id=id_, ids=ids)
     if session.key[1].agency != target.agency:
-        raise UsageError("only officers of {agency}, whose record it is, answer proposals", agency=target.agency)
+        raise UsageError("only officers of {agency}, which owns the record, can answer proposals", agency=target.agency)
     proposal = candidates[0]
     if decline is not None:
         fields: dict[str, Value] = {"proposal": proposal, **({"reason": decline} if decline else {})}
@@ -37,7 +37,7 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
     changed = target.proposals[proposal]["set"]
     if not changed:  # the proposal is to retract the record
         raise UsageError(
-            "this proposes to take the record back", hint=translatable("do so with hamkor retract, or use --decline")
+            "this is a proposal to retract the record", hint=translatable("do so with hamkor retract, or use --decline")
         )
     for name, packed in target.proposals[proposal].get("merged", {}).items():
         if packed is None:
@@ -92,7 +92,9 @@ def _parse_choice(target: Target, choice: str) -> tuple[str, int]:
         return name, int(number.lstrip("0")) - 1
     offered = {name: count for name, count in field_counts.items() if name not in target.merged} | element_counts
     valid_choices = ", ".join(f"{name}=1..{count}" for name, count in offered.items())
-    raise UsageError("{choice} names no value; the choices are: {known}", choice=choice, known=valid_choices or "-")
+    raise UsageError(
+        "{choice} is not a valid choice; the choices are: {known}", choice=choice, known=valid_choices or "-"
+    )
 
 
 def _chosen_option(indexes: Mapping[str, int], field: str, element: str, options: tuple[Option, ...]) -> Option:

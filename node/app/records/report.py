@@ -151,7 +151,7 @@ def _counted_matches(matches: Iterable[SearchMatch], repeated_ids: set[str]) -> 
 
 def _cut_sentence(listed_count: int, total: int) -> str:
     """Return a sentence that says that the list is incomplete, or "" if it is complete."""
-    text = _("The list has the newest {shown} of {total} records. The figures count all.")
+    text = _("The list shows the newest {shown} of {total} records. The figures include all of them.")
     total_text = f"{total}+" if total >= COUNTED_MAX else str(total)
     return text.format(shown=listed_count, total=total_text) if total > listed_count else ""
 

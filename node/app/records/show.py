@@ -47,7 +47,7 @@ def load_entry(
         return ShowResult(None, () if session.json else _explain_missing(node, request.prefix))
     home = session.home
     if entry["kind"] == "sealed" and "gone" not in entry:
-        entry["note"], entry["told"] = _("only its readers see what it says"), None
+        entry["note"], entry["told"] = _("only its readers can see its content"), None
     if "gone" in entry and home.past is not None:
         entry["gone"] = _load_later_erasure(home.past, entry["id"])
     _note_stored_files(home, entry)

@@ -39,7 +39,7 @@ def count_seizures(session: Session, node: Node, words: str, *, by: str) -> Stat
     answer.pop("repeated", None)
     gap_notices = unread_notices(answer)
     if count := answer.get("erased"):
-        text = _("records erased since, which may have been counted before: {count}")
+        text = _("records since erased, which may have been counted before: {count}")
         gap_notices.append(Notice(text.format(count=count)))
     return StatsResult(answer, gap_notices, double_count_notices(answer))
 
@@ -59,8 +59,8 @@ def double_count_notices(answer: StatsAnswer) -> list[Notice]:
     if len(pairs) > _PAIRS_LISTED_MAX:
         notices.append(Notice(_("and {count} more").format(count=len(pairs) - _PAIRS_LISTED_MAX)))
     if count := answer.get("compared", 0):
-        text = _("Only the latest {count} seizures were checked for double reports.")
+        text = _("Only the latest {count} seizures were checked for duplicate reports.")
         notices.append(Notice(text.format(count=count)))
     if pairs:
-        notices.append(Notice(_("They count twice until both sides answer"), command="hamkor same"))
+        notices.append(Notice(_("They are counted twice until both units answer"), command="hamkor same"))
     return notices

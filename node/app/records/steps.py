@@ -36,7 +36,7 @@ def comment(
 def comment_target(session: Session, id_: str, readers: list[str] | None) -> Target:
     """Return the record to comment on. Raises UsageError if readers are named for a comment on a sealed record."""
     refusal = with_advice(
-        translatable("a comment on a sealed record is for all its readers"),
+        translatable("a comment on a sealed record goes to all its readers"),
         translatable("leave out --to, or add readers with hamkor tell"),
     )
     return target_of(session, id_, sealed=refusal if readers else "")
@@ -45,7 +45,7 @@ def comment_target(session: Session, id_: str, readers: list[str] | None) -> Tar
 def write_comment(session: Session, target: Target, text: Value) -> WriteResult:
     """Write a comment that all readers of the record can read. Raises UsageError if the text is empty."""
     if not text:
-        raise UsageError("a comment needs words", hint=translatable("--edit opens an editor"))
+        raise UsageError("the comment is empty", hint=translatable("--edit opens an editor"))
     return write_step(session, target, "comment", {"text": text})
 
 
@@ -62,7 +62,7 @@ def retract(
     if undo:
         return write_step(session, target, "retract", {"undo": True}, refs)
     if not any(reason) and (reason or not can_ask()):
-        raise UsageError("give the reason", hint=translatable("--undo restores the record"))
+        raise UsageError("a reason is required", hint=translatable("--undo restores the record"))
     with text_to_sign(session, reason, _("Why?"), target.record.hex(), secret=target.is_secret) as text:
         can_hide = target.mine is not None and session.key[1].agency == target.agency
         if hide and not can_hide:

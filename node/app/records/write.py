@@ -86,7 +86,7 @@ def check(problems: Sequence[Problem], what: str) -> None:
         notify(notice_of(problem.told))
     if problems:
         raise UsageError(
-            "nothing was written: {count} fields of {what} are not right",
+            "nothing was written: {count} fields of {what} are invalid",
             count=len(problems),
             what=what,
             hint=translatable("see: hamkor types {type}", type=what.split(maxsplit=1)[0]),
@@ -116,7 +116,8 @@ def write_records(
     if not any(secrecy):
         if session.hit not in ("", "auto"):
             raise UsageError(
-                "every agency finds an unsealed record by itself", hint=translatable("--hit and --silent go with --to")
+                "every agency can already search unencrypted records",
+                hint=translatable("--hit and --silent require --to"),
             )
         return WriteResult(tuple(session.write("record", [draft for _fields, draft in records])), addressees)
     from node.app.sealing.seal import write_sealed  # imported late: few commands seal
@@ -165,7 +166,7 @@ def _erasure_warning(session: Session, target: Target, drafts: list[Draft]) -> I
     is_due = is_due and any(parse_step(body).step in _FINDING_STEPS for _kind, body, _refs in drafts)
     is_due = is_due and _WARNED_KEY not in read_own(own_file(session, "seen"))
     if is_due:
-        risk = _("If {agency} erases this record, your comments, replies and files on it go too.")
+        risk = _("If {agency} erases this record, your comments, replies and files on it are erased too.")
         remedy = _("Keep your findings in a record of your own, and link the two.")
         notify(Notice(f"{risk.format(agency=target.agency)} {remedy}", command="hamkor link"))
     yield
@@ -272,7 +273,7 @@ def target_of(session: Session, prefix: str, *types: str, sealed: str = "", cont
             target = replace(_to_target(cast("RecordAnswer", decrypted)), mine=decrypted_view, readers=readers)
     if types and target.type not in types:
         raise UsageError(
-            "{id} is of type {type}; this is for {types}", id=prefix, type=target.type, types=", ".join(types)
+            "{id} is of type {type}; this works only for {types}", id=prefix, type=target.type, types=", ".join(types)
         )
     return target
 
@@ -292,10 +293,12 @@ def find_target(node: Node, prefix: str) -> Target:
     answer = send(node, RecordRequest(prefix=parse_id_prefix(prefix)))
     if answer is None:
         raise LocalError(
-            "no entry here begins with {id}", id=prefix, hint=translatable("look for it with: hamkor find WORDS")
+            "no entry on this node has an id that begins with {id}",
+            id=prefix,
+            hint=translatable("search for it with: hamkor find WORDS"),
         )
     if "record" not in answer:
-        raise UsageError("{id} is sealed, and this link would reveal it in plain", id=prefix)
+        raise UsageError("{id} is sealed, and an unencrypted link would reveal it", id=prefix)
     return _to_target(answer)
 
 
@@ -348,7 +351,7 @@ def write_changes(
         body = encode_step(target.record, step_name, fields)
     written = write_steps(session, target, [("step", body, refs)])
     if step_name == "amend" and session.key[1].agency != target.agency and not session.json:
-        text = _("this is a proposal: the record is {agency}'s").format(agency=target.agency)
-        advice = _("its officers accept it with: hamkor accept {id}").format(id=written.ids[0].hex()[:7])
+        text = _("this is a proposal, because the record belongs to {agency}").format(agency=target.agency)
+        advice = _("its officers can accept it with: hamkor accept {id}").format(id=written.ids[0].hex()[:7])
         return written.with_notices(Notice(text, advice))
     return written

@@ -79,7 +79,7 @@ class Directory:
             if not matches:
                 names = [reader_text(self.people, member) for member in members if not member.name.startswith("#")]
                 raise UsageError(
-                    "{name} is not on the list by that name; it has or had: {names}",
+                    "{name} is not on the list under that name; current and former members: {names}",
                     name=repr(name),
                     names=", ".join(sorted(names)),
                 )
@@ -118,14 +118,14 @@ def readers_named(who: People, word: str, lists: Iterable[str] = ()) -> list[Gra
     for readers in meanings.values():
         if not readers:
             raise UsageError(
-                "your agency has named different agencies for {unit} at once",
-                hint=translatable("name them again: hamkor team"),
+                "your agency has conflicting lists of agencies for {unit}",
+                hint=translatable("set the list again: hamkor team"),
                 unit=word,
             )
         return readers
     owner = owner_of(word.casefold(), who.authority.agencies)
     if owner is not None and who.member(owner) is None:
-        raise UsageError("the council has removed {agency}; nothing is sealed for it any more", agency=owner)
+        raise UsageError("the council has removed {agency}; records can no longer be sealed for it", agency=owner)
     raise UsageError(
         "no unit, agency or person is called {name}; the nearest names are: {names}",
         name=repr(word),

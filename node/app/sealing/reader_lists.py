@@ -37,7 +37,8 @@ from protocol.limits import COMPARTMENT_READERS_MAX
 
 _LIST_NAME: Final = re.compile(r"\w[\w'‘’-]{0,39}")
 NO_SUCH_LIST: Final = with_advice(
-    translatable("no such list is known here"), translatable("to begin one: hamkor readers NAME --add WHO")
+    translatable("this node knows no reader list with that name"),
+    translatable("to create one: hamkor readers NAME --add WHO"),
 )
 
 
@@ -102,7 +103,7 @@ def change_reader_list(session: Session, name: str, *, add: Sequence[str], remov
         reader_list = existing or _define_list(directory, name)
         added, nested_lists = directory.resolve(add)
         if nested_lists:
-            raise UsageError("a list cannot be put on a list; name its readers")
+            raise UsageError("a reader list cannot contain another list; add that list's readers by name")
         removed = directory.select_members(list_all_time_readers(catalogue, reader_list), remove)
         if set(added) & set(removed):
             raise UsageError("the same reader is both added and removed; nothing was written")
@@ -130,10 +131,10 @@ def _define_list(directory: Directory, typed_name: str) -> Definition:
     assert agency is not None, "the node has said that this key may write"
     name = typed_name.strip().casefold().removeprefix(f"{reader_text(people, Grantee(agency))}:")
     if not _LIST_NAME.fullmatch(name):
-        raise UsageError("a list's name is one word of at most 40 letters and digits, such as shamol")
+        raise UsageError("a list name must be one word of at most 40 letters and digits, such as shamol")
     if directory.is_taken(name):
         raise UsageError("{name} is the name of a unit, an agency or a person; choose another", name=name)
-    template = _("{name} is a new list of your agency. Every agency sees its name and who is on it.")
+    template = _("{name} is a new reader list of your agency. Every agency can see its name and members.")
     notify(Notice(template.format(name=name)))
     with as_usage_error():
         return list_definition(agency, name)
@@ -146,11 +147,13 @@ def _check_change(
     only_leaves = not added and all(may_remove_reader(catalogue, key, reader) for reader in removed)
     if not belongs_to_owner(catalogue, reader_list, key) and not only_leaves:
         raise LocalError(
-            "only the agency that owns {list} changes it; you can take your own name off it",
+            "only the agency that owns {list} can change it; you can only remove yourself from the list",
             list=list_text(catalogue.people, reader_list),
         )
     if added and len({*members_of(catalogue, reader_list), *added} - set(removed)) > COMPARTMENT_READERS_MAX:
-        raise UsageError("a list has at most {count} readers; name units", count=COMPARTMENT_READERS_MAX)
+        raise UsageError(
+            "a list can have at most {count} readers; add units instead of people", count=COMPARTMENT_READERS_MAX
+        )
 
 
 def _confirm_change(
@@ -163,18 +166,21 @@ def _confirm_change(
     """Explain what the change means for each reader, and return whether the person agrees."""
     people = catalogue.people
     if added:
-        text = _("Will read all that was written for {list}, from the start: {readers}")
+        text = _("These readers can then read everything for {list}, including earlier records: {readers}")
         notify(Notice(text.format(list=list_text(people, reader_list), readers=grantees_text(catalogue, added))))
     if removed:
-        text = _("Will keep what they had, and read nothing new by those who have heard of this: {readers}")
+        text = _(
+            "These readers keep what they have, but cannot read new entries from nodes that know of the removal: "
+            "{readers}"
+        )
         notify(Notice(text.format(readers=grantees_text(catalogue, removed))))
         leaving_keys = {key for reader in removed for key in people.of(reader)}
         staying = {*members_of(catalogue, reader_list), *added} - set(removed)
         if overlapping := [reader for reader in staying if not leaving_keys.isdisjoint(people.of(reader))]:
-            text = _("Some of them go on reading as: {readers}")
+            text = _("Some of them can still read as members of: {readers}")
             notify(Notice(text.format(readers=grantees_text(catalogue, overlapping)), is_alarm=True))
         if not any(map(people.of, staying)):
-            text = _("Nobody will be left on it. Only a former reader who is added again can pass its keys on.")
+            text = _("The list will be empty. Only a former reader who is added again can share its keys.")
             notify(Notice(text, is_alarm=True))
     if added and not session.yes and not can_ask():
         raise unconfirmed_readers_error()

@@ -42,7 +42,7 @@ def _clarify_name(session: Session, titles: UnitNames, directory: Directory, phr
         titles.match_exactly(phrase) or get_close_matches(phrase.casefold(), titles.units, _UNITS_OFFERED_MAX, 0)
     )
     names = [*(f"agency {code}" for code in agencies), *units]
-    question = _("Who is meant by {name}?").format(name=f"«{phrase}»")
+    question = _("Who do you mean by {name}?").format(name=f"«{phrase}»")
     options = (
         *(label_with_title(code, titles.agencies) for code in agencies),
         *(label_with_title(unit, titles.units) for unit in units),

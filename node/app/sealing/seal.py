@@ -93,14 +93,14 @@ def warn_of_old_nodes(node: Node, sealed: Sealed, audience: Definition, capabili
     """Tell the person which nodes of these readers run a program that lacks a capability (SPEC.md 4.5)."""
     old_nodes = send(node, CannotRequest(can=capability, keys=[*compartment(sealed.held, audience).people]))
     if names := ", ".join(f"{row['name']} ({row['agency']}, {row['program']})" for row in old_nodes):
-        notify(Notice(_("nodes whose program cannot read it yet, until it is upgraded: {names}").format(names=names)))
+        notify(Notice(_("these nodes cannot read it until they are upgraded: {names}").format(names=names)))
 
 
 def unconfirmed_readers_error() -> UsageError:
     """Return the error for a script that gives new readers access without having confirmed them."""
     return UsageError(
         "nothing was written: these readers must be confirmed once",
-        hint=translatable("do that at the prompt or with --yes"),
+        hint=translatable("confirm them at a terminal, or add --yes"),
     )
 
 
@@ -123,11 +123,11 @@ def _choose_audience(directory: Directory, type_name: str, fields: Mapping[str, 
     people, key = directory.people, directory.key
     standing, agency, circles = people.authority.of(key), people.agency(key), people.circles(key)
     if standing is None or agency is None or not circles:
-        raise LocalError("your key has no valid certificate here, so nothing can be sealed for you")
+        raise LocalError("this node has no valid certificate for your key, so nothing can be sealed for you")
     tlp = never_plain(fields)
     if not readers and type_name in _TYPES_FOR_OTHERS:
         raise UsageError(
-            "TLP {tlp} would hide this from its addressees: say who is to read it, or mark it AMBER",
+            "TLP {tlp} would hide this from its recipients: name its readers, or mark it AMBER",
             hint=translatable("name the readers with hamkor add {type} --to or rfi new --sealed", type=type_name),
             tlp=tlp,
         )
@@ -139,7 +139,8 @@ def _choose_audience(directory: Directory, type_name: str, fields: Mapping[str, 
         return definition([writer, *grantees])
     if grantees or len(lists) > 1:
         raise UsageError(
-            "a record is written for one list alone", hint=translatable("hand it on to others afterwards: hamkor tell")
+            "a record for a reader list cannot have other readers or lists",
+            hint=translatable("share it with others afterwards: hamkor tell"),
         )
     if key not in compartment(directory.catalogue, lists[0]).people:
         name = list_text(people, lists[0])

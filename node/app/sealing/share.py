@@ -70,10 +70,10 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
             for access in unshared:
                 _check_tlp(decrypted, access.record, audience)
         if not any(pending.values()):
-            return ShareResult(notices=(Notice(_("they read it already; nothing was written")),), readers=readers)
+            return ShareResult(notices=(Notice(_("they can already read it; nothing was written")),), readers=readers)
         for audience, name in zip(audiences, readers, strict=True):
             if not compartment(sealed.held, audience).people:
-                raise UsageError("nobody reads as {readers} now; nothing was written", readers=name)
+                raise UsageError("there is nobody in {readers} now; nothing was written", readers=name)
             warn_of_old_nodes(node, sealed, audience, "grant")
         if not _confirm_sharing(session, decrypted, list(records), audiences):
             return ShareResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
@@ -83,7 +83,7 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
             current = DecryptedView(fetch(session.home, node), decrypted.ring)
             signed_ids += _sign_grants(session, node, current, unshared, audience)
         share_step_keys(session, node, decrypted.ring)
-    template = _("{id} is handed on to {readers}")
+    template = _("{id} is shared with {readers}")
     notices = tuple(Notice(template.format(id=record.hex()[:7], readers=", ".join(readers))) for record in records)
     return ShareResult(tuple(signed_ids), notices=notices, records=tuple(records), readers=readers)
 
@@ -94,7 +94,7 @@ def _find_sealed_entry(node: Node, prefix: str) -> EntryId:
     if answer is None:
         raise no_such(node, parse_id_prefix(prefix))
     if "record" in answer:
-        raise UsageError("{id} is in plain: every agency reads it already", id=prefix)
+        raise UsageError("{id} is unencrypted: every agency can already read it", id=prefix)
     return EntryId(bytes.fromhex(answer["sealed"]))
 
 
@@ -106,12 +106,12 @@ def _check_shareable(decrypted: DecryptedView, entry_id: EntryId) -> Audiences:
     record = records.record_of(entry_id)
     access, short_id = decrypted.courier.audiences(record), record.hex()[:7]
     if access is None or not records.thread(record):
-        raise UsageError("{id} is no sealed record that counts, so it is not handed on", id=short_id)
+        raise UsageError("{id} is not a valid sealed record, so it cannot be shared", id=short_id)
     if records.is_withdrawn(people.authority, record):
-        raise UsageError("{id} was taken back by its agency, so it is not handed on", id=short_id)
+        raise UsageError("{id} was retracted by its agency, so it cannot be shared", id=short_id)
     if not access.admits(key):
-        hint = translatable("one of its readers can hand it on: hamkor show {id}", id=short_id)
-        raise LocalError("you no longer read {id}", id=short_id, hint=hint)
+        hint = translatable("one of its readers can share it; to see who they are: hamkor show {id}", id=short_id)
+        raise LocalError("you are no longer a reader of {id}", id=short_id, hint=hint)
     if decrypted.courier.restricted_to(record) not in (None, people.agency(key)):
         raise _refusal(decrypted, record)
     return access
@@ -143,14 +143,14 @@ def _refusal(decrypted: DecryptedView, record: EntryId, *, within_agency: bool =
     hint = translatable("Ask {name}: hamkor comment {id}", name=who_of({"author": author}), id=short_id)
     if within_agency:
         return LocalError(
-            "{id} is marked {mark}: only {agency} may hand it on to a list, or outside your agency.",
+            "{id} is marked {mark}: only {agency} may share it with a list, or outside your agency.",
             hint=hint,
             id=short_id,
             mark=mark,
             agency=agency,
         )
     return LocalError(
-        "{id} is marked {mark}: only {agency} may hand it on.", hint=hint, id=short_id, mark=mark, agency=agency
+        "{id} is marked {mark}: only {agency} may share it.", hint=hint, id=short_id, mark=mark, agency=agency
     )
 
 
@@ -176,7 +176,7 @@ def _confirm_sharing(
         line = f"{record.hex()[:7]} {type_label(view['type'])}: {about}"
         notify(Notice(" ".join(line.split())))
     notify(Notice(describe_audiences(decrypted.sealed, audiences)))
-    notify(Notice(_("They get its comments and files, and all that is added later. This cannot be taken back.")))
+    notify(Notice(_("They also get its comments and files, and everything added later. This cannot be undone.")))
     if not session.yes and not can_ask():
         raise unconfirmed_readers_error()
     return confirmed(yes=session.yes)

@@ -21,7 +21,7 @@ def withdrawal_notices(session: Session, decrypted: DecryptedView, record: Entry
     foreign_keys = [key for key in keys if people.agency(key) != people.agency(entry.key)]
     readers = [*filter(None, map(people.authority.of, foreign_keys))]
     if not readers:
-        return [Notice(_("Nobody at another agency could open it."))]
+        return [Notice(_("Nobody at another agency could read it."))]
     with session.node() as node:
         receipts = send(node, ReceiptsRequest(prefix=record.hex()))
         old_nodes = send(node, CannotRequest(can="grant", keys=[reader.key for reader in readers]))
@@ -29,14 +29,14 @@ def withdrawal_notices(session: Session, decrypted: DecryptedView, record: Entry
     all_nodes = receipts[0]["nodes"] if receipts else []
     nodes = [row for row in all_nodes if row["agency"] in agencies or row["unit"] in units]
     former_readers = [reader.name for reader in readers if reader.key not in access.people]
-    notices = [Notice(_("Its text is hidden at other agencies as soon as their nodes hear of this."))]
+    notices = [Notice(_("Its text will be hidden at other agencies as soon as their nodes receive the retraction."))]
     for template, names in (
-        (_("Could open it, and may have read it: {names}"), [f"{reader.agency} {reader.name}" for reader in readers]),
-        (_("Nodes that had it: {names}"), [row["name"] for row in nodes if row["checkpoint"]]),
-        (_("Nodes that may have had it: {names}"), [row["name"] for row in nodes if not row["checkpoint"]]),
-        (_("Nodes whose older program goes on showing it: {names}"), [row["name"] for row in old_nodes]),
-        (_("Former readers, who do not hear of this: {names}"), former_readers),
+        (_("Had access, and may have read it: {names}"), [f"{reader.agency} {reader.name}" for reader in readers]),
+        (_("Nodes that received it: {names}"), [row["name"] for row in nodes if row["checkpoint"]]),
+        (_("Nodes that may have received it: {names}"), [row["name"] for row in nodes if not row["checkpoint"]]),
+        (_("Nodes with an older version, which will still show it: {names}"), [row["name"] for row in old_nodes]),
+        (_("Former readers, who will not see the retraction: {names}"), former_readers),
     ):
         if names:
             notices.append(Notice(template.format(names=", ".join(sorted(set(names))))))
-    return [*notices, Notice("", _("To take it off all disks, too: hamkor erase {id}").format(id=record.hex()[:7]))]
+    return [*notices, Notice("", _("To erase it from all disks too: hamkor erase {id}").format(id=record.hex()[:7]))]

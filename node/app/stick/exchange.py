@@ -30,7 +30,9 @@ def exchange_with_stick(session: Session, folder: Path) -> StickResult:
     home = session.home
     check_own(home)
     if not folder.is_dir():
-        raise LocalError("there is no folder {folder}: put the stick in, and name its folder", folder=folder)
+        raise LocalError(
+            "there is no folder {folder}: plug in the USB drive, and give the path of its folder", folder=folder
+        )
     is_on_own_disk = folder.stat().st_dev == home.path.stat().st_dev
     with progress() as bar:
         report = StickExchange(

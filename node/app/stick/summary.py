@@ -36,21 +36,21 @@ def describe_written(report: ExchangeReport) -> str:
     if amount:
         text = _("{amount}; for {nodes}").format(amount=amount, nodes=abbreviate_list(report.lacking, _NAMES_MAX))
     else:
-        text = _("only a note of what this node holds")
+        text = _("only a summary of what this node has")
     size = _("{count} KB").format(count=size_kib) if size_kib < 10_240 else _("{count} MB").format(count=size_kib >> 10)
-    return f"{text}. " + _("{size}, which only this network's nodes can read").format(size=size)
+    return f"{text}. " + _("{size}, readable only by this network's nodes").format(size=size)
 
 
 def exchange_notes(report: ExchangeReport) -> Iterator[str]:
     """Yield a sentence for each thing that the drive cannot carry to somebody."""
     if report.load.files_elsewhere:
-        text = _("attached files that others lack and this node has not: {count}")
+        text = _("attached files that other nodes need but this node does not have: {count}")
         yield text.format(count=report.load.files_elsewhere)
     if report.older:
-        text = _("{nodes}: an older hamkor runs there, which cannot read this. Hand over a bundle: {command}")
+        text = _("{nodes}: an older version runs there and cannot read this file. Give them a bundle: {command}")
         yield text.format(nodes=abbreviate_list(report.older, _NAMES_MAX), command=_EXPORT_FOR_0_1)
     if report.unheard:
-        text = _("{nodes}: not heard yet. An older hamkor cannot read this, and needs a bundle: {command}")
+        text = _("{nodes}: not heard from yet. An older version cannot read this file and needs a bundle: {command}")
         yield text.format(nodes=abbreviate_list(report.unheard, _NAMES_MAX), command=_EXPORT_FOR_0_1)
 
 
@@ -58,25 +58,32 @@ def exchange_warnings(report: ExchangeReport) -> Iterator[str]:
     """Yield a sentence for each thing that went wrong at the stop."""
     for path in report.closed:
         yield _(
-            "{file} does not open here, and stays. It is of another network, or its writer did not count this node, "
-            "or it is damaged. If this node is new, its entries come with the next stick"
+            "{file} cannot be decrypted by this node, and stays on the drive. It is from another network, was not "
+            "written for this node, or is damaged. If this node is new, it will get the entries with the next USB "
+            "drive"
         ).format(file=path.name)
     for path, why in report.damaged.items():
-        text = _("{file} is damaged: {why}. It stays; you may delete it. What is missing comes with the next stick")
+        text = _("{file} is damaged: {why}. You may delete it. The missing entries will come with the next USB drive")
         yield text.format(file=path.name, why=translate(why))
     for path, reasons in report.kept_for_others.items():
         if reasons == {"gap"}:
-            text = _("{file} stays for others: this node lacks earlier entries. They come with the next stick")
+            text = _(
+                "{file} is kept for other nodes: this node is missing earlier entries. They will come with the "
+                "next USB drive"
+            )
         else:
-            text = _("{file} stays for others: this node's disk is full or damaged. See: hamkor status")
+            text = _("{file} is kept for other nodes: this node's disk is full or damaged. See: hamkor status")
         yield text.format(file=path.name)
     yield from map(translate, report.stuck.values())
     if report.is_behind:
-        yield _("this node has lost entries that it signed. It writes no receipts until a stick brings them back")
+        yield _(
+            "this node has lost entries that it signed. It will write no receipts until it gets them back from a "
+            "USB drive"
+        )
     if report.no_receipts:
-        yield _("no receipts go with this stick: {why}").format(why=translate(report.no_receipts))
+        yield _("no receipts were written to this USB drive: {why}").format(why=translate(report.no_receipts))
     if report.load.is_cut:
-        text = _("no room for the rest ({amount}): it goes with a later stick, or a larger one")
+        text = _("no space for the rest ({amount}): use a larger USB drive, or send it next time")
         yield text.format(amount=_amount_text(report.load.entries_over, report.load.files_over))
     yield from (notice.text for notice in damage_notices(report.store_damage, report.path))
 

@@ -329,11 +329,11 @@ class StickExchange:
 
 def _write_error(folder: Path, error: OSError) -> HamkorError:
     if error.errno in (errno.ENOSPC, errno.EDQUOT):
-        return StorageError("{path} is full: delete something there, or take another stick", path=folder)
+        return StorageError("{path} is full: free some space, or use another USB drive", path=folder)
     if error.errno in (errno.EROFS, errno.EACCES, errno.EPERM):
-        return LocalError("{path} can only be read: unlock the stick, or take another", path=folder)
+        return LocalError("{path} is read-only: turn off write protection, or use another USB drive", path=folder)
     return LocalError(
-        "{path} cannot be written: {strerror}; if the stick was pulled out, put it in and type the same again",
+        "{path} cannot be written: {strerror}; if the USB drive was unplugged, plug it in and repeat the command",
         path=folder,
         strerror=error,
     )
@@ -347,7 +347,7 @@ def _stick_lock(home: Home) -> Iterator[None]:
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            raise BusyError("this node is busy with another stick; try again when that is done") from None
+            raise BusyError("this node is busy with another USB drive; try again when it has finished") from None
         yield
     finally:
         os.close(descriptor)

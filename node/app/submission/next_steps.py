@@ -91,7 +91,7 @@ def complete_links(session: Session, answers: Answers, source: str, readers: Rea
     is_plain = not is_sealed(answers.given, readers=readers)
     for relation, other in _typed_links(answers):
         if is_plain and is_sealed_record(session, other):
-            raise UsageError("{id} is sealed, and this link would reveal it in plain", id=other[:7])
+            raise UsageError("{id} is sealed, and an unencrypted link would reveal it", id=other[:7])
         if relation == SAME_EVENT:
             check_relation(relation, answers.type, target_of(session, other).type)
 

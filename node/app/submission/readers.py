@@ -44,11 +44,11 @@ def choose_readers(session: Session, answers: Answers, readers: Readers) -> Read
     if session.yes or not must_choose_readers(answers, readers):
         return readers
     choices = reader_choices(session)
-    options = Unranked([*choices.values(), _("only units or people that I name")])
+    options = Unranked([*choices.values(), _("only the units or people I choose")])
     while (index := choose(_("Who may read it, besides your unit?"), options)) == len(choices):
         typed_names = ""
         while not typed_names:
-            typed_names = ask_text("  " + _("Their names, with commas between?"))
+            typed_names = ask_text("  " + _("Their names, separated by commas?"))
         try:
             describe_readers(session, answers.type, answers.given, [typed_names])
         except UsageError as error:

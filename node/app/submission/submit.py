@@ -105,7 +105,7 @@ def _follow_up(session: Session, type_name: str, written: WriteResult, files: Se
         try:
             written = written.with_notices(*attach_file(session, record_id, file.path, file.name).notices)
         except HamkorError as error:
-            advice = _("not attached: {path}; to do so: hamkor attach {id} {path}")
+            advice = _("not attached: {path}; to attach it: hamkor attach {id} {path}")
             advice = advice.format(path=file.path, id=record_id[:10])
             written = written.with_notices(notice_of(error, is_alarm=True), Notice("", advice))
             errors.append(error)
@@ -120,7 +120,7 @@ def _overlap_notices(session: Session, operation_id: str) -> list[Notice]:
         with open_reading(session) as node:
             answer = send(node, OperationsRequest(**session.purpose()))
     except HamkorError as error:  # the operation is written: whoever tried again would announce it twice
-        unknown = Notice(_("UNKNOWN whether others meet these: not all could be compared"), is_alarm=True)
+        unknown = Notice(_("UNKNOWN whether other operations overlap these: some could not be compared"), is_alarm=True)
         return [unknown, notice_of(error)]
     overlaps = [text for row in answer["rows"] if row["id"] == operation_id for text in overlap_sentences(row)]
     return [

@@ -131,12 +131,12 @@ class Column:
             if self.kind == "number" and _SMALL_FLOAT.fullmatch(text):
                 return f"{Decimal(text):f}"
             raise UsageError(
-                "{text}: a spreadsheet has shortened this number; make its column wider, and save the table again",
+                "{text}: the spreadsheet has shortened this number; make the column wider and save the table again",
                 text=text,
             )
         if self.kind == "date" and _SERIAL_DATE.fullmatch(text):
             raise UsageError(
-                "{text}: a spreadsheet counts days so; give the column the format of a date, and save it again",
+                "{text}: this is a spreadsheet's day number; format the column as a date and save the table again",
                 text=text,
             )
         if self.kind == "date":
@@ -151,7 +151,7 @@ class Column:
     def _ask_about_point(self, text: str) -> str:
         """Ask whether the point in 2.345 separates thousands. Raises UsageError if nobody can be asked."""
         readings = (text, text.replace(".", ""))
-        question = _("{text}: which is it?").format(text=f"{self.name}: {text}")
+        question = _("{text}: which do you mean?").format(text=f"{self.name}: {text}")
         options = Unranked(map(amount_text, readings))
         self.groups_by_points = choose(f"{question} {_('The answer applies to the whole column.')}", options) == 1
         self.ways = {","} if self.groups_by_points else {"."}
@@ -164,7 +164,7 @@ class Column:
         """
         values = dict.fromkeys(readings.values())
         if len(values) > 1 and can_ask():
-            question = _("{text}: which is it?").format(text=f"{self.name}: {text}")
+            question = _("{text}: which do you mean?").format(text=f"{self.name}: {text}")
             options = list(readings.values()) if self.kind == "date" else Unranked(readings.values())
             chosen_format = list(readings)[
                 choose(f"{question} {_('The answer applies to the whole column.')}", options)
@@ -186,7 +186,7 @@ class Column:
             return text
         readings = moments(text)
         if self.spans is None and len(readings) > 1 and can_ask():
-            question = _("{text}: which is it?").format(text=f"{self.name}: {text}")
+            question = _("{text}: which do you mean?").format(text=f"{self.name}: {text}")
             self.spans = choose(f"{question} {_('The answer applies to the whole column.')}", readings) == 0
         if self.spans:
             return span[1]

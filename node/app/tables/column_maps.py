@@ -98,7 +98,9 @@ def read_map(path: Path) -> Map:
     except (OSError, UnicodeError) as error:
         raise LocalError("{file} cannot be read: {why}", file=path, why=error) from None
     if len(raw) > _BYTES_MAX:
-        raise UsageError("{file} is larger than a map can be: {count} bytes", file=path, count=_BYTES_MAX)
+        raise UsageError(
+            "{file} is too large for a column map: the limit is {count} bytes", file=path, count=_BYTES_MAX
+        )
     return parse_map(text or "", str(path))
 
 
@@ -107,16 +109,16 @@ def parse_map(text: str, name: str) -> Map:
     try:
         document = None if _DEEP_KEY.search(text) else tomllib.loads(text.replace("\r\n", "\n"))
     except ValueError as error:
-        raise UsageError("{file} is not TOML: {why}", file=name, why=error) from None
+        raise UsageError("{file} is not valid TOML: {why}", file=name, why=error) from None
     except RecursionError:
         document = None
     if document is None:
-        raise UsageError("{file} is nested too deeply for a map", file=name)
+        raise UsageError("{file} is nested too deeply for a column map", file=name)
     fields, options = document.get("fields", {}), document.get("options", {})
     if not isinstance(fields, dict) or not (fields or options) or set(document) - {"fields", "options"}:
         raise no_fields_error(name)
     if not _are_valid_options(options):
-        raise UsageError("{file}: [options] may have: {names}", file=name, names=", ".join(_OPTIONS))
+        raise UsageError("{file}: [options] may contain only: {names}", file=name, names=", ".join(_OPTIONS))
     sources = {field_name: _parse_source(name, field_name, definition) for field_name, definition in fields.items()}
     for source in [source for source in sources.values() if source.grams]:
         unit = source.field.removesuffix("amount") + "unit"
@@ -125,7 +127,9 @@ def parse_map(text: str, name: str) -> Map:
 
 
 def no_fields_error(name: str) -> UsageError:
-    return UsageError('{file} has a table [fields]: FIELD = "COLUMN", and may have [options]', file=name)
+    return UsageError(
+        '{file} must have a [fields] table with lines FIELD = "COLUMN", and may have [options]', file=name
+    )
 
 
 def _are_valid_options(options: object) -> bool:
@@ -165,7 +169,7 @@ def _parse_source(file: str, name: str, definition: object) -> FieldSource:
             constant, default, split, grams = texts
             return FieldSource(name, tuple(columns), constant, value_map, default, separator, split, grams)
     raise UsageError(
-        '{file}: {field} is "COLUMN", or a table with column, values, default, or with value alone',
+        '{file}: {field} must be "COLUMN", a table with column, values and default, or a table with only value',
         file=file,
         field=name,
     )

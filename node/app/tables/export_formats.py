@@ -98,7 +98,7 @@ def _write_geojson(rows: Rows, out: IO[bytes], options: ExportOptions) -> Writte
         notices.append(Notice(text.format(count=left_out - masked)))
     if masked:
         text = _("marked records that are not on the map: {count}")
-        notices.append(Notice(text.format(count=masked), _("--why TEXT includes them")))
+        notices.append(Notice(text.format(count=masked), _("add --why TEXT to include them")))
     return WrittenTable(count, left_out, tuple(notices))
 
 

@@ -68,7 +68,10 @@ def write_i2(
 
         counts = _append_rows(rows, append, _folder, look_up, with_state=with_state)
     if at_risk:
-        warning = _("This file is for i2. A spreadsheet would change {text}; for that, name a file that ends in .xlsx")
+        warning = _(
+            "This file is for i2. A spreadsheet would change {text}; for a spreadsheet, use a file name that ends "
+            "in .xlsx"
+        )
         notify(Notice(warning.format(text=at_risk)))
     return counts
 

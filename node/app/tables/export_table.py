@@ -125,7 +125,7 @@ def export_records(
     notices = _describe_omissions(table, sealed_part, sealed_left_out, marked_left_out, gone["unreviewed"])
     warnings = damage_notices(ledger.damage, file)
     if not counted and len(selection.records) >= ROWS_MAX:
-        text = _("only the newest {count} records were taken; export the others with until:")
+        text = _("only the newest {count} records were exported; to export older ones, search with until:")
         warnings.insert(0, Notice(text.format(count=ROWS_MAX)))
     counts = (table.records, table.without_position, sealed_left_out)
     return TableExport(*counts, notices, tuple(warnings), is_store_damaged=bool(ledger.damage))
@@ -171,7 +171,7 @@ def _describe_omissions(
     """Say which records are not in the file, and that it holds sealed ones if it does."""
     notices = [*table.notices, *left_out_notices(marked_count)]
     if unreviewed_count:
-        text = _("closed to searches, as nobody has reviewed them: {count}")
+        text = _("hidden from searches until they are reviewed: {count}")
         notices.append(Notice(text.format(count=unreviewed_count), command="hamkor review"))
     if sealed_count:
         text = _("sealed records left out: {count}")

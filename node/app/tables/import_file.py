@@ -120,7 +120,7 @@ def retract_import(session: Session, file_name: str, *, is_dry_run: bool) -> lis
     with session.node() as node:
         records = [bytes.fromhex(record) for record in send(node, request)] + reader.sealed_from_file(node, request)
     if records and not session.yes and can_ask():
-        question = _("Take back {count} records that came from {file}?").format(count=len(records), file=file_name)
+        question = _("Retract {count} records imported from {file}?").format(count=len(records), file=file_name)
         if not agreed(question, default=False):
             return []
     if not is_dry_run:
@@ -173,15 +173,15 @@ def _users_map(options: ImportOptions) -> Map | None:
 def _check_options(options: ImportOptions, users_map: Map | None) -> None:
     """Raise UsageError if the options for following a source are incomplete."""
     if options.whole and options.source is None:
-        raise UsageError("which source is this the whole of?", hint=translatable("--whole goes with --source NAME"))
+        raise UsageError("the name of the source is missing", hint=translatable("--whole requires --source NAME"))
     if options.source is None:
         return
     if not options.source.strip() or len(options.source) > _SOURCE_CHARS_MAX or not options.source.isprintable():
-        raise UsageError("the name of a source has 1 to {count} characters", count=_SOURCE_CHARS_MAX)
+        raise UsageError("a source name must have 1 to {count} characters", count=_SOURCE_CHARS_MAX)
     if users_map is None or not users_map.option("key"):
         raise UsageError(
-            "to follow a source, each row needs a key",
-            hint=translatable('give a map with [options] key = "COLUMN"'),
+            "to track changes in a source, each row needs a key",
+            hint=translatable('use a column map with [options] key = "COLUMN"'),
         )
 
 
@@ -197,7 +197,7 @@ def _open_sheet(path: Path, file_name: str, users_map: Map | None, options: Impo
             raise
         sheet = sheet_of(path, file_name, sheet=error.sheets[choose(_("Which sheet?"), Unranked(error.sheets))])
     if options.sheet and not sheet.sheet:
-        raise UsageError("{file} is no workbook, so it has no sheets", file=file_name)
+        raise UsageError("{file} is not a workbook, so it has no sheets", file=file_name)
     check_rows(sheet)
     return with_one_header(sheet, users_map)
 
@@ -241,7 +241,7 @@ def _import_table(session: Session, opened: _OpenTable, options: ImportOptions) 
     if choice.is_users_map and not can_ask():
         return _import_unseen(session, complete_map(session, table, is_users_map=True), options)
     if choice.is_remembered:
-        notify(Notice(_("read as the last table with these columns")))
+        notify(Notice(_("read in the same way as the last table with these columns")))
     is_asking = can_ask() and not session.yes
     if not is_asking:
         refuse_doubtful_guesses(choice.guesses)
@@ -303,7 +303,8 @@ def _confirm(session: Session, preview: ImportPreview, options: ImportOptions) -
         notify(set_aside_notice(row))
     if not can_ask():
         raise UsageError(
-            "there is no terminal to confirm this on", hint=translatable("give --yes, or a map of your own with --map")
+            "cannot ask for confirmation without a terminal",
+            hint=translatable("add --yes, or give your own column map with --map"),
         )
     unread = [
         f"{column.name} ({column.example[:_EXAMPLE_CHARS]})"
@@ -312,7 +313,11 @@ def _confirm(session: Session, preview: ImportPreview, options: ImportOptions) -
         if column.position != "#1" or column.example not in ("1", "1.")  # row numbers
     ]
     if unread:
-        notify(Notice(_("NOT READ: {columns}. To have a column read, answer no.").format(columns=", ".join(unread))))
+        notify(
+            Notice(
+                _("NOT READ: {columns}. To import one of these columns, answer no.").format(columns=", ".join(unread))
+            )
+        )
     if options.readers:
         from node.app.sealing.seal import readers_sentence  # imported late: few imports seal
 

@@ -119,7 +119,7 @@ def sign_plan(
         counts = replace(counts, new=written, known=counts.known + counts.new - written)
     notices = [*_set_aside_notices(plan), *_refusal_notices(plan)]
     if total_line:
-        notices.append(Notice(_("line {line} is a total of the others, and was left out").format(line=total_line)))
+        notices.append(Notice(_("line {line} is a total of other rows, and was left out").format(line=total_line)))
     return ImportResult(
         rows=counts.rows,
         new=counts.new,
@@ -139,7 +139,7 @@ def _ask_about_lookalikes(session: Session, plan: ImportPlan) -> None:
     if not plan.lookalikes or not can_ask() or session.yes:
         return
     for correction in plan.lookalikes[:_SAMPLES]:
-        text = _("it differs from record {id} only in: {fields}")
+        text = _("the row differs from record {id} only in: {fields}")
         fields = ", ".join(map(label, correction.fields))
         notify(problem_notice(correction.row.line, Notice(text.format(id=correction.record.hex()[:10], fields=fields))))
     question = _("Rows that seem to have been changed: {count}.").format(count=len(plan.lookalikes))
@@ -159,7 +159,7 @@ def _confirm_retractions(session: Session, plan: ImportPlan) -> None:
     if not can_ask() or not agreed(question, default=False):
         raise UsageError(
             "nothing was written: {count} of the {total} rows of the source are missing from {file}",
-            hint=translatable("if that is right, give --yes"),
+            hint=translatable("if that is correct, add --yes"),
             count=count,
             total=plan.origin_size,
             file=plan.file_name,
@@ -173,7 +173,7 @@ def _set_aside_notices(plan: ImportPlan) -> list[Notice]:
     if (more := counts.withheld + counts.changed - len(notices)) > 0:
         notices.append(Notice(_("and {count} more").format(count=more)))
     if counts.changed > len(plan.lookalikes) and not plan.options.source:
-        notices.append(Notice("", _("to make changed rows correct their records, give a key and --source NAME")))
+        notices.append(Notice("", _("to correct records from changed rows, give a key column and --source NAME")))
     elif plan.lookalikes:
         notices.append(Notice("", _("correct such a record with hamkor fix, or import the file at a terminal")))
     return notices
@@ -188,7 +188,9 @@ def _refusal_notices(plan: ImportPlan) -> list[Notice]:
     if refused_count and path is not None:
         notices.append(Notice(_("the refused rows are in {file}").format(file=path)))
     elif refused_count and can_ask():
-        notices.append(Notice("", _("to get the refused rows as a table to mend, add: --refused refused.xlsx")))
+        notices.append(
+            Notice("", _("to save the refused rows as a table that you can fix, add: --refused refused.xlsx"))
+        )
     return notices
 
 
@@ -218,7 +220,7 @@ def check_rows(sheet: Sheet) -> None:
 
 
 def _too_many_rows(file_name: str) -> UsageError:
-    return UsageError("{file} has over {count} rows; cut it into parts", file=file_name, count=ROWS_MAX)
+    return UsageError("{file} has over {count} rows; split it into smaller files", file=file_name, count=ROWS_MAX)
 
 
 def has_rows_of_0_1(session: Session) -> bool:

@@ -80,22 +80,22 @@ def _row_of_feature(feature: Mapping[str, Any]) -> dict[str, Any]:
 def _refusal_reason(head: Mapping[str, Any], fields: Mapping[str, Value], problem: str) -> str:
     """Return why an exported record must not be imported, or "" if it may be. `problem` is any fault in its row."""
     if fields.get("exercise") or head.get("exercise"):
-        return _("it is from an exercise")
-    return problem or ("" if fields else _("its content was left out when it was exported, since it is marked"))
+        return _("the record is from an exercise")
+    return problem or ("" if fields else _("the record is marked, so its content was left out of the export"))
 
 
 def _state_objection(head: Mapping[str, Any], *, is_same_type: bool = True) -> str:
-    """Return why the state of an exported record forbids signing it anew, or "". If it is here already, all is well.
+    """Return why the state of an exported record forbids signing it again, or "". If it is here already, all is well.
 
     A new record would have neither the steps, the links nor the encryption of the exported one. `is_same_type` is False
     if only something that the record names is imported, such as a seizure's suspect.
     """
     if _is_set(head.get("retracted")):
-        return _("it was retracted")
+        return _("the record was retracted")
     if _is_set(head.get("sealed")):
-        return _("it is sealed, and would be signed unencrypted")
+        return _("the record is sealed, and would be imported unencrypted")
     if is_same_type and head.get("state_cause") in ("cancelled", "replaced"):
-        return _("a later alert has ended it")
+        return _("a later alert has cancelled or replaced it")
     if is_same_type and (counted_id := head.get("counted_as")):
         return _("it is a second report of the seizure {id}").format(id=str(counted_id)[:7])
     return ""

@@ -220,7 +220,9 @@ class _Proposer:
 
     def _take_drug_columns(self) -> None:
         """Make an item of each column that is named after a drug, if no column names the drugs."""
-        drugs = {index: found for index, name in enumerate(self._names) if name and (found := drug_named(name))}
+        drugs = {
+            index: named_drug for index, name in enumerate(self._names) if name and (named_drug := drug_named(name))
+        }
         has_date = "seized_at" in self._sources or "seized_at" in self._candidates
         if self._exact(SUBSTANCE) or not has_date or all(drug == "other" for drug, _unit in drugs.values()):
             return
@@ -252,9 +254,9 @@ class _Proposer:
     def _add_amount_candidates(self) -> None:
         """Let a column that is just called "kg" be the amount, and one that ends in a unit of mass perhaps."""
         has_exact = bool(self._exact(AMOUNT))
-        taken = {index for matches in self._candidates.values() for index in matches} | self.used
+        used_columns = {index for matches in self._candidates.values() for index in matches} | self.used
         for index, name in enumerate(self._names) if AMOUNT not in self._sources and not has_exact else ():
-            if name and index not in taken and (split_unit(name)[1] in GRAMS or unit_named(name)):
+            if name and index not in used_columns and (split_unit(name)[1] in GRAMS or unit_named(name)):
                 rest = "" if unit_named(name) else normalize(name)
                 self._candidates.setdefault(AMOUNT, {})[index] = NameMatch(AMOUNT, len(self._names), rest)
 

@@ -78,16 +78,24 @@ def chosen_sheet(path: Path, name: str, wanted: str) -> str:
     workbook = _open(path, name)
     names = list(workbook.sheet_indexes)
     if wanted:
-        candidates = [wanted] if wanted in names else [one for one in names if one.casefold() == wanted.casefold()]
+        candidates = (
+            [wanted]
+            if wanted in names
+            else [sheet_name for sheet_name in names if sheet_name.casefold() == wanted.casefold()]
+        )
     else:
-        filled = [one for one in workbook.visible_sheets if workbook.layout(one).height or workbook.layout(one).problem]
-        candidates = [one for one in filled if _is_table(workbook.layout(one))] or filled
+        filled = [
+            sheet_name
+            for sheet_name in workbook.visible_sheets
+            if workbook.layout(sheet_name).height or workbook.layout(sheet_name).problem
+        ]
+        candidates = [sheet_name for sheet_name in filled if _is_table(workbook.layout(sheet_name))] or filled
         if not candidates:
             raise UsageError("{file} has no rows", file=name)
     if len(candidates) != 1:
         error = SheetChoiceError(
             "{file} has these sheets: {names}",
-            hint=translatable("say which with --sheet NAME"),
+            hint=translatable("choose one with --sheet NAME"),
             file=name,
             names=", ".join(candidates or names),
         )
@@ -183,7 +191,7 @@ class _Workbook:
         from python_calamine import CalamineWorkbook
 
         if self._whole is None:
-            with self._path.open("rb") as file:  # given a path, calamine would go by its suffix
+            with self._path.open("rb") as file:  # given a path, calamine would trust its suffix
                 self._whole = CalamineWorkbook.from_filelike(file)
         return self._whole
 

@@ -82,10 +82,11 @@ def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", she
     if detected is None:
         if b"\0" in (start := _read_start(path, _BLOCK_BYTES)):
             why = translatable(
-                "line {line} has a zero byte, so it is no text", line=start.count(b"\n", 0, start.index(0)) + 1
+                "line {line} has a zero byte, so this is not a text file",
+                line=start.count(b"\n", 0, start.index(0)) + 1,
             )
             raise UsageError("{file} cannot be read as CSV: {why}", file=name, why=why)
-        advice = translatable("say how it was saved: [options] encoding = 'cp866' in the map")
+        advice = translatable("the encoding is unknown; set it in the column map: [options] encoding = 'cp866'")
         raise UsageError("{file} cannot be read as CSV: {why}", file=name, why=advice)
     declared = separator or _declared_separator(path, detected)
     return Sheet(path, name, detected, declared or _detect_separator(Sheet(path, name, detected, ",")))
@@ -161,13 +162,13 @@ def _csv_rows(sheet: Sheet) -> Iterator[Row]:
                 except (csv.Error, OverflowError) as error:
                     if reader.line_num > line or "unexpected end" in str(error):  # it swallowed further rows
                         raise UsageError(
-                            "{file}, line {line}: a quotation mark is opened there, and not closed",
+                            "{file}, line {line}: a quotation mark is opened but not closed",
                             file=sheet.name,
                             line=line,
                         ) from None
                     if isinstance(error, OverflowError):
                         raise _too_long(sheet.name, line) from None
-                    yield Row(line, [], _("its quotation marks are out of place"))
+                    yield Row(line, [], _("the row has misplaced quotation marks"))
                     continue
                 if lines.row_chars >= COLUMNS_MAX:
                     yield _checked_row(sheet, line, cells)

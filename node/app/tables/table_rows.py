@@ -163,7 +163,7 @@ class Table:
             raise self._missing_columns([name], self.names)
         if len(indexes) > 1:
             raise UsageError(
-                "{file} has {count} columns {name}; say which by its place: {places}",
+                "{file} has {count} columns named {name}; choose one by its position: {places}",
                 file=self.sheet.name,
                 count=len(indexes),
                 name=name,
@@ -239,7 +239,9 @@ class Table:
         imported = self._converted(shown)
         imported.known_as, imported.key, imported.is_hidden = known_as, key, row.line in self.hidden_lines
         if not known_as:
-            imported.problem = _("{key} is the key of another row above; a key names one record").format(key=key)
+            imported.problem = _("{key} is already the key of an earlier row; each record needs its own key").format(
+                key=key
+            )
         if self._ids_0_1 is not None and not imported.problem:
             imported.before = self._ids_0_1.next_id(row.cells)
         return imported
@@ -251,7 +253,8 @@ class Table:
             return ImportedRow(row.line, cells, problem=row.problem)
         if len(cells) > len(self.names) and any(map(str.strip, row.cells[len(self.names) :])):
             message = _(
-                "it has {count} cells and the header {columns}; put a text with a separator in it in quotation marks"
+                "the row has {count} cells but the header has {columns}; put quotation marks around text that "
+                "contains the separator"
             )
             return ImportedRow(row.line, cells, problem=message.format(count=len(row.cells), columns=len(self.names)))
         try:
@@ -301,7 +304,9 @@ class Table:
         plans = None
         if self.type == "seizure" and not self._anchor_columns.isdisjoint(shown.merged_columns):
             if any(cell_at(shown.row.cells, index) for index in self._item_columns - shown.merged_columns):
-                return replace(first, problem=_("one merged amount stands for several drugs; give each its own"))
+                return replace(
+                    first, problem=_("one merged amount covers several drugs; give each drug its own amount")
+                )
             plans = [plan for plan in self.plans if not plan.source.field.startswith("items")]
         later = self._converted(shown, plans)
         first.problem = later.problem or _add_fields(first.fields, later.fields, is_merged=is_merged)
@@ -319,7 +324,7 @@ def _add_fields(fields: dict[str, Value], later: dict[str, Value], *, is_merged:
             is_repeatable = name.startswith("items")  # two packets of the same weight
             earlier += [element for element in value[:_GROUP_ELEMENTS_MAX] if is_repeatable or element not in earlier]
             if max(len(earlier), len(value)) > _GROUP_ELEMENTS_MAX:
-                return _("more than {count} rows form this one record").format(count=_GROUP_ELEMENTS_MAX)
+                return _("more than {count} rows belong to this one record").format(count=_GROUP_ELEMENTS_MAX)
         elif is_merged and earlier != value:
-            return _("merged cells tie it to the next row, which has another {field}").format(field=name)
+            return _("merged cells join this row to the next one, which has a different {field}").format(field=name)
     return ""

@@ -67,14 +67,14 @@ def send_alert(
         if choice is None:
             return declined()
         readers = units if choice is Audience.ADDRESSEES else None
-    question = _("Why is it cancelled?") if cancels else _("What are they to do?")
+    question = _("Why is it cancelled?") if cancels else _("What should they do?")
     with message_text(session, instruction, question, earlier_id or ",".join(to), is_secret=is_secret) as text:
         alert = stated_fields(instruction=text) | alert
         written = write_record(session, "alert", alert, to_units=True, readers=readers)
     if cancels or session.json or not can_ask():
         return written
     return written.with_notices(
-        Notice("", _("who has read it: {command}").format(command="hamkor alert list")),
+        Notice("", _("to see who has read it: {command}").format(command="hamkor alert list")),
         Notice("", _("to cancel it: {command}").format(command=f"hamkor alert cancel {written.ids[0].hex()[:7]}")),
     )
 
@@ -97,10 +97,10 @@ def _quote_earlier(session: Session, earlier: Target, to: Sequence[str]) -> None
         return
     if not earlier.marked:
         text = extract_message("alert", earlier.values).replace("\n", " ")
-        notify(Notice(_("it had said: {text}").format(text=text)))
+        notify(Notice(_("earlier text: {text}").format(text=text)))
     if session.key[1].agency != earlier.agency:
-        warning = _("the alert is {agency}'s, and only they can end it; your word will stand above it")
+        warning = _("only {agency}, which sent the alert, can end it; your message will be shown above it")
         notify(Notice(warning.format(agency=earlier.agency)))
     if to and (omitted_units := [unit for unit in earlier.to if unit not in to]):
-        advice = _("the alert also went to {units}, who are not in --to")
+        advice = _("the alert also went to {units}, which --to does not include")
         notify(Notice("", advice.format(units=", ".join(omitted_units))))

@@ -56,7 +56,9 @@ def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
     exhibit = target_of(session, id_, "evidence")
     for move in check_holder(session, exhibit):
         if move["take"] is None:
-            warning = _("It was already given to {taker}, who has not taken it yet. It will be marked as given twice.")
+            warning = _(
+                "The exhibit was already given to {taker}, who has not taken it yet. It will be marked as given twice."
+            )
             notify(Notice(warning.format(taker=move["give"].get("to", "-")), is_alarm=True))
     return HeldExhibit(exhibit)
 
@@ -102,7 +104,7 @@ def begin_taking(session: Session, id_: str) -> PendingHandover:
     if not takeable:
         raise not_addressee_error(pending[-1])
     if len(takeable) > 1:
-        raise UsageError("several handovers are pending; name one by its id")
+        raise UsageError("several handovers are pending; choose one by its id")
     if doubt := takeable[0].get("doubt"):
         notify(Notice(caveat_text(doubt), is_alarm=True))
     warn_of_plain_step(session, exhibit)
@@ -119,10 +121,10 @@ def take_exhibit(
     if not session.json and (differences := describe_handover_differences(give, take)):
         for difference in differences:
             notify(Notice(difference, is_alarm=True))
-        if can_ask() and not session.yes and not agreed(_("Take it over with this difference on record?")):
+        if can_ask() and not session.yes and not agreed(_("Accept the exhibit and record this difference?")):
             return declined()
     elif can_ask() and not session.json:
-        message = _("Seal and mass agree with what was given: {seal}, {mass}")
+        message = _("Seal and mass match the handover: {seal}, {mass}")
         notify(Notice(message.format(seal=give["seal_no"], mass=amount_text(str(give["net_mass_g"]), "g"))))
     return write_step(session, handover.exhibit, "take", take)
 

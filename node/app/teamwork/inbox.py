@@ -243,8 +243,8 @@ def describe_owing_units(row: AlertRow | RfiRow, now_ms: int) -> str:
 
 def describe_lost_steps(row: LostStepsRow) -> str:
     """Return the message that another agency has closed or erased its record, and the officer's steps with it."""
-    closed = _("{agency} closed its record {id} in order to erase it. Your steps on it will go too: {count}")
-    erased = _("{agency} erased its record {id}. Your steps on it went too: {count}")
+    closed = _("{agency} closed its record {id} in order to erase it. Your steps on it will be erased too: {count}")
+    erased = _("{agency} erased its record {id}. Your steps on it were erased too: {count}")
     text = erased if row["state"] == "erased" else closed
     return text.format(agency=row["author"]["agency"] or "–", id=row["short"], count=row["steps"])
 

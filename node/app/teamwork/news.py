@@ -24,7 +24,7 @@ def certificate_notices(session: Session, node: Node) -> list[Notice]:
     if any(chain[0]["rank"] != "uncertified" for chain in chains):
         return []
     text = _("YOUR KEY IS NOT CERTIFIED YET, so you cannot write.")
-    return [Notice(text, _("Go on: hamkor officer new"), is_alarm=True)]
+    return [Notice(text, _("To continue: hamkor officer new"), is_alarm=True)]
 
 
 def reader_list_notices(session: Session, node: Node, status: StatusAnswer, inbox: OfficerInbox) -> list[Notice]:

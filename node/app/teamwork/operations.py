@@ -32,9 +32,9 @@ def check_window(from_time: str, to_time: str) -> None:
 def describe_overlaps(session: Session, answer: OperationsAnswer) -> str:
     """Return a sentence on whether any of the operations in an answer overlap, and why that may be unknown."""
     if answer["answer"] == "conflict":
-        return _("operations overlap: talk to the other unit before you move")
+        return _("operations overlap: talk to the other unit before you act")
     if session.coverage.is_partial or (answer["answer"] == "unknown" and not answer["not_heard"]):
-        return _("UNKNOWN whether others meet these: not all could be compared")
+        return _("UNKNOWN whether other operations overlap these: some could not be compared")
     if answer["answer"] == "unknown":
-        return _("UNKNOWN whether others overlap these: not heard from")
-    return _("no operation known here overlaps another; every node is heard")
+        return _("UNKNOWN whether other operations overlap these: not heard from")
+    return _("no known operation overlaps another; every node is heard from")

@@ -46,7 +46,9 @@ def keep_records(session: Session, ids: Sequence[str], reason: str, *, until: st
     targets = [target_of(session, id_) for id_ in ids]
     for id_, target in zip(ids, targets, strict=True):
         if target.agency != session.key[1].agency:
-            raise UsageError("{id} is reviewed by {agency}, whose record it is", id=id_, agency=target.agency or "–")
+            raise UsageError(
+                "{id} belongs to {agency}, and only that agency can review it", id=id_, agency=target.agency or "–"
+            )
     plain_drafts: list[Draft] = []
     days = set()
     written = WriteResult()

@@ -102,7 +102,7 @@ def check_unchanged(target: Target, seen: str | None) -> None:
     `seen` has the "amendments" of the row that was shown, joined by spaces. None means that no form showed it.
     """
     if seen is not None and seen.split() != list(target.amendments):
-        raise UsageError("The record has changed meanwhile. Open it again.")
+        raise UsageError("The record has changed since you opened it. Open it again.")
 
 
 def quote_answered(session: Session, target: Target) -> None:
@@ -116,7 +116,7 @@ def quote_answered(session: Session, target: Target) -> None:
     if target.state:
         text = f"[{target.state}] {text}"
     units = ", ".join(target.to) if is_from_own_unit(session, target) else target.unit or target.agency
-    notify(Notice(_("To {unit}, on: {text}").format(unit=units, text=text)))
+    notify(Notice(_("To {unit}, in reply to: {text}").format(unit=units, text=text)))
 
 
 def is_from_own_unit(session: Session, target: Target) -> bool:

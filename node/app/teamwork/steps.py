@@ -60,7 +60,7 @@ def acknowledge(
 
 def unauthorised_step_warnings(row: AlertRow | RfiRow) -> list[str]:
     """Return a sentence for each step that somebody wrote in the name of a unit for which they may not speak."""
-    warning = _("{id}  {step} on {record} does not speak for {unit}: it is by {who}")
+    warning = _("{id}  {step} on {record} does not count for {unit}: it was written by {who}")
     return [
         warning.format(
             id=step["short"],

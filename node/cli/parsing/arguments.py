@@ -118,7 +118,7 @@ def group(commands: Commands, name: str, summary: str) -> Commands:
 
 def subcommands(parser: Parser) -> Commands:
     """Make a command require a subcommand, and return the object to add the subcommands to."""
-    parser.epilog = _("an example of each: {command}").format(command=f"{parser.prog} COMMAND --help")
+    parser.epilog = _("for examples: {command}").format(command=f"{parser.prog} COMMAND --help")
     return parser.add_subparsers(metavar=_COMMAND, required=True)
 
 
@@ -133,18 +133,20 @@ def list_of(
 def add_text(parser: argparse.ArgumentParser, name: str, metavar: str = "TEXT", text: str | None = None) -> None:
     """Add a positional text. At a terminal it may be left out, and the command then asks for it."""
     nargs = "*" if _can_ask() else "+"
-    list_of(parser, name, str, metavar, nargs=nargs, text=text or _("without it, it is asked for"))
+    list_of(parser, name, str, metavar, nargs=nargs, text=text or _("if omitted, you are asked for it"))
 
 
 def add_passphrase(parser: argparse.ArgumentParser, *, creates: bool = False) -> None:
     """Add --passphrase-fd. For a command that `creates` a key file, add --kdf as well."""
-    parser.add_argument("--passphrase-fd", metavar="N", type=int, help=_("read the passphrase from this descriptor"))
+    parser.add_argument(
+        "--passphrase-fd", metavar="N", type=int, help=_("read the passphrase from this file descriptor")
+    )
     if creates:
         parser.add_argument(
             "--kdf",
             choices=("interactive", "moderate", "sensitive"),
             default="moderate",
-            help=_("what one guess at the passphrase costs (default: moderate, 256 MiB)"),
+            help=_("how costly it is to guess the passphrase (default: moderate, 256 MiB)"),
         )
 
 
@@ -184,7 +186,7 @@ def add_own_key(parser: argparse.ArgumentParser) -> None:
         "--key",
         metavar="FILE",
         type=Path,
-        help=_("your key file, which opens what is sealed for you (default: HAMKOR_KEY)"),
+        help=_("your key file, to decrypt records sealed for you (default: HAMKOR_KEY)"),
     )
     add_passphrase(parser)
 
@@ -192,19 +194,21 @@ def add_own_key(parser: argparse.ArgumentParser) -> None:
 def add_fields_from(parser: argparse.ArgumentParser) -> None:
     """Add --file, from which fields are read, and the options of a command that signs."""
     parser.add_argument(
-        "--file", metavar="FILE", help=_("fields from a JSON object, or one a line (JSON lines); - is standard input")
+        "--file",
+        metavar="FILE",
+        help=_("read fields from a JSON object, or one object per line (JSON lines); - is standard input"),
     )
     add_key(parser)
 
 
 def add_id(parser: argparse.ArgumentParser, name: str = "id") -> None:
     """Add the positional id of the record that a command is about."""
-    parser.add_argument(name, help=_("the first digits of its id"))
+    parser.add_argument(name, help=_("the first digits of the record's id"))
 
 
 def add_id_or_choice(parser: argparse.ArgumentParser) -> None:
     """Add a record's id, which may be left out at a terminal: the command then offers the records that fit."""
-    parser.add_argument("id", nargs="?" if _can_ask() else None, help=_("the first digits of its id"))
+    parser.add_argument("id", nargs="?" if _can_ask() else None, help=_("the first digits of the record's id"))
 
 
 def add_more_fields(parser: argparse.ArgumentParser) -> None:
@@ -218,15 +222,17 @@ def add_sealed(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--sealed",
         action="store_true",
-        help=_("only your own people in your unit and those in --to can read it and its later steps"),
+        help=_(
+            "let only your agency's people in your unit, and the readers in --to, read the record and its later steps"
+        ),
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
 
 
 def add_agency_key(parser: argparse.ArgumentParser, text: str) -> None:
     """Add the required --key of an agency or admin, with `text` as its help, and --yes."""
     parser.add_argument("--key", metavar="FILE", type=Path, required=True, help=text)
-    parser.add_argument("--yes", action="store_true", help=_("do not ask whether to sign"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask before signing"))
     add_signing(parser)
 
 

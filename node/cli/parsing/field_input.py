@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 from keys.errors import UsageError
 from node.app.forms.fields import parse_fields, read_json
+from node.text.i18n import _
 from protocol.codec import Value
 
 
@@ -20,9 +21,13 @@ def given_fields(*, empty: bool, fields: list[str], file: str | None) -> list[tu
         return [("", parse_fields(fields))]
     if fields and fields != ["-"]:
         raise UsageError("give fields on the command line or in a file, not both")
-    entries = [(f"{source}, entry {number}", values) for number, values in enumerate(read_json_input(source), 1)]
+    position = _("{source}, entry {number}")
+    entries = [
+        (position.format(source=source, number=number), values)
+        for number, values in enumerate(read_json_input(source), 1)
+    ]
     if not entries:
-        raise UsageError("{source} holds no fields", source=source)
+        raise UsageError("{source} contains no fields", source=source)
     return entries
 
 

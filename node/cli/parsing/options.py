@@ -15,7 +15,7 @@ def add_readers(parser: ArgumentParser) -> None:
         dest="readers",
         action="append",
         metavar="NAME,...",
-        help=_("seal it for a list, or for your own unit and these units, agencies or persons"),
+        help=_("seal the record for a reader list, or for your own unit and these units, agencies or persons"),
     )
 
 
@@ -23,8 +23,12 @@ def add_hit(parser: ArgumentParser) -> None:
     """Add the options that decide whether other agencies are asked about the plates and people in a sealed record."""
     choice = parser.add_mutually_exclusive_group()
     for flag, mode, text in (
-        ("--hit", "keep", _("with --to: keep its plates, phones and persons as targets; at a terminal the default")),
-        ("--silent", "mute", _("the same, but who asks about them is told nothing")),
+        (
+            "--hit",
+            "keep",
+            _("with --to: watch the record's plates, phones and persons as targets (the default at a terminal)"),
+        ),
+        ("--silent", "mute", _("the same, but anyone who asks about them is told nothing")),
         ("--no-hit", "", _("do not ask other agencies about them")),
     ):
         choice.add_argument(flag, dest="hit", action="store_const", const=mode, default="auto", help=text)
@@ -37,17 +41,20 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         "--refused",
         type=Path,
         metavar="FILE",
-        help=_("write refused rows there: as a table to mend and import (.xlsx, .csv), else as JSON lines"),
+        help=_(
+            "write rejected rows to this file: as a table to fix and import again (.xlsx, .csv), otherwise as "
+            "JSON lines"
+        ),
     )
     parser.add_argument("--sheet", metavar="NAME", help=_("which sheet of a workbook to read"))
     parser.add_argument(
-        "--source", metavar="NAME", help=_("the database that the rows come from: a changed row corrects its record")
+        "--source", metavar="NAME", help=_("the name of the source database; a changed row then corrects its record")
     )
     parser.add_argument(
         "--whole",
         action="store_true",
-        help=_("with --source: the file has all its rows, so retract those that are gone"),
+        help=_("with --source: the file has all rows of the source, so retract records whose rows are gone"),
     )
     add_readers(parser)
-    parser.add_argument("--yes", action="store_true", help=_("do not ask"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
     add_key(parser)

@@ -16,7 +16,7 @@ class CommandRow(NamedTuple):
 
 
 GROUPS: Final = {
-    "look": noted("look"),
+    "look": noted("search and read"),
     "write": noted("write"),
     "units": noted("other units"),
     "check": noted("check"),
@@ -25,31 +25,29 @@ GROUPS: Final = {
     "more": noted("more"),
 }
 COMMANDS: Final[Mapping[str, CommandRow]] = {
-    "page": CommandRow("look", "", noted("work in a window, without a terminal")),
-    "find": CommandRow("look", "commands.read.find", noted("find records: words, selectors, places, times")),
-    "show": CommandRow("look", "commands.read.show", noted("show a record's current state, and what happened to it")),
+    "page": CommandRow("look", "", noted("work in a browser, without a terminal")),
+    "find": CommandRow("look", "commands.read.find", noted("find records by words, plates, phones, places or times")),
+    "show": CommandRow("look", "commands.read.show", noted("show a record's current state and its history")),
     "history": CommandRow(
-        "look", "commands.read.history", noted("who changed which field when, and its earlier value")
+        "look", "commands.read.history", noted("show who changed which field and when, with the earlier values")
     ),
-    "news": CommandRow("look", "commands.teamwork.news", noted("what has arrived since you last looked")),
+    "news": CommandRow("look", "commands.teamwork.news", noted("show what has arrived since you last looked")),
     "watch": CommandRow("look", "commands.read.watch", noted("print new hits as they arrive")),
-    "wanted": CommandRow("look", "commands.read.wanted", noted("the plates, phones and names of all alerts in force")),
-    "changes": CommandRow(
-        "more", "commands.read.changes", noted("the records that have changed, as JSON for another program")
+    "wanted": CommandRow(
+        "look", "commands.read.wanted", noted("list the plates, phones and names in all active alerts")
     ),
+    "changes": CommandRow("more", "commands.read.changes", noted("print changed records as JSON for another program")),
     "stats": CommandRow("look", "commands.read.stats", noted("count seizures and add up masses, each event once")),
     "report": CommandRow(
-        "look", "commands.import_export.report", noted("the paper on a period's seizures, to print and sign")
+        "look", "commands.import_export.report", noted("create a report on a period's seizures, to print and sign")
     ),
-    "searches": CommandRow("look", "commands.read.searches", noted("the saved searches")),
-    "log": CommandRow("look", "commands.read.log", noted("entries as they came")),
-    "types": CommandRow(
-        "look", "commands.read.types", noted("the types of records: fields, codes, an example that works")
-    ),
+    "searches": CommandRow("look", "commands.read.searches", noted("list saved searches, or delete one")),
+    "log": CommandRow("look", "commands.read.log", noted("list entries in order of arrival")),
+    "types": CommandRow("look", "commands.read.types", noted("list the record types, with fields, codes and examples")),
     "consultations": CommandRow(
         "look",
         "commands.access.consultations",
-        noted("who read marked records, when, what for, and through which node"),
+        noted("show who read marked records, when, why, and on which node"),
     ),
     "seizure": CommandRow("write", "commands.write.seizure", noted("write a seizure, question by question")),
     "new": CommandRow("write", "commands.write.new", noted("write any record, question by question")),
@@ -57,109 +55,117 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "fix": CommandRow(
         "write", "commands.write.fix", noted("correct a record: set fields, add to lists (+=) or take from them (-=)")
     ),
-    "comment": CommandRow("write", "commands.write.comment", noted("add a remark to a record")),
+    "comment": CommandRow("write", "commands.write.comment", noted("add a comment to a record")),
     "attach": CommandRow("write", "commands.write.attach", noted("attach a file of up to 64 MiB to a record")),
-    "fetch": CommandRow(
-        "write", "commands.read.fetch", noted("get a record's files from the nodes that have them, and write them")
-    ),
-    "tell": CommandRow("write", "commands.access.tell", noted("hand a sealed record on to more readers")),
-    "readers": CommandRow(
-        "write", "commands.access.readers", noted("lists of readers that change; write for one with --to")
-    ),
-    "tag": CommandRow("write", "commands.write.tag", noted("add words to find a record by, or take them away")),
-    "link": CommandRow("write", "commands.write.link", noted("say how a record relates to another")),
+    "fetch": CommandRow("write", "commands.read.fetch", noted("download a record's attached files and save them")),
+    "tell": CommandRow("write", "commands.access.tell", noted("share a sealed record with more readers")),
+    "readers": CommandRow("write", "commands.access.readers", noted("manage reader lists; write to a list with --to")),
+    "tag": CommandRow("write", "commands.write.tag", noted("add or remove a record's tags")),
+    "link": CommandRow("write", "commands.write.link", noted("link a record to a related record")),
     "same": CommandRow(
         "write",
         "commands.write.same",
-        noted("say that two seizures are one event; it counts once when both agencies agree"),
+        noted("mark two seizures as one event; it counts once when both agencies agree"),
     ),
     "retract": CommandRow(
-        "write", "commands.write.retract", noted("take a record back; it stays and is shown as retracted")
+        "write", "commands.write.retract", noted("withdraw a record; it stays in the ledger, shown as retracted")
     ),
     "accept": CommandRow("write", "commands.write.accept", noted("accept or decline another agency's proposal")),
     "conflicts": CommandRow(
-        "write", "commands.write.conflicts", noted("fields with several values, and proposals; settle one with --take")
+        "write", "commands.write.conflicts", noted("list conflicts and proposals; resolve a conflict with --take")
     ),
     "review": CommandRow(
         "more",
         "commands.teamwork.review",
-        noted("records that are due for review: keep them for a reason, or erase them"),
+        noted("list records due for review; keep them with a reason, or erase them"),
     ),
     "erase": CommandRow(
         "more", "commands.access.erase", noted("erase texts that may no longer be kept; needs two keys of the agency")
     ),
     "erased": CommandRow(
-        "more", "commands.access.erased", noted("who erased a text and why, and which nodes have erased it")
+        "more", "commands.access.erased", noted("show who erased a text and why, and which nodes have erased it")
     ),
     "unlock": CommandRow(
-        "trust", "commands.trust.unlock", noted("open your key for a shift: no other command asks for its passphrase")
+        "trust",
+        "commands.trust.unlock",
+        noted("unlock your key for a shift, so that no command asks for its passphrase"),
     ),
     "lock": CommandRow("trust", "commands.trust.lock", noted("lock your key before the shift ends")),
-    "ask": CommandRow("units", "commands.teamwork.ask", noted("ask another unit; its answer comes as news")),
-    "reply": CommandRow("units", "commands.teamwork.reply", noted("answer a question that another unit asked")),
+    "ask": CommandRow("units", "commands.teamwork.ask", noted("ask another unit; the answer appears in your news")),
+    "reply": CommandRow("units", "commands.teamwork.reply", noted("answer another unit's question")),
     "alert": CommandRow(
-        "units", "commands.teamwork.alert", noted("alerts to units, and who has received and read each")
+        "units", "commands.teamwork.alert", noted("send alerts to units, and see who has received and read them")
     ),
-    "op": CommandRow("units", "commands.teamwork.op", noted("operations, and whether two overlap in place and time")),
+    "op": CommandRow(
+        "units", "commands.teamwork.op", noted("plan operations, and see whether two overlap in place and time")
+    ),
     "evidence": CommandRow(
-        "units", "commands.teamwork.evidence", noted("exhibits and their handovers, confirmed by both sides")
+        "units", "commands.teamwork.evidence", noted("register exhibits and their handovers, confirmed by both sides")
     ),
     "handover": CommandRow(
         "units",
         "commands.teamwork.handover",
-        noted("a page for the next shift: open questions, operations now, exhibits in hand, what changed"),
+        noted("print a summary for the next shift: open questions, current operations, exhibits held, changes"),
     ),
     "hit": CommandRow(
         "units",
         "commands.hits.hit",
         noted(
-            "ask whether another agency is after a plate, phone or person; "
-            "the question is hidden, but a desk can test up to 500 guesses a day"
+            "ask whether another agency is looking for a plate, phone or person; the question is hidden, but a desk "
+            "can test up to 500 guesses a day"
         ),
     ),
     "hits": CommandRow(
-        "units", "commands.hits.hits", noted("your targets, who says to call, and who has asked about them")
+        "units", "commands.hits.hits", noted("list your targets, which agencies to call, and who has asked about them")
     ),
     "rfi": CommandRow(
         "units",
         "commands.teamwork.rfi",
-        noted("requests for information, with a clock from receipt: 8 h, 3 days, 7 days"),
+        noted("manage requests for information; the deadline runs from receipt: 8 h, 3 days or 7 days"),
     ),
-    "sop": CommandRow("units", "commands.teamwork.sop", noted("standing procedures, and who has acknowledged them")),
-    "asset": CommandRow("units", "commands.teamwork.asset", noted("equipment, who holds it and its state")),
-    "roster": CommandRow("units", "commands.teamwork.roster", noted("who serves where")),
-    "sitrep": CommandRow("units", "commands.teamwork.sitrep", noted("situation reports of units")),
+    "sop": CommandRow(
+        "units", "commands.teamwork.sop", noted("manage standing procedures, and see who has acknowledged them")
+    ),
+    "asset": CommandRow("units", "commands.teamwork.asset", noted("track equipment: who holds it, and its condition")),
+    "roster": CommandRow("units", "commands.teamwork.roster", noted("keep the roster of who serves where")),
+    "sitrep": CommandRow("units", "commands.teamwork.sitrep", noted("write and read the situation reports of units")),
     "audit": CommandRow(
         "check", "commands.audit.audit", noted("check every signature chain, trusting only the charter")
     ),
     "verify": CommandRow("check", "commands.audit.verify", noted("check a proof, trusting only the charter")),
     "prove": CommandRow(
-        "check", "commands.audit.prove", noted("write a proof of a record: a file that can be checked without a node")
+        "check", "commands.audit.prove", noted("export a proof of a record: a file that can be checked without a node")
     ),
     "who": CommandRow(
         "check",
         "commands.trust.who",
-        noted("the certificates from a key or name up to the charter, and what became of it"),
+        noted("show a key's status and its certificates up to the charter"),
     ),
     "as-of": CommandRow(
         "check",
         "toplevel.as_of",
-        noted("what a node held when it signed a checkpoint: find, show, history, stats, log"),
+        noted("run find, show, history, stats or log on a node's past state, at one of its checkpoints"),
     ),
     "receipts": CommandRow(
-        "check", "commands.audit.receipts", noted("which nodes attest that they hold a record, and since when")
+        "check", "commands.audit.receipts", noted("show which nodes attest that they hold a record, and since when")
     ),
-    "checkpoint": CommandRow("check", "commands.audit.checkpoint", noted("what nodes attest that they hold")),
+    "checkpoint": CommandRow(
+        "check", "commands.audit.checkpoint", noted("work with checkpoints: signed statements of what a node holds")
+    ),
     "authority": CommandRow(
-        "check", "commands.audit.authority", noted("who counts: council, keys, units; now, or as a writer knew it")
+        "check",
+        "commands.audit.authority",
+        noted("show the valid council, keys and units: now, or as an entry's author knew them"),
     ),
     "forks": CommandRow(
-        "check", "commands.audit.forks", noted("keys that signed two entries at one place, with the proof")
+        "check",
+        "commands.audit.forks",
+        noted("list keys that signed two different entries with the same number, with the proof"),
     ),
-    "status": CommandRow("node", "commands.admin.status", noted("whether this node is well")),
-    "run": CommandRow("node", "commands.admin.run", noted("run the node until it is told to stop")),
+    "status": CommandRow("node", "commands.admin.status", noted("show whether this node is healthy")),
+    "run": CommandRow("node", "commands.admin.run", noted("run the node until it is stopped")),
     "peers": CommandRow(
-        "node", "commands.admin.peers", noted("the other nodes: who is linked, who is not, who misbehaved")
+        "node", "commands.admin.peers", noted("list the other nodes: connected, not connected or misbehaving")
     ),
     "metrics": CommandRow("node", "commands.admin.metrics", noted("print this node's state for Prometheus")),
     "setup": CommandRow(
@@ -168,72 +174,79 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "invite": CommandRow(
         "node",
         "commands.enrol.invite",
-        noted("invite a new node or officer: by a code for the telephone, or by a file or text"),
+        noted("invite a new node or officer: by a code over the phone, or by a file or text"),
     ),
     "found": CommandRow(
         "node",
         "commands.enrol.found",
-        noted("found a network with other agencies over a call: the first gets a code, the others type it"),
+        noted("create a network with other agencies during a call: the first gets a code, the others type it"),
     ),
     "init": CommandRow(
-        "node", "commands.enrol.init", noted("make a node's home from a charter: its key and card"), main_way="setup"
+        "node",
+        "commands.enrol.init",
+        noted("create a node folder, with its key and card, from a charter"),
+        main_way="setup",
     ),
-    "join": CommandRow("node", "commands.enrol.join", noted("take in an invitation"), main_way="setup"),
-    "stick": CommandRow("node", "commands.admin.stick", noted("sync by USB drive, without a link")),
-    "offline": CommandRow("node", "commands.admin.offline", noted("close every link until 'online' or a restart")),
-    "online": CommandRow("node", "commands.admin.online", noted("open links again")),
+    "join": CommandRow("node", "commands.enrol.join", noted("accept an invitation"), main_way="setup"),
+    "stick": CommandRow("node", "commands.admin.stick", noted("sync by USB drive, without a connection")),
+    "offline": CommandRow("node", "commands.admin.offline", noted("close all connections until 'online' or a restart")),
+    "online": CommandRow("node", "commands.admin.online", noted("allow connections again")),
     "unlink": CommandRow(
-        "node", "commands.admin.unlink", noted("block links with an agency's nodes, even after a restart")
+        "node", "commands.admin.unlink", noted("block connections with an agency's nodes, even after a restart")
     ),
     "export": CommandRow(
         "node",
         "commands.import_export.export",
-        noted("write the ledger, or what another node lacks, to a bundle; or records to a table"),
+        noted("export the ledger, or the entries that another node lacks, to a bundle; or export records to a table"),
     ),
     "import": CommandRow(
         "more",
         "commands.import_export.import_",
         noted("import a bundle, a table (CSV, xlsx, ods) or JSON; the format is detected"),
     ),
-    "copy": CommandRow("node", "commands.admin.copy", noted("copy this node's home, without its key")),
+    "copy": CommandRow("node", "commands.admin.copy", noted("copy this node's folder, without its key")),
     "backup": CommandRow(
-        "node", "commands.admin.backup", noted("add a dated copy of this node's home to a folder"), main_way="copy"
+        "node", "commands.admin.backup", noted("add a dated backup of this node to a folder"), main_way="copy"
     ),
-    "restore": CommandRow("node", "commands.admin.restore", noted("make a node with a new key from a copy or backup")),
+    "restore": CommandRow(
+        "node", "commands.admin.restore", noted("create a node with a new key from a copy or backup")
+    ),
     "heads": CommandRow(
         "node",
         "commands.admin.heads",
-        noted("write how far this node holds each log, for 'export --for'"),
+        noted("save a summary of the entries this node has, for 'export --for'"),
         main_way="stick",
     ),
-    "officer": CommandRow("trust", "commands.enrol.officer", noted("an officer's key and card")),
-    "agency": CommandRow("trust", "commands.enrol.agency", noted("an agency's root key and card")),
+    "officer": CommandRow("trust", "commands.enrol.officer", noted("manage an officer's key and card")),
+    "agency": CommandRow("trust", "commands.enrol.agency", noted("manage an agency's root key and card")),
     "certify": CommandRow(
-        "trust", "commands.enrol.certify", noted("certify nodes, officers or admins of your agency by their cards")
+        "trust", "commands.enrol.certify", noted("certify your agency's nodes, officers or admins from their cards")
     ),
     "revoke": CommandRow(
         "trust", "commands.trust.revoke", noted("revoke a key: its entries after a chosen one become void")
     ),
     "council": CommandRow(
-        "trust", "commands.trust.council", noted("the council of agencies: who belongs to it, and under which key")
+        "trust", "commands.trust.council", noted("show the council's agencies and keys; propose or vote on changes")
     ),
     "charter": CommandRow(
-        "trust", "commands.enrol.charter", noted("the root of trust that the founding agencies sign")
+        "trust", "commands.enrol.charter", noted("draft, sign or show the charter: the network's root of trust")
     ),
     "text": CommandRow(
-        "trust", "commands.enrol.text", noted("print a card, a charter or an invitation as text, for a mail or a chat")
+        "trust", "commands.enrol.text", noted("print a card, charter or invitation as text, for email or chat")
     ),
     "unit": CommandRow("trust", "commands.trust.unit", noted("name a joint team and the regions it covers")),
     "team": CommandRow(
-        "trust", "commands.trust.team", noted("name the agencies of a joint team, for your agency's use of --to")
+        "trust",
+        "commands.trust.team",
+        noted("set which agencies of a joint team can read what your agency writes to it with --to"),
     ),
     "desk": CommandRow(
-        "trust", "commands.hits.desk", noted("the agencies' desks for hits; with --key, set up your agency's")
+        "trust", "commands.hits.desk", noted("list the agencies' desks for hits; with --key, set up your own")
     ),
     "stolen": CommandRow(
         "trust",
         "commands.trust.stolen",
-        noted("what a lost key or laptop could read and signed; with --key, close its keys"),
+        noted("show what a lost key or laptop could read and has signed; with --key, revoke its keys"),
     ),
     "rekey": CommandRow(
         "trust",
@@ -246,21 +259,21 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         noted("write a record for each row of a table; safe to repeat"),
         main_way="import",
     ),
-    "exercise": CommandRow("more", "", noted("a case that teams work over a network of its own, and a debrief")),
-    "step": CommandRow("more", "commands.write.step", noted("add to a record: any step that its type has")),
+    "exercise": CommandRow("more", "", noted("run a training exercise on a separate network, with a debrief")),
+    "step": CommandRow("more", "commands.write.step", noted("add any step that a record's type allows")),
     "amend": CommandRow(
         "more",
         "commands.write.amend",
-        noted("change a record's fields; from another agency's officer it is a proposal"),
+        noted("change a record's fields; for another agency's record, propose the change"),
         main_way="fix",
     ),
-    "demo": CommandRow("more", "", noted("real nodes on this machine play a case")),
-    "help": CommandRow("more", "toplevel.help", noted("the commands of a group, or one command")),
+    "demo": CommandRow("more", "", noted("run a demo case with real nodes on this machine")),
+    "help": CommandRow("more", "toplevel.help", noted("show help for a command or a group of commands")),
     "version": CommandRow("more", "commands.admin.version", noted("print the version of this program")),
     "reindex": CommandRow("more", "commands.admin.reindex", noted("rebuild the search index; may be interrupted")),
     "completion": CommandRow(
-        "more", "toplevel.completion", noted("a script that lets your shell complete commands, units and ids")
+        "more", "toplevel.completion", noted("print a shell completion script for commands, units and ids")
     ),
-    "sim": CommandRow("more", "", noted("a simulated network from a seed, with its invariants checked")),
+    "sim": CommandRow("more", "", noted("simulate a network from a seed and check its invariants")),
 }
 EXTRAS: Final = {name: row.summary for name, row in COMMANDS.items() if not row.module}

@@ -47,7 +47,7 @@ class Typed:
         if edited_text == text and not self.before:
             self.forget()
         if status != 0:
-            raise LocalError("the editor ended with {status}; nothing was written", status=status)
+            raise LocalError("the editor exited with {status}; nothing was written", status=status)
         return edited_text
 
     def forget(self) -> None:
@@ -64,7 +64,7 @@ def typed(session: Session, about: str) -> Iterator[Typed]:
         yield text
     except BaseException:
         if text.path.exists():
-            note(_("what you typed is kept, in {path}: to continue, run the same command again").format(path=text.path))
+            note(_("your text is saved in {path}: to continue, run the same command again").format(path=text.path))
         raise
     text.forget()
 
@@ -82,7 +82,7 @@ def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | 
     lines = [json.dumps(fields, ensure_ascii=False, indent=2), "", *(f"# {line}" for line in about)]
     before = "\n".join(lines) + "\n"
     if unsent_text := typed.before:
-        message = _("you typed this before and did not send it: save and quit to send it, or empty the file")
+        message = _("this is your unsent draft: save and quit to send it, or empty the file to cancel")
         before = f"# {message}\n" + "\n".join(
             line for line in unsent_text.split("\n") if not line.startswith(f"# {message}")
         )
@@ -96,12 +96,12 @@ def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | 
             value = parse_json(text)
         except json.JSONDecodeError as error:
             mistake = translatable(
-                "line {line} is not JSON: {why}; nothing was written", line=error.lineno, why=error.msg
+                "line {line} is not valid JSON: {why}; nothing was written", line=error.lineno, why=error.msg
             )
         else:
             if isinstance(value, dict):
                 return value
-            mistake = translatable("the fields are one JSON object; nothing was written")
+            mistake = translatable("the fields must be one JSON object; nothing was written")
         if not sys.stdin.isatty():
             raise UsageError(mistake)
         unsent_text = ""
@@ -114,5 +114,6 @@ def editor_hints(type_name: str) -> list[str]:
     lines = [_("Lines that begin with # are ignored. Save and quit to write; quit unchanged to cancel.")]
     for name, field in schema["properties"].items():
         mark = "*" if name in schema["required"] else " "
-        lines.append(f"{mark} {name}: {resolve(field).get('description', '')}")
+        description = resolve(field).get("description", "")
+        lines.append(f"{mark} {name}: {description and _(description)}")
     return lines

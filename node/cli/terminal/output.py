@@ -134,7 +134,7 @@ def _write(text: str) -> None:
     except BrokenPipeError:
         raise
     except OSError as error:
-        raise LocalError("the answer could not be written: {strerror}", strerror=error) from None
+        raise LocalError("the output could not be written: {strerror}", strerror=error) from None
 
 
 def note(text: str) -> None:
@@ -213,7 +213,7 @@ def print_zone_note(*, quiet: bool = False) -> None:
     """
     local_offset = datetime.fromtimestamp(wall_ms() // 1000, UTC).astimezone().utcoffset()
     if _AUDIENCE.has_seen_time and not quiet and local_offset != ZONE.utcoffset(None):
-        note(_("times are Uzbekistan's ({zone}), here and in what you type").format(zone=ZONE_NAME))
+        note(_("times that you see and type are in Uzbekistan time ({zone})").format(zone=ZONE_NAME))
     _AUDIENCE.has_seen_time = False
 
 

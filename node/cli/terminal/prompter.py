@@ -51,7 +51,7 @@ class TerminalPrompter(Prompter):
         """Ask until the person types an option's number or the beginning of its text."""
         if not self.is_present():
             listed = "  ".join(_number_options(options))
-            raise UsageError("{question} It may be any of: {options}", question=question, options=listed)
+            raise UsageError("{question} Possible answers: {options}", question=question, options=listed)
         default = None if isinstance(options, Unranked) else options.at if isinstance(options, Likeliest) else 0
         prompt = _offer(question, options) + (" > " if default is None else f" [{default + 1}] > ")
         while True:
@@ -66,7 +66,7 @@ class TerminalPrompter(Prompter):
             matching = [at for at, option in enumerate(options) if option.casefold().startswith(answer.casefold())]
             if len(matching) == 1:
                 return matching[0]
-            message = _("{text} is none of these; type a number from 1 to {count}")
+            message = _("{text} is not one of the choices; type a number from 1 to {count}")
             note("  " + message.format(text=repr(answer), count=len(options)))
 
     def ask_text(self, question: str, initial: str = "") -> str:

@@ -45,11 +45,18 @@ _DIGITS_MIN: Final = 7  # a shorter word is read as a time, not as a checkpoint'
 
 def declare(parser: Parser) -> None:
     runs(parser, as_of, "hamkor as-of imt-4 2026-03-14T22:40 find geroin")
-    parser.add_argument("node", metavar="NODE_OR_UNIT", help=_("whose checkpoints; a key's first digits will do"))
+    parser.add_argument(
+        "node",
+        metavar="NODE_OR_UNIT",
+        help=_("the node whose checkpoints to use: a name, a unit or a key's first digits"),
+    )
     parser.add_argument(
         "moment",
         metavar="TIME_OR_CHECKPOINT",
-        help=_("its last checkpoint by then, by its clock (2026-03-14, 2026-03-14T22:40, 7d), or a checkpoint's id"),
+        help=_(
+            "a checkpoint's id, or a time by that node's clock (2026-03-14, 2026-03-14T22:40, 7d) to use its last "
+            "checkpoint up to then"
+        ),
     )
     parser.add_argument("words", nargs=REMAINDER, metavar="COMMAND", help=_("the command to run for that moment"))
 
@@ -70,7 +77,7 @@ def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
             return 2
         checkpoint = _find_checkpoint(ledger, attester, moment)
         if checkpoint is None:
-            note(_("no checkpoint of {name} from that time or earlier is here").format(name=attester.name))
+            note(_("this node has no checkpoint of {name} from that time or earlier").format(name=attester.name))
             return 1
         header = _format_header(ledger, attester, checkpoint)
         with ledger.storage.read() as reader:
@@ -83,8 +90,8 @@ def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
         note(header)
         note(
             _(
-                "this copy does not match the checkpoint of {name}. Either the checkpoint is wrong, or entries that "
-                "are missing here changed which ones are valid. Run: hamkor audit"
+                "this copy does not match the checkpoint of {name}. Either the checkpoint is wrong, or entries "
+                "missing from this node changed which ones are valid. Run: hamkor audit"
             ).format(name=attester.name)
         )
         return 1
@@ -131,7 +138,7 @@ def _find_node(ledger: Ledger, name: str, *, as_json: bool) -> Standing | None:
                 for node, checkpoint in rows
             ],
         )
-    note(_("{name} may be any of these nodes; give one's name or key").format(name=name))
+    note(_("{name} matches all of these nodes; give the name or key of one").format(name=name))
     return None
 
 
@@ -170,14 +177,14 @@ def _format_header(ledger: Ledger, node: Standing, stated: Stated) -> str:
 def _print_missing(ledger: Ledger, header: str, missing: Sequence[Lacking]) -> None:
     """Print which logs lack entries that the checkpoint covers."""
     note(header)
-    note(_("not all of it is here, so it cannot be shown:"))
+    note(_("that state cannot be shown, because this node lacks some of its entries:"))
     for gap in missing:
         view = author_view(ledger.authority, gap.key)
         name = f"{view['name']} ({view['agency']})" if view["name"] else gap.key.hex()[:12]
         if gap.other:
             note("  " + _("{name}: that node held another branch of this log").format(name=name))
         else:
-            note("  " + _("{name}: {count} entries are not here").format(name=name, count=gap.count))
+            note("  " + _("{name}: {count} entries are missing").format(name=name, count=gap.count))
 
 
 # -- the copy -------------------------------------------------------------------------------------
@@ -207,7 +214,7 @@ def _get_or_build_copy(home: Home, ledger: Ledger, stated: Stated) -> Path | Non
                 rmtree(old)
     except OSError as error:
         raise LocalError(
-            "{folder} cannot be used: {why}; it may be deleted", folder=home.pasts_path, why=error.strerror
+            "{folder} cannot be used: {why}; it is safe to delete it", folder=home.pasts_path, why=error.strerror
         ) from None
     return path
 

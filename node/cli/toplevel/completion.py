@@ -54,7 +54,7 @@ complete -c hamkor -f -k -a '(__hamkor)'
 def declare(parser: Parser) -> None:
     runs(parser, completion, "hamkor completion bash >> ~/.bashrc", printing=False)
     parser.add_argument("shell", choices=("bash", "zsh", "fish", "words"))
-    list_of(parser, "words", str, "WORD", nargs="*", text=_("for the script itself: the words typed so far"))
+    list_of(parser, "words", str, "WORD", nargs="*", text=_("used by the completion script: the words typed so far"))
 
 
 def completion(session: Session, *, shell: str, words: list[str]) -> int:

@@ -42,7 +42,7 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
         end_where_unreadable(lambda: session.used_home / "store" if session and session.used_home else None)
     status: int = run.call(session, args) if isinstance(run, Adapter) else run(args)
     if (render := sys.modules.get("node.cli.terminal.output")) is not None:
-        render.print_zone_note(quiet=sys.stdout.isatty() and _is_routine(getattr(args, "typed", "")))
+        render.print_zone_note(quiet=not _names_time_zone(getattr(args, "typed", "")))
     if session is not None and session.used_home is not None:
         from node.home.write_check import why_unwritable
 
@@ -55,10 +55,15 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
     return fail(warning.with_advice(), status)
 
 
-def _is_routine(command: str) -> bool:
-    """Return whether officers type this command all day. The first screen has told them the time zone already."""
-    row = COMMANDS.get(command.partition(" ")[0])
-    return row is not None and row.group in ("look", "units")
+def _names_time_zone(command: str) -> bool:
+    """Return whether the time zone matters in the output of this command.
+
+    It does on the first screen, where typed times are signed, in evidence, and in a record that is saved to a file.
+    """
+    name = command.partition(" ")[0]
+    if name not in COMMANDS or name in ("seizure", "new", "add", "audit", "verify", "prove", "receipts", "as-of"):
+        return True
+    return name in ("show", "history") and not sys.stdout.isatty()
 
 
 def by_selector(args: argparse.Namespace, session: "Session | None" = None) -> None:
@@ -74,7 +79,7 @@ def _check_encoding(args: argparse.Namespace) -> None:
         for text in value if isinstance(value, list | tuple) else (value,):
             if isinstance(text, str) and _UNDECODED.search(text):
                 raise UsageError(
-                    "{text} is not UTF-8: this terminal or program sends another encoding; set it to UTF-8, "
-                    "or send the text through: iconv -f CP1251 -t UTF-8",
+                    "{text} is not UTF-8: this terminal or program uses another encoding; set it to UTF-8, or convert "
+                    "the text with: iconv -f CP1251 -t UTF-8",
                     text=_UNDECODED.sub("\ufffd", text),
                 )

@@ -89,7 +89,7 @@ def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, si
     linked, peer_count = links(status)
     linked = max(0, linked - silent_links)
     state = (
-        _("linked to {linked} of {all}").format(linked=linked, all=peer_count) if status["running"] else _("stopped")
+        _("connected to {linked} of {all}").format(linked=linked, all=peer_count) if status["running"] else _("stopped")
     )
     ending = f" · {state} · {when(wall_ms())[11:]}"
     if len(f"{node_name} · {officer_name}{ending}") <= terminal_width():
@@ -102,7 +102,7 @@ def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, si
     elif not status["running"] or not status["certified"]:
         lines += hanging_lines("", sentence(status, next_command(Home(session.home_path))), 2, red)
     elif peer_count and not linked and not stale_warning:
-        lines += hanging_lines("", _("NO LINK: new alerts and answers do not reach you"), 2, red)
+        lines += hanging_lines("", _("NO CONNECTION: new alerts and answers do not reach you"), 2, red)
     if stale_warning and status["running"]:
         lines += hanging_lines("", stale_warning, 2, red)
     return lines
@@ -122,18 +122,18 @@ def _may_be_home(path: Path) -> bool:
 def _command_hints(count: int) -> list[str]:
     """Return at most `count` lines that explain the usual commands. The last only names those that do not fit."""
     commands = (
-        (_("find PLATE or NAME"), _("does anybody know them?")),
+        (_("find PLATE or NAME"), _("check whether they are on record")),
         ("seizure", _("write a seizure, question by question")),
         ("ask", _("ask another unit")),
         ("alert", _("alert units; also: alert list, alert cancel")),
-        ("new intel", _("intelligence, for one agency or unit only")),
+        ("new intel", _("write intelligence for one agency or unit only")),
         ("evidence", _("register, give or take an exhibit")),
         (_("fix ID"), _("correct what you wrote")),
-        ("handover", _("end of shift")),
-        ("report", _("a paper for the chief")),
-        ("watch", _("be told at once of alerts, questions, answers")),
-        (_("import FILE"), _("enter a table from Excel")),
-        ("stolen", _("a laptop is stolen or lost")),
+        ("handover", _("print a summary at the end of a shift")),
+        ("report", _("print a seizure report for your chief")),
+        ("watch", _("see new alerts, questions and answers at once")),
+        (_("import FILE"), _("import a table from Excel")),
+        ("stolen", _("report a lost or stolen laptop")),
         ("help all", _("all commands")),
     )
     lines = [f"hamkor {command:<23} {purpose}" for command, purpose in commands]
@@ -147,19 +147,19 @@ def _command_hints(count: int) -> list[str]:
 
 def _print_welcome(session: Session) -> int:
     """Say that there is no node here, and list the ways to begin."""
-    say(_("hamkor: a ledger that several agencies keep together and none owns."))
+    say(_("hamkor: a ledger shared by several agencies and owned by none of them."))
     if session.home_option or os.environ.get("HAMKOR_HOME") or session.found_machine_home:
-        say(_("There is no node in {path}. What do you want?").format(path=session.home_path))
+        say(_("There is no node in {path}. What do you want to do?").format(path=session.home_path))
     else:
-        say(_("This machine has no node yet (in ~/.hamkor, or where HAMKOR_HOME says). What do you want?"))
+        say(_("This machine has no node yet (in ~/.hamkor or HAMKOR_HOME). What do you want to do?"))
     say()
     goals = (
-        (_("found a network of agencies"), "hamkor help founding"),
+        (_("create a network of agencies"), "hamkor help founding"),
         (_("join one, with a code or an invitation"), _("hamkor setup ADDRESS WORDS")),
         (_("learn how to get that code"), "hamkor help joining"),
         (_("write records, as an officer"), "hamkor help writing"),
         (_("check a ledger or a proof in a file"), "hamkor help check"),
-        (_("train teams with a case"), "hamkor exercise"),
+        (_("run a training exercise"), "hamkor exercise"),
     )
     width = max(len(goal) for goal, _command in goals) + 2
     for goal, command in goals:
@@ -178,11 +178,11 @@ def handle_unknown_word(session: Session, *, words: list[str]) -> int:
         names = ", ".join(f"hamkor {name}" for name in similar)
         if not can_ask():
             raise UsageError(
-                "there is no command {word}; do you mean: {names}? To look for it: hamkor find {word}",
+                "there is no command {word}; did you mean: {names}? To search for it: hamkor find {word}",
                 word=word,
                 names=names,
             )
-        index = choose(_("What do you mean?"), [*(f"hamkor {name}" for name in similar), f"hamkor find {word}"])
+        index = choose(_("Which did you mean?"), [*(f"hamkor {name}" for name in similar), f"hamkor find {word}"])
         if index < len(similar):
             return dispatch(parse([*home, similar[index]]))
     if _ID.fullmatch(word.lower()) and send(session, ShowRequest(prefix=word.lower())) is not None:

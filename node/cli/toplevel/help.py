@@ -14,39 +14,42 @@ from node.text.i18n import _, noted
 
 _WIDTH: Final = 79
 _BEGINNINGS: Final = {
-    "founding": noted("""\
-Call the other agencies. The first types:
-  hamkor found
-and tells the others an address and five words. They type:
-  hamkor found 192.0.2.7 lusab-gutuh-tobog-dufah-hapid
-All read the network's words to one another, and say yes.
-Then each runs its node:
-  hamkor run
-By mail, the first types: hamkor found --mail
-and the others: hamkor found --mail --join
-Add further machines with: hamkor invite, then hamkor setup
-To keep root keys off these machines, see setup.md in the docs."""),
-    "joining": noted("""\
-Call somebody of your agency whose node runs. They type:
-  hamkor invite --key scc.key
-and tell you an address and five words. Type them here:
-  hamkor setup 192.0.2.7 lusab-gutuh-tobog-dufah-hapid
-They see your node, and say yes. Then run it:
-  hamkor run
-By mail: they send what "hamkor invite --text" prints. Type:
-  hamkor setup -
-paste it, and send them the text that you get."""),
-    "writing": noted("""\
-Make your key; it signs what you write:
-  hamkor officer new
-It asks for your name and a passphrase. Agency: {agency}; unit: {unit}.
-Call your agency. There they type:
-  hamkor invite --key {agency}.key
-and tell you an address and five words, which you type when asked.
-Without a link, send them the text that you get. They paste it into:
-  hamkor certify --key {agency}.key
-Then, in any window:
-  hamkor seizure"""),
+    "founding": noted(
+        "Call the other agencies. The first agency runs:\n"
+        "  hamkor found\n"
+        "and tells the others an address and five words. The others run:\n"
+        "  hamkor found 192.0.2.7 lusab-gutuh-tobog-dufah-hapid\n"
+        "Everyone reads the network's words aloud, and confirms if they match.\n"
+        "Then each agency starts its node:\n"
+        "  hamkor run\n"
+        "By mail, the first agency runs: hamkor found --mail\n"
+        "and the others run: hamkor found --mail --join\n"
+        "Add more machines with: hamkor invite, then hamkor setup\n"
+        "To keep root keys off these machines, see setup.md in the docs."
+    ),
+    "joining": noted(
+        "Call an admin of your agency whose node is running. The admin runs:\n"
+        "  hamkor invite --key scc.key\n"
+        "and tells you an address and five words. Type them on this machine:\n"
+        "  hamkor setup 192.0.2.7 lusab-gutuh-tobog-dufah-hapid\n"
+        "The admin sees your node and approves it. Then start it:\n"
+        "  hamkor run\n"
+        'By mail: the admin sends you the output of "hamkor invite --text". Run:\n'
+        "  hamkor setup -\n"
+        "paste that text, and send the output back to the admin."
+    ),
+    "writing": noted(
+        "Create your key, which signs everything you write:\n"
+        "  hamkor officer new\n"
+        "It asks for your name and a passphrase. Agency: {agency}; unit: {unit}.\n"
+        "Call your agency's admin. The admin runs:\n"
+        "  hamkor invite --key {agency}.key\n"
+        "and tells you an address and five words, which you type when asked.\n"
+        "Without a connection, send the printed text to the admin, who pastes it into:\n"
+        "  hamkor certify --key {agency}.key\n"
+        "Then, in any window:\n"
+        "  hamkor seizure"
+    ),
 }
 
 
@@ -81,7 +84,7 @@ def group_page(name: str, summaries: Mapping[str, str]) -> str:
     """Return the commands of a group, or of every group, with their `summaries`."""
     if name == "admin":
         return admin_page()
-    footer = _("one command, with an example: {command}").format(command="hamkor help COMMAND")
+    footer = _("help for one command, with an example: {command}").format(command="hamkor help COMMAND")
     if name != "all":
         return "\n\n".join([_format_listing(_summaries_of_group(name, summaries)), footer])
     sections = [
@@ -92,10 +95,10 @@ def group_page(name: str, summaries: Mapping[str, str]) -> str:
         for command, row in COMMANDS.items()
         if row.main_way
     }
-    sections.append(_("second ways to do the same") + f":\n{_format_listing(second_ways)}")
+    sections.append(_("alternative commands") + f":\n{_format_listing(second_ways)}")
     exit_statuses = [
-        _("exit status: 0 fine; 1 nothing found, or a fault found; 2 misuse;"),
-        _("             9 not all was searched; 3 and up an error"),
+        _("exit status: 0 success; 1 nothing found, or a fault found; 2 wrong usage;"),
+        _("             9 incomplete search; any other status is an error"),
     ]
     return "\n\n".join([*sections, "\n".join(exit_statuses), footer])
 

@@ -28,7 +28,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
 
             begun = [name for name in commands if name.startswith(word)]
             nearest = (begun or get_close_matches(word, commands, 1, 0.0))[0]
-            message = _("there is no command {word}; the nearest is: hamkor {name}")
+            message = _("there is no command {word}; the closest is: hamkor {name}")
             parser.error(message.format(word=repr(word), name=nearest))
         at = len(words) - 1 - words[::-1].index(word) if alone(words, word) else words.index(word)
         args = parse([*words[:at], "find", *words[at:]])  # an unknown first word starts a search
@@ -70,8 +70,8 @@ def _refuse_dashes(parser: Parser, words: Sequence[str]) -> None:
                 or (is_alone and option in _list_options(build_parser()))
             ):
                 raise UsageError(
-                    "{typed} has a long dash; nothing was done. Write {option}, outside any quotes. If it is text, put"
-                    " a blank after the dash",
+                    "{typed} contains a long dash; nothing was done. Type {option}, outside any quotes. If you meant "
+                    "it as text, put a space after the dash",
                     typed=word.typed,
                     option=option,
                 )
@@ -88,8 +88,8 @@ def _refuse_glued_options(parser: Parser, words: Sequence[str]) -> None:
             is_meant = word.is_mangled or word.typed.lower().startswith(option)
             if is_meant and (option == "--sealed" or option in _list_options(parser)):
                 raise UsageError(
-                    "the space beside {option} is a no-break or invisible one, as chats and documents make them; "
-                    "nothing was done. Delete it and type an ordinary space",
+                    "the space next to {option} is a non-breaking or invisible one, probably copied from a chat or "
+                    "document; nothing was done. Delete it and type an ordinary space",
                     option=option,
                 )
 
@@ -118,9 +118,9 @@ def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
         "--home",
         metavar="DIR",
         type=Path,
-        help=_("the node's home (default: HAMKOR_HOME, else ~/.hamkor, else /var/lib/hamkor)"),
+        help=_("the node folder (default: HAMKOR_HOME, else ~/.hamkor, else /var/lib/hamkor)"),
     )
-    parser.add_argument("--lang", choices=LANGUAGES, help=_("the language to speak (default: by LANG)"))
+    parser.add_argument("--lang", choices=LANGUAGES, help=_("the language of messages (default: from LANG)"))
     message = _("show program's version number and exit")
     parser.add_argument("--version", action=PrintVersion, help=message)
     commands: Commands = parser.add_subparsers(metavar="COMMAND", required=False, parser_class=Parser)
@@ -145,7 +145,9 @@ def add_command(commands: Commands, name: str, *, extra: bool = False) -> None:
 
         points = entry_points(group="hamkor.commands", name=name)
         if not points:
-            raise LocalError("hamkor was installed here before it had the command {name}: install it again", name=name)
+            raise LocalError(
+                "this installation of hamkor is older than the command {name}: reinstall hamkor", name=name
+            )
         for point in points:
             point.load()(commands)
     else:

@@ -18,7 +18,7 @@ _OFFICER_COMMANDS: Final = {
     "new": COMMANDS["new"].summary,
     "fix": noted("correct a record"),
     "ask": COMMANDS["ask"].summary,
-    "alert": noted("alert other units, and see who has read it"),
+    "alert": noted("alert other units, and see who has read the alert"),
     "evidence": noted("register, give or take an exhibit"),
     "handover": noted("print a summary for the next shift"),
     "report": noted("print a report on the seizures of a period"),
@@ -29,7 +29,7 @@ _ADMIN_COMMANDS: Final = {
     "setup": noted("create this machine's node from an invitation"),
     "run": COMMANDS["run"].summary,
     "status": COMMANDS["status"].summary,
-    "peers": noted("list the other nodes and their links"),
+    "peers": noted("list the other nodes and their connections"),
     "stick": COMMANDS["stick"].summary,
     "import": noted("import a bundle, a table or JSON"),
     "export": noted("export the ledger to a bundle, or records to a table"),
@@ -50,20 +50,20 @@ def first_page() -> str:
     """Return the text of `hamkor --help`."""
     pointers = {
         "hamkor 01A777BC": _("any other word starts a search"),
-        "hamkor help COMMAND": _("one command, with an example"),
+        "hamkor help COMMAND": _("help for one command, with an example"),
         "hamkor help admin": _("nodes and keys: {commands}").format(commands="setup, run, status, stolen"),
         "hamkor help check": _("audits and proofs: {commands}").format(commands="audit, prove, verify"),
         "hamkor help all": _("every command, also {commands}").format(commands="reply, import, demo, exercise"),
     }
     options = "--home DIR (HAMKOR_HOME)   --lang en|uz|ru (LANG)   --version"
-    title = _("hamkor: a ledger that several agencies keep together and none owns.")
+    title = _("hamkor: a ledger shared by several agencies and owned by none of them.")
     return "\n\n".join([title, _command_lines(_OFFICER_COMMANDS), _pointer_lines(pointers), options]) + "\n"
 
 
 def admin_page() -> str:
     """Return the text of `hamkor help admin`."""
     pointers = {
-        "hamkor help COMMAND": _("one command, with an example"),
+        "hamkor help COMMAND": _("help for one command, with an example"),
         "hamkor help node": _("more commands for nodes"),
         "hamkor help trust": _("more commands for keys"),
     }

@@ -36,7 +36,7 @@ def print_audit(found: Mapping[str, Any], network: str) -> None:
                 say(f"  {title}:")
                 _print_first(rows)
         elif part.report["faults"] or part.report["notes"]:
-            say(_("Side by side:"))
+            say(_("Comparison of the sources:"))
         for title, findings, count in faults_and_notes(part.report):
             say(f"\n{title}: {count}")
             for kind, group in group_by_kind(findings):

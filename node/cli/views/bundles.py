@@ -8,12 +8,16 @@ from node.text.i18n import _
 
 
 def print_admitted(answer: ImportAnswer) -> None:
-    text = _("{fresh} entries are new, {known} were here already")
+    text = _("{fresh} entries are new, {known} were already on this node")
     say(text.format(fresh=answer["admitted"], known=answer["duplicates"]))
     if answer.get("bodies"):  # a node of version 0.1 does not send this key
-        say(_("{count} of these were here without their text, and have it now").format(count=answer["bodies"]))
+        say(
+            _("{count} of these were stored without their text, which has now been added").format(
+                count=answer["bodies"]
+            )
+        )
     if answer["set_aside"]:
-        text = _("set aside: {counts} (runs whose certificates or earlier entries are not here yet)")
+        text = _("set aside: {counts} (their certificates or earlier entries have not arrived yet)")
         say(text.format(counts=counts_text(answer["set_aside"])))
 
 

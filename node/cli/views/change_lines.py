@@ -30,4 +30,4 @@ def _name_change(change: str) -> str:
         "erased": _("ERASED"),
         "closed": _("CLOSED, to be erased"),
     }
-    return words.get(change) or cause_word(change) or _("NO LONGER COUNTS")
+    return words.get(change) or cause_word(change) or _("NO LONGER VALID")

@@ -98,7 +98,7 @@ def entry_head(entry: EntryView, indent: str = "") -> None:
         name = author.get("name") or author.get("key")
         text = _("by {name} ({agency}{unit})")
         say(f"{indent}  " + text.format(name=name, agency=author.get("agency") or _("uncertified"), unit=unit))
-    time_template = _("written at {time}") if is_brief else _("at {time}, entry {seq} of that log")
+    time_template = _("written at {time}") if is_brief else _("at {time}, entry {seq} of the author's log")
     say(f"{indent}  " + time_template.format(time=when(entry.get("time_ms")), seq=entry.get("seq")))
     _print_notices(clock_notices(entry), indent)
     if entry.get("marked"):
@@ -142,7 +142,11 @@ def entry_ties(entry: ShowAnswer, indent: str = "") -> None:
     if entry.get("tags"):
         say(f"{indent}  " + _("tags: {tags}").format(tags=", ".join(entry["tags"])))
     for file in entry.get("files") or ():
-        line = _("file: {name} ({size} B, here)") if file.get("here") else _("file: {name} ({size} B, not fetched)")
+        line = (
+            _("file: {name} ({size} B, on this node)")
+            if file.get("here")
+            else _("file: {name} ({size} B, not fetched)")
+        )
         if file.get("here", False) is None:  # this account may not read the node's files
             line = _("file: {name} ({size} B)")
         say_row(f"{indent}  " + line.format(name=file.get("name"), size=file.get("size")))

@@ -37,7 +37,11 @@ def print_truncation_notice(shown: int, total: int | None, *, counted: bool = Fa
 def print_limit_notice(count: int, limit: int) -> None:
     """Say how to see more, if the list reached its limit."""
     if count >= limit:
-        note(_("the newest {count}; more: --limit {more}").format(count=count, more=min(limit * 5, LIMIT_MAX)))
+        note(
+            _("showing the newest {count}; for more: --limit {more}").format(
+                count=count, more=min(limit * 5, LIMIT_MAX)
+            )
+        )
 
 
 def print_nothing_found(node: Node, missing: Sequence[SilentNode] | None = None, *, as_json: bool = False) -> None:

@@ -37,24 +37,24 @@ def answer_lines(row: HitTargetRow, answers: Sequence[AgencyAnswer], *, indent: 
 
 def on_record_lines(matches: Sequence[SearchMatch]) -> list[str]:
     """Return the lines for the records that name a target: every alert in force, and the first few others."""
-    shown = matches[: max(_RECORDS_SHOWN_MAX, sum(map(is_alert_in_force, matches)))]
+    first_matches = matches[: max(_RECORDS_SHOWN_MAX, sum(map(is_alert_in_force, matches)))]
     lines = [f"  {_('On record')}:"] if matches else []
-    for match in shown:
+    for match in first_matches:
         parts = (state_word(match), type_label(match["type"]), event_and_writing_days(match)[0], summary_text(match))
         style = red if is_alert_in_force(match) else str
         lines += hanging_lines(f"    {match['short']}  ", " ".join(filter(None, parts)), 6, style)
-    more = Notice(_("and {count} more").format(count=len(matches) - len(shown)), command="hamkor find")
-    return [*lines, "    " + more.with_advice()] if len(shown) < len(matches) else lines
+    more = Notice(_("and {count} more").format(count=len(matches) - len(first_matches)), command="hamkor find")
+    return [*lines, "    " + more.with_advice()] if len(first_matches) < len(matches) else lines
 
 
 def waiting_lines(group: HitApprovalRow) -> list[str]:
     """Return the lines for targets or questions that wait for a second person at the desk."""
     if not group["name"]:
-        text = _("asks beyond a day's measure: {count} more").format(count=group["count"])
+        text = _("asks about {count} more than the daily limit allows").format(count=group["count"])
         return hanging_lines(f"  {group['agency']}  ", text, 6)
     if group["silent"]:
-        text = _("{name} wants to keep in silence: {what}")
+        text = _("{name} wants to watch silently: {what}")
     else:
-        text = _("{name} asks beyond a day's measure: {count} more, such as {what}")
+        text = _("{name} asks about {count} more than the daily limit allows, such as {what}")
     text = text.format(name=group["name"], count=group["count"], what=", ".join(group["selectors"]))
     return hanging_lines(f"  {group['ids'][0].hex()[:7]}  ", text + (f"; «{group['why']}»" if group["why"] else ""), 11)

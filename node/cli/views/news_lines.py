@@ -56,14 +56,14 @@ def news_lines(row: InboxRow, now_ms: int, *, clock: bool = False, named: bool =
     if row.get("new") and row.get("narrative") and str(row["narrative"]) not in text:
         lines += hanging_lines(" " * 6, str(row["narrative"]), 8)
     for earlier in row.get("follows") or ():
-        lines += hanging_lines(" " * 6, _("it had said: {text}").format(text=earlier["text"]), 8)
+        lines += hanging_lines(" " * 6, _("earlier text: {text}").format(text=earlier["text"]), 8)
     for step in row.get("steps") or ():
         if not (step["type"] == "retract" and step["fields"].get("reason") == row.get("retracted", "")):
             lines += step_lines(step, row, now_ms, 6)
     if row.get("waits"):
         lines.append(" " * 6 + bold(f"hamkor {'alert ack' if row['type'] == 'alert' else 'reply'} {row['short']}"))
     elif sys.stdout.isatty() and _may_answer_back(row):
-        lines.append(" " * 6 + _("to answer back: {command}").format(command=f"hamkor reply {row['short']}"))
+        lines.append(" " * 6 + _("to reply: {command}").format(command=f"hamkor reply {row['short']}"))
     return lines
 
 
@@ -190,7 +190,7 @@ def _build_sections(inbox: OfficerInbox, awaited_max: int | None = None) -> list
     if awaited_max is not None:
         omitted_ids.update([row["id"] for row in inbox.awaited if row["type"] == "rfi"][awaited_max:])
     sections = [
-        _Section(_("it happens"), [inject_lines(row, now_ms) for row in inbox.happens]),
+        _Section(_("exercise event"), [inject_lines(row, now_ms) for row in inbox.happens]),
         _Section(
             _("alerts to you"),
             [news_lines(row, now_ms, named=False) for row in inbox.alerts],
@@ -205,7 +205,7 @@ def _build_sections(inbox: OfficerInbox, awaited_max: int | None = None) -> list
         ),
         _Section(_("exhibits to take"), [exhibit_lines(row, now_ms) for row in inbox.exhibits]),
         _Section(
-            _("you wait for"),
+            _("you are waiting for"),
             [awaited_lines(row, now_ms) for row in inbox.awaited if row["id"] not in omitted_ids],
             [
                 (unlisted["awaited_alerts"], _ALL_ALERTS),
@@ -214,9 +214,9 @@ def _build_sections(inbox: OfficerInbox, awaited_max: int | None = None) -> list
         ),
         _Section(_("sealed for you"), [news_lines(row, now_ms) for row in inbox.others if row.get("sealed")]),
         _Section(_("counted twice"), [_format_same_seizures(inbox.same)] if inbox.same else []),
-        _Section(_("your steps are gone"), [_format_lost_steps(row) for row in inbox.lost]),
-        _Section(_("on what you wrote"), [news_lines(row, now_ms) for row in inbox.mine]),
-        _Section(_("what you watch"), [news_lines(row, now_ms) for _name, row in inbox.watched]),
+        _Section(_("erasure of your steps"), [_format_lost_steps(row) for row in inbox.lost]),
+        _Section(_("updates to your records"), [news_lines(row, now_ms) for row in inbox.mine]),
+        _Section(_("your saved searches"), [news_lines(row, now_ms) for _name, row in inbox.watched]),
     ]
     return [section for section in sections if section.row_count]
 
@@ -229,7 +229,9 @@ def more_block(count: int, command: str) -> list[list[str]]:
 def _format_same_seizures(pairs: Sequence[Sequence[SeizureBrief]]) -> list[str]:
     """Say that other units are waiting to hear whether a seizure of theirs is the same as one of ours."""
     units = ", ".join(dict.fromkeys(sender_name(other_report) for _own_report, other_report in pairs))
-    text = _("{units}: the same seizure as yours? Questions: {count}").format(units=units, count=len(pairs))
+    text = _("{units}: is this the same seizure as yours? Pairs to check: {count}").format(
+        units=units, count=len(pairs)
+    )
     return [*hanging_lines("  ", text, 6), " " * 6 + bold("hamkor same")]
 
 
@@ -239,7 +241,7 @@ def _format_lost_steps(row: LostStepsRow) -> list[str]:
 
 def describe_unopened(inbox: OfficerInbox) -> str:
     """Say how many entries are sealed for the officer and need their key."""
-    return _("sealed for you, to be opened with your key: {count}").format(count=inbox.closed)
+    return _("sealed for you (your key is needed to read them): {count}").format(count=inbox.closed)
 
 
 def first_screen_lines(inbox: OfficerInbox, height: int) -> list[str]:

@@ -126,7 +126,7 @@ def _change_answer(session: Session, question: Question, index: int, answers: An
     initial_lines = lines[index : index + 1] if name == "record" else [question.show(value) for value in old_values]
     edited = Answers(answers.type, {name: initial_lines}, answers.values | {name: old_values}, kept=False)
     if old_values:
-        note("  " + _("Edit the line, then Enter. Ctrl-U empties it."))
+        note("  " + _("Edit the line, then press Enter. Ctrl-U clears it."))
     question = replace(question, needed=question.needed and values == old_values)
     if _ask_question(session, question, edited, "", once=bool(old_values)) and (
         edited.values[name] != old_values or question.about == "plate"
@@ -166,7 +166,7 @@ def _ask_question(
         if not reply and (lines or not question.needed):
             break
         if not reply:
-            alarm("  " + _("this is needed"))
+            alarm("  " + _("this is required"))
             continue
         answers.unfinished, answers.typed = question.name, reply  # save it: splitting may ask a question
         parts = _split_reply(question, reply, old_lines, picks)
@@ -219,7 +219,7 @@ def _split_reply(
 
 def _print_rejection(error: HamkorError) -> None:
     alarm("  " + translate(error.told))
-    note("  " + _("Edit the line, then Enter. Ctrl-U empties it."))
+    note("  " + _("Edit the line, then press Enter. Ctrl-U clears it."))
 
 
 def _format_title(question: Question) -> str:
@@ -249,7 +249,7 @@ def _show_menu(question: Question, picks: Sequence[tuple[str, str]]) -> bool:
     if question.name == "record":
         texts = [fit(text, terminal_width() - 8) for text in texts]
     if texts:
-        note(_format_title(question) + (" " + _("(a number, or type it)") if picks else ""))
+        note(_format_title(question) + (" " + _("(choose a number, or type your own answer)") if picks else ""))
     for number, text in enumerate(texts, 1):
         is_keyed = text[1:4] == " – "  # a grade is picked by its own letter or digit
         note(f"   {text}" if is_keyed else f"{number:>4} {text}")

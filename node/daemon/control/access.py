@@ -61,14 +61,15 @@ def open_home_to(home: Home) -> int | None:
         group = grp.getgrnam(name).gr_gid
     except KeyError:
         raise HomeError(
-            "this machine has no group {group}; make it, or change the settings (hamkor.toml)", group=repr(name)
+            "this machine has no group {group}; create it, or change the settings (hamkor.toml)", group=repr(name)
         ) from None
     try:
         for path, mode in ((home.path, 0o710), (home.settings_path, 0o640), (home.charter_path, 0o640)):
             give_to_group(path, group, mode)
     except OSError as error:
         raise HomeError(
-            "{path} cannot be opened to the group {group}: {strerror}; the account that runs the node must be in it",
+            "the group {group} cannot be given access to {path}: {strerror}; the account that runs the node must be "
+            "in that group",
             path=home.path,
             group=repr(name),
             strerror=error,

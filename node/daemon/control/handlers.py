@@ -9,6 +9,7 @@ from typing import Any, Final, cast
 import trio
 
 from keys.errors import BusyError, IndexDamagedError, StorageError
+from keys.translatable import translatable
 from node.api.arguments import Request
 from node.api.calls.checkpoints import AttestAnswer, AttestRequest, NoteRequest
 from node.api.calls.files import ChunkRequest, FetchAnswer, FetchRequest
@@ -74,7 +75,7 @@ _SETTLE_S: Final = 5.0  # how long a person's command waits for it: the indexer 
 _STATUS_S: Final = 6.0  # for everything that `status` needs from the indexer: the command waits eight seconds
 _STATUS_LAG_MAX: Final = 1000  # `status` does not wait for an index that lacks more entries
 _OPENING_S: Final = 10.0  # for sealed entries to be opened: 100,000 take this long after a start
-_REBUILDING: Final = noted("the search index was damaged and is being built anew; ask again in a while")
+_REBUILDING: Final = noted("the search index was damaged and is being rebuilt; try again later")
 
 
 class LiveRequests:
@@ -145,7 +146,8 @@ class LiveRequests:
         assert send_items is not None, "every client of a running node can stay connected"
         if self._stream_count >= _STREAMS_MAX:
             raise BusyError(
-                "{following_max} commands follow this node already; end one of them first", following_max=_STREAMS_MAX
+                "{following_max} commands are already following this node; stop one of them first",
+                following_max=_STREAMS_MAX,
             )
         self._stream_count += 1
         try:
@@ -161,7 +163,10 @@ class LiveRequests:
         else:
             missing = await indexing.caught_up(_INDEX_WAIT_S if row.whole else _WRITER_WAIT_S)
         if row.whole and missing:
-            raise BusyError("the search index is far behind; ask again when it has caught up", hint="see hamkor status")
+            raise BusyError(
+                "the search index is far behind; try again when it has caught up",
+                hint=translatable("see hamkor status"),
+            )
         return missing
 
     def index_trouble(self) -> str:

@@ -160,7 +160,7 @@ async def _receive_request(stream: trio.SocketStream, reader: MessageReader) -> 
     except EOFError:
         return None
     if not isinstance(request.get("op"), str):
-        raise FormatError('a request is a map with "op"')
+        raise FormatError('a request must be a map with an "op" field')
     return request
 
 

@@ -100,7 +100,7 @@ class FileTraffic:
         """
         list_hash = request.get("chunks")
         if not isinstance(list_hash, bytes) or len(list_hash) != 32:
-            raise UsageError("a file is named by the hash of its list of chunks, 32 bytes")
+            raise UsageError("a file must be identified by the 32-byte hash of its chunk list")
         missing, count = self.exchange.fetch(list_hash)
         self._fetched_s = trio.current_time()
         self._changed.ring()
@@ -120,7 +120,9 @@ class FileTraffic:
         if isinstance(content, bytes) and len(content) <= CHUNK_BYTES_MAX:
             return await trio.to_thread.run_sync(self._store.save, content)
         if not isinstance(chunk_hash, bytes) or len(chunk_hash) != 32:
-            raise UsageError("a chunk is named by its hash, 32 bytes, or has at most {most}", most=CHUNK_BYTES_MAX)
+            raise UsageError(
+                "give a chunk's 32-byte hash, or its content of at most {most} bytes", most=CHUNK_BYTES_MAX
+            )
         if request.get("pin") is True and self._store.has(chunk_hash):
             await trio.to_thread.run_sync(self._store.pin, chunk_hash)
         if isinstance(step := request.get("step"), bytes) and len(step) == 32 and self._store.is_pinned(chunk_hash):

@@ -16,7 +16,7 @@ from protocol.codec import Value
 
 _WAIT_S: Final = 10.0  # for an answer
 _CHUNK_BYTES: Final = 1 << 18
-SILENT: Final = noted("the process that opens what is sealed does not answer")
+SILENT: Final = noted("the process that decrypts sealed records does not answer")
 
 
 class IndexerChannel:

@@ -30,7 +30,7 @@ from node.home.health import has_passphrase
 from node.system.clock import wall_ms
 from node.text.i18n import noted
 
-_NO_MEMORY: Final = noted("there is not enough memory for the process that keeps the search index")
+_NO_MEMORY: Final = noted("there is not enough memory for the search index process")
 _NICE: Final = 10  # it gets a tenth of a core that other processes compete for
 _GC_OBJECTS: Final = 200_000  # allocations between collections: a batch makes many objects, and no cycles
 

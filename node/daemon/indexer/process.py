@@ -37,14 +37,14 @@ _LINE_BYTES_MAX: Final = 4096  # how much of the indexer's latest output is kept
 _WAIT_S: Final = 10.0  # for the index to catch up, which takes at most a second unless the machine is busy
 _HEALTHY_S: Final = 60.0  # after running this long, a failure does not count as a repeated one
 _STOP_SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)  # the indexer ignores them once it has started
-_KILLED: Final = noted("the process that keeps the search index was killed; is there enough memory?")
+_KILLED: Final = noted("the search index process was killed; is there enough memory?")
 _FORBIDDEN: Final = noted(
-    "the system forbids the process that keeps the search index a call that it needs: allow @system-service"
-    " (SystemCallFilter of its unit)"
+    "a system call that the search index process needs is blocked: allow @system-service in SystemCallFilter of the "
+    "systemd unit"
 )
 _STUCK_S: Final = 60.0  # a step normally takes less than a second
-_STUCK: Final = noted("the process that keeps the search index does not answer; restart the node")
-_SILENT: Final = noted("the process that keeps the search index ended without a word")
+_STUCK: Final = noted("the search index process does not answer; restart the node")
+_SILENT: Final = noted("the search index process exited without an error message")
 
 
 class Indexing:
@@ -211,7 +211,7 @@ class Indexing:
 
 
 def _describe_start_failure(error: OSError) -> str:
-    return translatable("the process that keeps the search index cannot be started: {why}", why=error.strerror)
+    return translatable("the search index process cannot be started: {why}", why=error.strerror)
 
 
 def _describe_exit(status: int, last_line: str) -> str:
@@ -221,5 +221,5 @@ def _describe_exit(status: int, last_line: str) -> str:
     if status == -signal.SIGKILL:
         return _KILLED
     if status < 0:
-        return translatable("signal {number} ended the process that keeps the search index", number=-status)
+        return translatable("the search index process was stopped by signal {number}", number=-status)
     return last_line if last_line.strip(".") else _SILENT

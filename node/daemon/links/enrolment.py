@@ -52,13 +52,15 @@ class EnrolmentService:
         match request.get("secret"):
             case None:
                 if len(self._meetings) >= _MEETINGS_MAX:
-                    raise BusyError("{count} codes are already open, which is the limit", count=len(self._meetings))
+                    raise BusyError(
+                        "{count} invitation codes are already active, which is the limit", count=len(self._meetings)
+                    )
                 meeting = Meeting(system_entropy(SECRET_BYTES), trio.current_time() + MEETING_S, node=self._me)
                 self._meetings.append(meeting)
             case secret:
                 matching = [meeting for meeting in self._meetings if meeting.secret == secret]
                 if not matching:
-                    raise LocalError("this code has expired; make a new one: hamkor invite")
+                    raise LocalError("this code has expired; create a new one: hamkor invite")
                 (meeting,) = matching
         match request.get("state"):
             case None:
@@ -68,7 +70,7 @@ class EnrolmentService:
                 if state in ("done", "refused"):
                     meeting.until_s = min(meeting.until_s, trio.current_time() + _LINGER_S)
             case state:
-                raise UsageError("{state} is not a state of a visit", state=repr(state))
+                raise UsageError("{state} is not a valid state of an invitation", state=repr(state))
         if isinstance(file := request.get("file"), bytes):
             meeting.file = file
         deliveries: list[Value] = [

@@ -366,7 +366,7 @@ class NodeWriter:
                 await trio.sleep(_GAP_S / 10)
         if reason := self._clock_doubt or self.failure:
             raise BusyError(reason)
-        raise BusyError("the node has not written them yet; type the same again in a while")
+        raise BusyError("the node has not written the entries yet; run the same command again later")
 
     async def _sealed_receipts_due(self) -> Sequence[EntryId]:
         """Return the sealed records that lack a receipt from this node, or none if the indexer cannot tell."""

@@ -9,7 +9,7 @@ from ledger.search.language.gazetteer import region_codes
 from node.text.i18n import noted
 from protocol.schema import type_names
 
-REPLACED: Final = noted("the files of hamkor were replaced or removed while this node ran: restart the node")
+REPLACED: Final = noted("hamkor's files were replaced or removed while this node was running: restart the node")
 _OWN_PACKAGES: Final = ("keys.", "protocol.", "ledger.", "node.")
 _checksums: dict[str, int | None] = {}  # of the files that this process was started from
 

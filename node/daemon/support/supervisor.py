@@ -56,7 +56,7 @@ def report_failure(part: str, error: Exception) -> HamkorError:
     if is_replaced():
         return LocalError(REPLACED)
     return LocalError(
-        "the node met an unforeseen error ({kind} in {part}) and goes on; hamkor.log has the details",
+        "the node had an unexpected error ({kind} in {part}) and is still running; see hamkor.log for details",
         kind=type(error).__name__,
         part=part,
     )

@@ -142,7 +142,7 @@ class Disclosure:
     ) -> Value:
         """Log readings and return the answer. If the caller can sign, return a request for the signature instead."""
         if self._journal is None:
-            raise LocalError("readings of marked records cannot be logged here, so they are not shown")
+            raise LocalError("readings of marked records cannot be logged on this node, so the records are not shown")
         officer = request.get("officer")
         if request.get("sign") is True and isinstance(officer, bytes):
             statement = self._journal.to_sign(notes, PublicKey(officer))
@@ -172,7 +172,7 @@ class Disclosure:
             for read in reads:
                 (encode_consultation if read.records else encode_search)(read)
         except FormatError as error:
-            raise UsageError("the purpose cannot be written down: {error}", error=error) from None
+            raise UsageError("the purpose cannot be recorded: {error}", error=error) from None
         now_ms = wall_ms()
         return [JournalLine(now_ms, read, own=own and not records) for read in reads]
 

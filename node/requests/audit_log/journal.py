@@ -179,9 +179,9 @@ class ReadingJournal:
             added = b"".join(lines)
             if valid_bytes + len(added) > BYTES_MAX:
                 raise LocalError(
-                    "{count} readings of marked records wait here to be written into the ledger, and there is no "
+                    "{count} readings of marked records are waiting to be written into the ledger, and there is no "
                     "room for more",
-                    hint=translatable("start the node (hamkor run) and let it link with another"),
+                    hint=translatable("start the node (hamkor run) and let it connect to another node"),
                     count=len(old_lines),
                 )
             os.ftruncate(descriptor, valid_bytes)  # drop a line torn by a power cut; nothing was shown for it
@@ -330,8 +330,8 @@ class ReadingJournal:
                 os.close(descriptor)
         except OSError as error:
             raise LocalError(
-                "the journal of consultations {path} cannot be used: {strerror}; no marked record is shown "
-                "until that is mended",
+                "the journal of readings {path} cannot be used: {strerror}; no marked record is shown until this is "
+                "fixed",
                 path=self._path,
                 strerror=error,
             ) from None
@@ -377,8 +377,8 @@ class ReadingJournal:
 
     def _damage_error(self) -> LocalError:
         return LocalError(
-            "the journal of consultations {path} is damaged; keep a copy for the auditor and remove it: no "
-            "marked record is shown until then",
+            "the journal of readings {path} is damaged; keep a copy for the auditor, then delete the file. No marked "
+            "record is shown until then",
             path=self._path,
         )
 

@@ -98,7 +98,7 @@ class FeedReader:
             raise _index_is_behind()
         if sealed_result.get("must_run") and sealed_result["unread"]:
             raise BusyError(
-                "the node's key has a passphrase, so only the running node can read what is sealed for it",
+                "the node's key has a passphrase, so the node must be running to read records sealed for it",
                 hint=translatable("start it with: hamkor run"),
             )
         return sealed_result
@@ -118,4 +118,4 @@ class FeedReader:
 
 
 def _index_is_behind() -> IndexBehindError:
-    return IndexBehindError("the search index is catching up; ask again in a while")
+    return IndexBehindError("the search index is catching up; try again in a while")

@@ -20,7 +20,7 @@ from node.text.i18n import noted
 from protocol.kinds import KINDS
 from protocol.limits import ROOT_ENTRIES_MAX
 
-_AWAITED: Final = noted("this node lost its store and gets it back from the others; write again when it has finished")
+_AWAITED: Final = noted("this node lost its store and is restoring it from other nodes; try again when it has finished")
 
 
 def prepare(sources: Sources, request: PrepareRequest) -> PrepareAnswer:
@@ -55,13 +55,15 @@ def _check_may_write(ledger: Ledger, key: PublicKey, kind: str) -> Standing:
     """Check that a key is certified, is not revoked, and has a rank that may write this kind. Return its standing."""
     standing = ledger.authority.of(key)
     if standing is None and ledger.awaited:
-        raise BusyError(_AWAITED, hint="see hamkor status")
+        raise BusyError(_AWAITED, hint=translatable("see hamkor status"))
     if standing is None:
         raise AdmissionError(
             "uncertified",
-            "key {key} has no certificate here",
+            "key {key} has no certificate on this node",
             key=key.hex()[:12],
-            hint="have its card certified by its agency (hamkor certify), and let this node receive the certificate",
+            hint=translatable(
+                "have its card certified by its agency (hamkor certify), and let this node receive the certificate"
+            ),
         )
     if standing.ended is not None and standing.ended.reason == "stolen":
         raise AdmissionError("revoked", "the key of {name} was revoked: it was reported stolen", name=standing.name)
@@ -70,13 +72,13 @@ def _check_may_write(ledger: Ledger, key: PublicKey, kind: str) -> Standing:
             "revoked",
             "the key of {name} was revoked",
             name=standing.name,
-            hint="run hamkor rekey and have the new key certified",
+            hint=translatable("run hamkor rekey and have the new key certified"),
         )
     allowed = KINDS[kind].writers if kind in KINDS else (standing.rank,)
     if standing.rank not in allowed:
         raise AdmissionError(
             "rank",
-            "{name} is of rank {rank}; entries of kind {kind} are by {allowed}",
+            "{name} has the rank {rank}; entries of kind {kind} can be written only by: {allowed}",
             name=standing.name,
             rank=translatable(standing.rank),
             kind=kind,
@@ -94,8 +96,8 @@ def _check_all_nodes_can_read(sources: Sources, capabilities: Sequence[str]) -> 
         standings = sources.ledger.authority.standings
         raise AdmissionError(
             "behind",
-            "these nodes do not know this act, and would let count what it ends: {nodes}; upgrade them first, or "
-            "revoke them",
+            "these nodes are too old to understand this act, and would still accept the entries that it makes void: "
+            "{nodes}; upgrade or revoke them first",
             nodes=", ".join(standings[node].name for node in outdated if node in standings),
         )
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, cast
 
 from keys.errors import IndexBehindError, UsageError
+from keys.translatable import translatable
 from ledger.records.amendments import CONTENT_FIELDS
 from ledger.records.document import FIELD
 from ledger.records.field_values import names
@@ -90,16 +91,20 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         return {"sealed": entry.id.hex()}
     if entry.kind not in ("record", "step"):
         raise UsageError(
-            "{request} is of kind {kind}; steps are added to records", request=request.prefix, kind=entry.kind
+            "{request} is of kind {kind}; steps can only be added to records", request=request.prefix, kind=entry.kind
         )
     record_id = record_of_row(entry_row(sources.ledger, entry))
     stored = sources.index.document(sources.ledger, record_id)
     if stored is None and sources.index.cursor() < sources.ledger.arrival():
         raise IndexBehindError(
-            "the record {record} is not in the search index yet", record=record_id.hex()[:12], hint="see hamkor status"
+            "the record {record} is not in the search index yet",
+            record=record_id.hex()[:12],
+            hint=translatable("see hamkor status"),
         )
     if stored is None:
-        raise UsageError("the record {record} is not here, disputed, or cannot be read", record=record_id.hex()[:12])
+        raise UsageError(
+            "the record {record} is missing from this node, disputed or unreadable", record=record_id.hex()[:12]
+        )
     creation, document = stored
     type_name = parse_record(creation.body or b"").type
     merges = proposal_merges(sources.ledger, sources.index, document)
@@ -201,7 +206,7 @@ def entry_at(sources: Sources, prefix: str) -> Entry | None:
     ids = sources.ledger.ids_with(prefix)
     if len(ids) > 1:
         raise UsageError(
-            "{prefix} is the beginning of several ids: {candidates}; give more digits",
+            "{prefix} matches several ids: {candidates}; give more digits",
             prefix=prefix,
             candidates=", ".join(entry_id.hex()[: len(prefix) + 6] for entry_id in ids),
         )

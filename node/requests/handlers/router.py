@@ -28,7 +28,8 @@ class RequestRouter(Sources):
         handler = find_handler(op)
         if handler is None:
             raise UsageError(
-                "unknown request {request}; command line and node differ in version", request=repr(op[:24])
+                "unknown request {request}; the command and the running node have different versions",
+                request=repr(op[:24]),
             )
         return as_value(handler(self, request))
 

@@ -36,7 +36,7 @@ def store_stick_reports(
 def _unpack_pairs(packed: bytes | None, name: str) -> list[tuple[PublicKey, int]]:
     """Unpack the argument `name` into pairs of a key and a number. Raises UsageError."""
     if packed is None or len(packed) % _KEY_AND_NUMBER.size:
-        raise UsageError("{name} is {size} bytes", name=name, size=f"n x {_KEY_AND_NUMBER.size}")
+        raise UsageError("{name} must be {size} bytes long", name=name, size=f"n x {_KEY_AND_NUMBER.size}")
     return list(_KEY_AND_NUMBER.iter_unpack(packed))
 
 
@@ -49,7 +49,7 @@ def use_key_for_stick(signer: SigningKey, network_id: bytes, request: StickKeyRe
         return box_pad(signer, network_id, request.ephemeral)
     if request.digest is not None and len(request.digest) == 32:
         return sign_word(signer, network_id, request.digest)
-    raise UsageError("{name} is {size} bytes", name="ephemeral, digest", size=32)
+    raise UsageError("{name} must be {size} bytes long", name="ephemeral, digest", size=32)
 
 
 def leave_met_note(home: Home) -> None:

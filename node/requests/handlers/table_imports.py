@@ -38,17 +38,17 @@ def imported_records(sources: Sources, request: ImportedRecordsRequest) -> list[
         import_id: [row for row in rows if not request.agency or agency_of(sources, row.record) == request.agency]
         for import_id, rows in sources.index.imported_as(request.ids, with_retracted=True).items()
     }
-    found = {
+    records_by_id = {
         import_id: [row for row in rows if request.why or not row.marked] for import_id, rows in rows_by_id.items()
     }
-    if marked := [row.record for rows in found.values() for row in rows if row.marked]:
+    if marked := [row.record for rows in records_by_id.values() for row in rows if row.marked]:
         raw_request = request.as_map()
         sources.disclosure.note({**raw_request, "sign": False}, None, sources.disclosure.notes(raw_request, marked))
-    statuses = _statuses(sources, [*request.records, *(row.record for rows in found.values() for row in rows)])
+    statuses = _statuses(sources, [*request.records, *(row.record for rows in records_by_id.values() for row in rows)])
     answer: list[ImportedRecordRow] = [
         {"record": record, "status": statuses[record]} for record in request.records if record in statuses
     ]
-    for import_id, rows in found.items():
+    for import_id, rows in records_by_id.items():
         answer += [
             {"record": row.record, "status": statuses[row.record], "import_id": import_id}
             for row in rows
@@ -67,7 +67,9 @@ def _statuses(sources: Sources, records: Sequence[bytes]) -> dict[bytes, RecordS
             statuses[record] = "erased" if text_state == "erased" else "closed"
         elif ledger.status(entry) == "ok":
             statuses[record] = "sealed" if entry.kind == "sealed" else "stands"
-    for record, document in sources.index.changed([one for one, status in statuses.items() if status == "stands"]):
+    for record, document in sources.index.changed(
+        [record_id for record_id, status in statuses.items() if status == "stands"]
+    ):
         if document.retracted is not None:
             statuses[record] = "undone" if is_retracted_by_import(document.retracted) else "retracted"
     return statuses
@@ -124,9 +126,11 @@ def note_imports(home: Home, ledger: Ledger, request: NoteImportsRequest) -> Non
         notes.add(rows, are_sealed=request.are_sealed)
         if from_records:
             notes.sort_in()
-            noted = [notes.find(note.id, b"", None) for note in from_records]
+            existing_notes = [notes.find(note.id, b"", None) for note in from_records]
             notes.add(
-                note for note, old in zip(from_records, noted, strict=True) if not old or old.record != note.record
+                note
+                for note, old in zip(from_records, existing_notes, strict=True)
+                if not old or old.record != note.record
             )
 
 

@@ -160,7 +160,8 @@ class HitDesk:
         kinds = _TARGET_KINDS if wanted == "targets" else HIT_KINDS
         decrypted = reach.opened.records.items.values() if undecrypted or wanted else ()
         return sorted(
-            undecrypted + [one.arrival for one in decrypted if one.space in spaces and one.entry.kind in kinds]
+            undecrypted
+            + [arrived.arrival for arrived in decrypted if arrived.space in spaces and arrived.entry.kind in kinds]
         )
 
     def _current_desks(self, reach: ReaderSnapshot) -> dict[str, AgencyDesk]:

@@ -58,7 +58,9 @@ class SourceRecords:
     def misread(self, target: OwnTarget) -> list[Selector]:
         """Return the selectors of a target whose forms are not those of their text."""
         if target.id not in self._misread:
-            self._misread[target.id] = [one for one in target.body.selectors if list_compared(one) is None]
+            self._misread[target.id] = [
+                selector for selector in target.body.selectors if list_compared(selector) is None
+            ]
         return self._misread[target.id]
 
     def plan_changes(

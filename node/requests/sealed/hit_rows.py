@@ -101,7 +101,10 @@ class _TargetView:
         if self.is_masked(target):
             return [MASK] * len(target.body.selectors)
         misread = self.records.misread(target)
-        return [f"{one.text} [{'; '.join(one.forms)}]" if one in misread else one.text for one in target.body.selectors]
+        return [
+            f"{selector.text} [{'; '.join(selector.forms)}]" if selector in misread else selector.text
+            for selector in target.body.selectors
+        ]
 
     def filter_by_words(self, targets: Iterable[TargetStatus], words: str) -> tuple[list[TargetStatus], int]:
         """Return the targets for which `words` is a selector, the telephone words of an asker, or the start of an id.
@@ -111,17 +114,19 @@ class _TargetView:
         forms, phone_words, id_prefix = forms_of(words), b"", words.lower() if len(words) >= _ID_DIGITS_MIN else "-"
         with suppress(UsageError):
             phone_words = from_words(words)
-        found, left_out = [], 0
+        matching, left_out = [], 0
         for standing in targets:
             target = standing.target
             is_named = any(entry_id.hex().startswith(id_prefix) for entry_id in (target.id, target.body.record or b""))
             if is_named or any(asker.caller.words == phone_words for asker in standing.askers):
-                found.append(standing)
+                matching.append(standing)
             elif self.is_masked(target):
                 left_out += bool(forms)
-            elif not forms.isdisjoint(target.masks) or any(one.text == words for one in target.body.selectors):
-                found.append(standing)
-        return found, left_out
+            elif not forms.isdisjoint(target.masks) or any(
+                selector.text == words for selector in target.body.selectors
+            ):
+                matching.append(standing)
+        return matching, left_out
 
     def target_row(self, standing: TargetStatus) -> HitTargetRow:
         target = standing.target
@@ -142,13 +147,15 @@ class _TargetView:
         rows: list[MisreadRow] = []
         for target in self._standing:
             misread = [] if target.body.record else self.records.misread(target)  # a record's are replaced
-            kept = {
-                one.text
+            watched_texts = {
+                selector.text
                 for other in (self._standing if misread else ())
-                for one in other.body.selectors
-                if other.readers == target.readers and not other.body.record and one not in self.records.misread(other)
+                for selector in other.body.selectors
+                if other.readers == target.readers
+                and not other.body.record
+                and selector not in self.records.misread(other)
             }
-            if texts := [one.text for one in misread if one.text not in kept]:
+            if texts := [selector.text for selector in misread if selector.text not in watched_texts]:
                 rows.append({"id": target.id.hex(), "selectors": texts})
         return rows
 
@@ -169,7 +176,11 @@ class _TargetView:
             if other is target or other.readers != target.readers or other.masks.keys().isdisjoint(target.masks):
                 continue
             if target.author == self.key or not self.records.mark(other):
-                texts = [one.text for one in target.body.selectors if not other.masks.keys().isdisjoint(one.forms)]
+                texts = [
+                    selector.text
+                    for selector in target.body.selectors
+                    if not other.masks.keys().isdisjoint(selector.forms)
+                ]
                 rows.append(
                     {
                         "id": other.id.hex(),
@@ -253,7 +264,9 @@ def _approval_rows(clerk: DeskWorker, view: _TargetView, now_ms: int) -> list[Hi
                 "ids": [target.id for target in targets],
                 "count": sum(len(target.body.selectors) for target in targets),
                 "selectors": texts[: None if silent else _EXAMPLES_MAX],
-                "marked_records": [(one.body.record or b"").hex() for one in examples if view.records.mark(one)],
+                "marked_records": [
+                    (example.body.record or b"").hex() for example in examples if view.records.mark(example)
+                ],
                 "why": "; ".join(list(dict.fromkeys(target.body.why for target in targets if target.body.why))[:3]),
             }
         )

@@ -20,7 +20,7 @@ def capped_in_use(answer: StatusAnswer) -> _Lines:
     for row in answer["capped_logs"]:
         if not row["ended"]:
             limit = _describe_limit(row)
-            remedy = _("Make a new key (hamkor rekey), certify it, and revoke this one.")
+            remedy = _("Create a new key (hamkor rekey), certify it, and revoke this one.")
             yield _("LIMITED"), Notice(limit.text, remedy, limit.command)
 
 
@@ -35,8 +35,8 @@ def long_logs(answer: StatusAnswer) -> _Lines:
     """Yield a line about the keys of this node's agency that could lose entries to the limit, now or soon."""
     if answer["long_logs"]:
         template = _(
-            "{names}: any agency can make a key's entries beyond {most} void, by proposing it as a root key; a new "
-            "key starts at 0"
+            "{names}: any agency could make a key's entries after the first {most} void, by proposing the key as a "
+            "root key; a new key starts again at 0"
         )
         text = template.format(names=", ".join(answer["long_logs"]), most=ROOT_ENTRIES_MAX)
         yield _("long logs"), Notice(text, command="hamkor rekey")
@@ -45,8 +45,8 @@ def long_logs(answer: StatusAnswer) -> _Lines:
 def _describe_limit(row: CappedLogRow) -> Notice:
     """Say who caused the limit, and how many entries it has made void or how many can still be written."""
     cause = _(
-        "{by} proposed the key of {name} ({agency}) as a root key (act {id}), so only {most} of its entries count."
+        "{by} proposed the key of {name} ({agency}) as a root key (act {id}), so only {most} of its entries are valid."
     )
-    effect = _("Void for that reason: {lost}.") if row["lost"] else _("Room left: {room}.")
+    effect = _("Entries void for that reason: {lost}.") if row["lost"] else _("Entries it can still write: {room}.")
     text = f"{cause} {effect}".format(most=ROOT_ENTRIES_MAX, id=row["proposal"][:12], **row)
     return Notice(text, command=f"hamkor log --key {row['key'][:12]}" if row["lost"] else "")

@@ -21,7 +21,7 @@ _VERDICTS: Final = {
     "differs": noted("DIFFERS"),
     "parts": noted("has another branch"),
     "malformed": noted("malformed"),
-    None: noted("not all of it is here"),
+    None: noted("some entries have not arrived"),
 }
 
 _Lines = Iterator[tuple[str, Notice]]  # a label, and a sentence
@@ -51,7 +51,7 @@ def agreement(answer: StatusAnswer) -> _Lines:
         if not any(_node_warnings(answer, node)) and not _is_late(node)
     ]
     last_ms = max((checkpoint["time_ms"] for checkpoint in _last_checkpoints(answer)), default=None)
-    text = _("{count} of {all} other nodes agree, the last one is of {time}")
+    text = _("{count} of {all} other nodes agree; latest checkpoint: {time}")
     yield _("checkpoints"), Notice(text.format(count=len(agreeing), all=len(others), time=when(last_ms)))
 
 
@@ -60,7 +60,7 @@ def mismatches(answer: StatusAnswer) -> _Lines:
     alarms = answer["checkpoints"]["alarms"] if answer["checkpoints"] else []
     for alarm in alarms[:_ALARMS_SHOWN]:
         accused = alarm["about"]["name"] if alarm["about"] is not None else "?"
-        text = _("{by} on checkpoint {id} of {node}, {time}").format(
+        text = _("{by} disputes checkpoint {id} of {node}, {time}").format(
             by=alarm["by"]["name"], id=alarm["checkpoint"][:12], node=accused, time=when(alarm["time_ms"])
         )
         yield _("ALARM"), _about_checkpoint(text, alarm["checkpoint"])
@@ -77,7 +77,7 @@ def late_nodes(answer: StatusAnswer) -> _Lines:
         if last is None:
             text = _("{node} has attested nothing yet").format(node=node["name"])
         else:
-            text = _("{node} has not attested {entries} entries; its last checkpoint is of {time}").format(
+            text = _("{node} has not attested {entries} entries; its last checkpoint is from {time}").format(
                 node=node["name"], entries=node["behind"]["entries"], time=when(last["time_ms"])
             )
         yield _("behind"), Notice(text)
@@ -86,7 +86,7 @@ def late_nodes(answer: StatusAnswer) -> _Lines:
 def disagreeing_nodes(answer: StatusAnswer) -> _Lines:
     """Yield two lines for each node that has exchanged everything with this one and still differs."""
     for node in answer.get("disagreements") or ():
-        text = _("{me} and {node} have exchanged everything and still differ, since {time}").format(
+        text = _("{me} and {node} are fully synced but still differ, since {time}").format(
             me=own_name(answer), node=_name_or_digits(node), time=when(node["since_ms"])
         )
         yield from _disagreement_lines(text, node, node)
@@ -97,7 +97,9 @@ def counting_otherwise(answer: StatusAnswer, node: NodeCheckpoints) -> _Lines:
     mismatch = node.get("otherwise")  # absent if the answering node has not been restarted since an upgrade
     last = node["checkpoint"]
     if mismatch is not None and last is not None:
-        template = _("{me} and {node} know the same acts but count different entries, by checkpoint {id} of {time}")
+        template = _(
+            "{me} and {node} have the same acts but disagree on which entries are valid (checkpoint {id} of {time})"
+        )
         text = template.format(
             me=own_name(answer), node=_name_or_digits(node), id=last["id"][:12], time=when(last["time_ms"])
         )
@@ -171,12 +173,12 @@ def _node_warnings(answer: StatusAnswer, node: NodeCheckpoints) -> _Lines:
         yield _("MALFORMED"), _about_checkpoint(text, node["malformed"][0])
     if last is not None and last["verdict"] == "parts":
         text = _("{node} has another branch of a forked log").format(node=name)
-        yield _("PARTS"), Notice(text, command="hamkor forks")
+        yield _("BRANCH"), Notice(text, command="hamkor forks")
     held_back = node["held_back"]
     waited_ms = wall_ms() - (held_back["since_ms"] or 0)
     if _is_held_back(node) and not answer.get("coming"):
         owners = ", ".join(map(_name_or_digits, held_back["logs"][:_LOGS_SHOWN]))
-        text = _("{entries} entries that {node} attests are not here, for {span}: of {logs}").format(
+        text = _("{entries} entries that {node} attests have been missing for {span}, from the logs of {logs}").format(
             entries=held_back["entries"], node=name, span=span(waited_ms), logs=owners
         )
         yield _("HELD BACK"), Notice(text)
@@ -195,11 +197,9 @@ def _disagreement_lines(text: str, node: Author, difference: CountMismatch | Dis
 def next_step(node: Author, *, released: bool) -> Notice:
     """Say what to do about a node that disagrees. `released` says whether it runs version 0.1."""
     if released:
-        upgrade = _("{node} runs hamkor 0.1, which reads void certificates: upgrade it")
+        upgrade = _("{node} runs hamkor 0.1, which accepts void certificates: upgrade it")
         return Notice(upgrade.format(node=_name_or_digits(node)))
-    audit = _(
-        "on each of them: hamkor export NAME.bundle; then: hamkor audit ONE.bundle OTHER.bundle --charter CHARTER"
-    )
+    audit = _("on both nodes: hamkor export NAME.bundle; then: hamkor audit ONE.bundle OTHER.bundle --charter CHARTER")
     return Notice("", audit)
 
 

@@ -107,67 +107,69 @@ def _short_ids(ids: list[str]) -> str:
 
 
 def _explain_full_disk(answer: StatusAnswer) -> _Lines:
-    text = _("the disk is nearly full: entries that people of {agencies} write elsewhere are not accepted")
-    advice = _("free some space, or raise store_mib_max; if a key floods, end it (hamkor revoke)")
-    yield _("ROOM"), Notice(text.format(agencies=", ".join(answer["crowded"])), advice)
+    text = _("the disk is nearly full: entries that {agencies} writes on other nodes are not accepted")
+    advice = _("free some space, or raise store_mib_max; if one key writes too much, revoke it (hamkor revoke)")
+    yield _("SPACE"), Notice(text.format(agencies=", ".join(answer["crowded"])), advice)
 
 
 def _explain_failed_parts(answer: StatusAnswer) -> _Lines:
     for failure in answer["unwell"]:
         part_name = _(_PART_NAMES.get(failure["part"], failure["part"]))
         reason = notice_of(deserialize_message(failure.get("told")) or failure["why"])
-        yield _("NOT WELL"), Notice(f"{part_name}: {reason.text}", reason.advice)
+        yield _("PROBLEM"), Notice(f"{part_name}: {reason.text}", reason.advice)
 
 
 def _explain_failed_services(answer: StatusAnswer) -> _Lines:
     for reason in answer["failed_services"]:
-        yield _("NOT WELL"), notice_of(deserialize_message(reason) or str(reason))
+        yield _("PROBLEM"), notice_of(deserialize_message(reason) or str(reason))
 
 
 def _explain_files_only_here(answer: StatusAnswer) -> _Lines:
-    text = _("attached files that no other node is known to have: {count}; back up files/ of this home")
+    text = _("attached files that no other node is known to have: {count}; back up files/ in the node folder")
     yield _("one copy"), text.format(count=answer["files_only_here"])
 
 
 def _explain_unknown_acts(answer: StatusAnswer) -> _Lines:
     text = _(
-        "upgrade this node: it does not know act {ids}, so other entries may count here than elsewhere, and it "
-        "attests nothing until then"
+        "upgrade this node: it does not understand act {ids}, so it may disagree with other nodes on which entries "
+        "are valid. It attests nothing until then"
     )
-    advice = _("if no newer hamkor knows that act, end the key that signed it (hamkor log)")
+    advice = _("if no newer version of hamkor understands that act, revoke the key that signed it (hamkor log)")
     yield _("UPGRADE"), Notice(text.format(ids=_short_ids(answer["acts_unknown"])), advice)
 
 
 def _explain_cut_off(answer: StatusAnswer) -> _Lines:
-    text = _("no link since {time}, so alerts and answers neither come nor go; check the network")
+    text = _("no connection since {time}, so alerts and answers are not sent or received; check the network")
     yield _("CUT OFF"), Notice(text.format(time=when(answer["cut_off_ms"])), command="hamkor peers")
 
 
 def _explain_open_forks(answer: StatusAnswer) -> _Lines:
-    text = _("these keys of your agency signed twice at one place: {names}; end them")
+    text = _("these keys of your agency signed two different entries with the same number: {names}; revoke them")
     yield _("FORKS"), Notice(text.format(names=", ".join(answer["open_forks"])), command="hamkor revoke")
 
 
 def _explain_sealed_acts(answer: StatusAnswer) -> _Lines:
-    text = _("{ids}: acts must be readable by all. These were sealed, so they do nothing: write them again in plain")
+    text = _(
+        "{ids}: acts must be readable by all. These were sealed, so they have no effect: write them again unencrypted"
+    )
     yield _("ACTS"), Notice(text.format(ids=_short_ids(answer["acts_not_for_all"])), command="hamkor council list")
 
 
 def _explain_index_lag(answer: StatusAnswer) -> _Lines:
     count = answer["arrived"] - answer.get("projected", answer["arrived"])
     if count > 0:
-        yield _("search index"), _("lacks {count} entries of what is held here").format(count=count)
+        yield _("search index"), _("lacks {count} of this node's entries").format(count=count)
 
 
 def _explain_unread(answer: StatusAnswer) -> _Lines:
-    text = _("{count} sealed entries are here that this node cannot read")
+    text = _("this node has {count} sealed entries that it cannot read")
     yield _("sealed"), text.format(count=answer["sealed_unread"])
 
 
 def _explain_swap(_answer: StatusAnswer) -> _Lines:
     text = _(
-        "this node's sealed texts may be written to this disk in plain when memory runs short: encrypt its swap, or "
-        "start the node with MemorySwapMax=0 (systemd)"
+        "this node's sealed texts may be written to disk unencrypted when memory is low: encrypt the swap, or start "
+        "the node with MemorySwapMax=0 (systemd)"
     )
     yield _("WARNING"), text
 
@@ -176,17 +178,19 @@ def _explain_lacking_keys(answer: StatusAnswer) -> _Lines:
     for reader in answer["lacking_keys"]:
         name, agency = reader["name"], reader["agency"]
         if not reader["helpers"] and reader.get("people"):
-            text = _("{name} ({agency}) cannot read their sealed records until one of these reads them: {names}")
+            text = _("{name} ({agency}) cannot read their sealed records until one of these people reads them: {names}")
             yield _("lacks keys"), text.format(name=name, agency=agency, names=", ".join(reader["people"]))
         else:
-            text = _("{name} ({agency}) cannot read their sealed records yet; one of these nodes has to run: {nodes}")
+            text = _(
+                "{name} ({agency}) cannot read their sealed records yet; one of these nodes must be running: {nodes}"
+            )
             yield _("lacks keys"), text.format(name=name, agency=agency, nodes=", ".join(reader["helpers"]) or "-")
 
 
 def _explain_unopened_targets(answer: StatusAnswer) -> _Lines:
     if unopened := answer["desk_unopened"]:
-        text = _("this node cannot open all targets yet ({count} entries), so the desk gives no final answers")
-        advice = _("one of these officers gives it the keys by running `hamkor hits`: {names}")
+        text = _("this node cannot decrypt all targets yet ({count} entries), so the desk gives no final answers")
+        advice = _("to give it the keys, one of these officers must run `hamkor hits`: {names}")
         names = ", ".join(unopened["people"]) or "-"
         yield _("desk"), Notice(text.format(count=unopened["count"]), advice.format(names=names))
 
@@ -201,21 +205,21 @@ def _explain_sole_readers(answer: StatusAnswer) -> _Lines:
 
 def _explain_crossed_lists(answer: StatusAnswer) -> _Lines:
     for crossing in answer["crossed_lists"]:
-        yield _("unsettled"), describe_crossed_change(crossing)
+        yield _("unresolved"), describe_crossed_change(crossing)
 
 
 def _explain_unlinked(answer: StatusAnswer) -> _Lines:
     for agency in answer["unlinked"]:
-        advice = _("to link again: hamkor unlink {agency} --undo").format(agency=agency)
-        yield _("no links"), Notice(_("with the nodes of {agency}").format(agency=agency), advice)
+        advice = _("to reconnect: hamkor unlink {agency} --undo").format(agency=agency)
+        yield _("blocked"), Notice(_("connections with the nodes of {agency}").format(agency=agency), advice)
 
 
 def _explain_silent_nodes(answer: StatusAnswer) -> _Lines:
     nodes = answer["not_heard"]
     for node in nodes[:_ROWS_SHOWN]:
-        yield _("no link"), last_heard(node)
+        yield _("no contact"), last_heard(node)
     if len(nodes) > _ROWS_SHOWN:
-        yield _("no link"), _("and {count} more").format(count=len(nodes) - _ROWS_SHOWN)
+        yield _("no contact"), _("and {count} more").format(count=len(nodes) - _ROWS_SHOWN)
 
 
 def _explain_size(answer: StatusAnswer) -> _Lines:
@@ -226,7 +230,7 @@ def _explain_versions(answer: StatusAnswer) -> _Lines:
     if len(answer["programs"]) > 1:
         names = {UNKNOWN.program: _("not known yet")}
         counts = ", ".join(f"{names.get(program, program)}: {count}" for program, count in answer["programs"].items())
-        yield _("programs"), Notice(counts, command="hamkor peers")
+        yield _("versions"), Notice(counts, command="hamkor peers")
 
 
 FACTS: Final = (
@@ -234,7 +238,7 @@ FACTS: Final = (
     StatusFact("network", detail=_value_line(noted("network"), "{network}, {network_id:.16}")),
     StatusFact("entries", detail=_explain_size),
     StatusFact("root", detail=_value_line(noted("root"), "{root}")),
-    StatusFact("peers", detail=_value_line(noted("links"), "{peers}")),
+    StatusFact("peers", detail=_value_line(noted("connections"), "{peers}")),
     StatusFact("programs", detail=_explain_versions),
     # Alarms
     StatusFact("failure", alarm=True, always_fails=True, trouble=_value_line(noted("FAILURE"), "{failure}")),
@@ -267,7 +271,7 @@ FACTS: Final = (
     StatusFact("sole_readers", note=_explain_sole_readers),
     StatusFact("crossed_lists", note=_explain_crossed_lists),
     StatusFact("unlinked", note=_explain_unlinked),
-    StatusFact("conflicts", note=_value_line(noted("unsettled"), "{conflicts}", "hamkor conflicts")),
+    StatusFact("conflicts", note=_value_line(noted("unresolved"), "{conflicts}", "hamkor conflicts")),
     StatusFact("review_due", note=_value_line(noted("to review"), "{review_due}", "hamkor review")),
     StatusFact("files_only_here", note=_explain_files_only_here),
     StatusFact("not_heard", note=_explain_silent_nodes),

@@ -11,6 +11,7 @@ from typing import Final
 from keys.errors import FormatError, StorageError, UsageError
 from keys.moved import keep_moved_members
 from keys.signing import PublicKey
+from keys.translatable import translatable
 from ledger.authority.evaluate import Standing
 from ledger.entries.checkpoint_store import KIND, checkpoints_in, latest
 from ledger.entries.count_mismatch import counted_otherwise, held_then
@@ -226,9 +227,7 @@ class CheckpointRequests:
             with suppress(FormatError):
                 ids = [entry_id for entry_id in ledger.ids_with(name) if self._is_checkpoint(entry_id)]
                 if len(ids) > 1:
-                    raise UsageError(
-                        "{named} is the beginning of several checkpoints' ids; give more digits", named=name
-                    )
+                    raise UsageError("{named} matches several checkpoint ids; give more digits", named=name)
                 if ids:
                     return ledger.entry(ids[0])
         key = self._find_node(name) if name else self._me
@@ -250,9 +249,9 @@ class CheckpointRequests:
         matches = by_name or [node.key for node in nodes if node.key.hex().startswith(folded)]
         if len(matches) != 1:
             raise UsageError(
-                "{name} names no node and no checkpoint, or several",
+                "{name} does not match exactly one node or checkpoint",
                 name=repr(name),
-                hint="see hamkor checkpoint show",
+                hint=translatable("see hamkor checkpoint show"),
             )
         return matches[0]
 
@@ -261,7 +260,7 @@ class CheckpointRequests:
         ledger, prefix = self._ledger, request.prefix.strip()
         ids = ledger.ids_with(prefix) if prefix else []
         if len(ids) > 1:
-            raise UsageError("{prefix} is the beginning of several ids; give more digits", prefix=prefix)
+            raise UsageError("{prefix} matches several ids; give more digits", prefix=prefix)
         named_entry = ledger.entry(ids[0]) if ids else None
         if named_entry is None:
             return None

@@ -104,10 +104,10 @@ def check_there(ledger: Ledger, entry: Entry) -> None:
     if state not in ("erased", "closed"):
         return
     short = short_id(ledger, entry.id)
-    hint = translatable("see who ordered that, and why: hamkor erased {id}", id=short)
+    hint = translatable("to see who ordered it, and why: hamkor erased {id}", id=short)
     if state == "erased":
         raise UsageError("the text of {id} was erased", id=short, hint=hint)
-    raise UsageError("the text of {id} is closed and is to be erased", id=short, hint=hint)
+    raise UsageError("the text of {id} is closed and will be erased", id=short, hint=hint)
 
 
 def _read_text_state(ledger: Ledger, entry: Entry) -> _TextState:

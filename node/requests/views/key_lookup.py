@@ -56,4 +56,6 @@ def best_matching_keys(people: Iterable[Standing], name: str) -> set[PublicKey]:
 def key_name_error(name: str, *, several: bool) -> UsageError:
     """Return the error for a name that matches no key, or several."""
     what = translatable("several keys") if several else translatable("no key")
-    return UsageError("{name} names {what}", name=repr(name), what=what, hint="give a key's first digits (hamkor who)")
+    return UsageError(
+        "{name} matches {what}", name=repr(name), what=what, hint=translatable("give a key's first digits (hamkor who)")
+    )

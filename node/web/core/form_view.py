@@ -75,7 +75,7 @@ def refuse_open_line(answers: Answers, questions: Sequence[Question], lines: For
     for question in questions:
         open_lines = [(index, line) for index, line in enumerate(lines[question.name]) if line.is_open]
         if question.needed and question.name not in answers.values:
-            open_lines.append((0, FormLine("", problem=_("this is needed"))))
+            open_lines.append((0, FormLine("", problem=_("this is required"))))
         for index, line in open_lines:
             return JSONResponse({"line": [question.name, index], "html": render("reading", line=line, known={})}, 422)
     return None

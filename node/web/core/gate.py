@@ -111,7 +111,7 @@ def framed(rights: str) -> dict[str, str]:
 
 
 def _refuse(status: int) -> Response:
-    return PlainTextResponse(_("Close this window, and open hamkor by its icon."), status)
+    return PlainTextResponse(_("Close this window, and open hamkor from its icon."), status)
 
 
 def socket_owner(near: tuple[str, int], far: tuple[str, int]) -> int | None:

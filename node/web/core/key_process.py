@@ -48,10 +48,10 @@ def open_privately(path: Path, passphrase: bytes) -> OpenedKey:
         answer = page_socket.recv(REQUEST_BYTES_MAX)
     except OSError as error:
         page_socket.close()
-        raise KeyFileError("the key cannot be kept open: {why}", why=error) from None
+        raise KeyFileError("the key cannot be kept unlocked: {why}", why=error) from None
     if answer != _READY:
         page_socket.close()
-        raise KeyFileError(answer.decode() or "its process ended at once")
+        raise KeyFileError(answer.decode() or "its process exited immediately")
     return _SharedKey(page_socket)
 
 

@@ -94,7 +94,7 @@ class PageCall:
     def required(self, name: str, title: str = "") -> str:
         """Return `field(name)`. If it is empty, raise a UsageError that calls it `title`, or else by its label."""
         if not (text := self.field(name)):
-            raise UsageError("{field}: this is needed", field=title or label(name))
+            raise UsageError("{field}: this field is required", field=title or label(name))
         return text
 
     def number(self, name: str) -> int:
@@ -184,7 +184,7 @@ class PageCall:
         if warnings:
             warnings[0] += " " + _("Your agency's admin must certify it first.")
         if shift.ends_ms - wall_ms() < _KEY_WARNING_MS:
-            text = _("Your key closes at {time}. What you have typed will be here when you sign in again.")
+            text = _("Your key locks at {time}. What you have typed is kept until you sign in again.")
             warnings.append(text.format(time=clock_time(shift.ends_ms, wall_ms())))
         return warnings
 

@@ -38,7 +38,7 @@ def ask(call: PageCall) -> Response:
         return call.go("/")
 
     def sign() -> WriteResult:
-        call.session.why = call.required("why", _("Why do you ask?"))
+        call.session.why = call.required("why", _("Why are you asking?"))
         ask_agencies(call.session, read_typed_target(words), phone=call.field("phone"))
         return WriteResult()  # the search screen shows what was asked
 

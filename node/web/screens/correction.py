@@ -40,7 +40,7 @@ def correct(call: PageCall) -> Response:
     """Sign what differs from the record as the form showed it, so that a colleague's later change is not undone."""
     original = call.shift.typed.corrections.get(call.field(":seen"))
     if original is None:
-        raise UsageError("The record has changed meanwhile. Open it again.")
+        raise UsageError("The record has changed since you opened it. Open it again.")
     questions = all_questions(call.session, original.type, wall_ms(), is_correction=True)
     before = current_answers(original.type, original.values, questions)
     lines = parse_lines(call, before, questions)

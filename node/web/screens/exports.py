@@ -29,7 +29,7 @@ def save_export(call: PageCall, format_: str, query: str, only: Sequence[EntryId
         path = new_saved_path(format_ if format_ in ("i2", "unodc") else "records", EXPORTS[format_][1])
         export = export_records(call.session, path, query, format_, only=only)
     call.shift.notices = [
-        (_("Saved as {path}. Records in it: {count}.").format(path=path, count=export.records), False),
+        (_("Saved as {path}. Records in the file: {count}.").format(path=path, count=export.records), False),
         *((notice.text, False) for notice in export.notices if notice.text),
         *((warning.text, True) for warning in export.warnings),
     ]

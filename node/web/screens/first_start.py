@@ -92,9 +92,9 @@ def check(call: PageCall, enrolment: Enrolment) -> None:
         return
     enrolment.code = enrolment.card_file = None
     if state == "refused":
-        raise UsageError("The other side said no. Telephone your agency, and ask for a new code.")
+        raise UsageError("The request was refused. Call your agency and ask for a new code.")
     if state != "done":
-        raise UsageError("Only {agency} can certify it. Telephone them, and ask for a code.", agency=card.agency)
+        raise UsageError("Only {agency} can certify this key. Call them and ask for a code.", agency=card.agency)
     if card.rank != "node":
         call.workplace.enrolment = Enrolment()
         call.workplace.greeting = _("{agency} has certified the key of {name}.").format(

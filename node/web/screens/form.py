@@ -196,7 +196,7 @@ def _list_unsaved(call: PageCall, type_name: str, own_key: str) -> dict[int, str
     """Return the other forms of this type that are held in memory, without their texts, which may be sealed."""
     keys = [key for key, form in call.shift.typed.forms.copy().items() if form.is_touched and key != own_key]
     begun = (re.fullmatch(rf"/new/{type_name}\?draft=([0-9]{{1,15}})", key) for key in keys)
-    return {int(match[1]): _("not saved; it is lost when hamkor ends") for match in begun if match}
+    return {int(match[1]): _("not saved; it will be lost when hamkor closes") for match in begun if match}
 
 
 def _default_texts(call: PageCall, empty: Answers) -> dict[str, list[str]]:
@@ -262,7 +262,7 @@ def _require_readers(call: PageCall, answers: Answers) -> Readers:
     if call.field(":sealed") and not readers and answers.type in ADDRESSED:
         readers = [*map(str, answers.values.get("to", ()))]
     if call.field(":sealed") and not readers:
-        raise UsageError("{field}: this is needed", field=TranslatableMessage(noted("Only for")))
+        raise UsageError("{field}: this field is required", field=TranslatableMessage(noted("Only for")))
     return readers or None
 
 

@@ -51,7 +51,7 @@ def check_links(call: PageCall) -> Response:
     """Have the node try each of its links now."""
     with call.reading() as node:
         warning = check_freshness(call.session, node).warning
-    call.shift.notices = [(warning or _("Every linked node has answered."), bool(warning))]
+    call.shift.notices = [(warning or _("Every connected node has answered."), bool(warning))]
     call.shift.status_moment = None
     return call.go("/network")
 
@@ -60,9 +60,9 @@ def start(call: PageCall) -> Response:
     """Start the stopped node."""
     home = call.workplace.home
     if not can_start(home):
-        raise UsageError("an admin starts this node: {command}", command=start_command(home.path))
+        raise UsageError("ask an admin to start this node: {command}", command=start_command(home.path))
     start_node(home, call.session.node_passphrase)
-    call.shift.notices = [(_("The node is running. It goes on when you close this window."), False)]
+    call.shift.notices = [(_("The node is running. It keeps running when you close this window."), False)]
     call.shift.status_moment = None
     return call.go("/network")
 
@@ -71,16 +71,16 @@ def exchange(call: PageCall) -> Response:
     """Exchange entries with the chosen drive or the typed folder, and say what came and went."""
     folder = call.field("folder") or call.field("drive")
     if not folder.startswith("/") or "\0" in folder:
-        raise UsageError("Put a USB drive in and open it in the file manager, or type the whole path of a folder.")
+        raise UsageError("Insert a USB drive and open it in the file manager, or type the full path of a folder.")
     result = exchange_with_stick(call.session, Path(folder))
     report = result.report
-    notices = [(_("Taken from the drive: {what}").format(what=describe_imported(report)), False)]
+    notices = [(_("Read from the drive: {what}").format(what=describe_imported(report)), False)]
     if urgent := describe_urgent(result.urgent_counts):
         notices.append((_("For your unit: {counts}").format(counts=urgent), False))
     if report.path is not None:
-        notices.append((_("Left on the drive: {what}").format(what=describe_written(report)), False))
+        notices.append((_("Written to the drive: {what}").format(what=describe_written(report)), False))
     if report.path is not None and result.is_on_own_disk:
-        text = _("this folder is on the node's own disk, not on a stick: carry {file} on")
+        text = _("this folder is on the node's own disk, not on a USB drive: take {file} to the next node")
         notices.append((text.format(file=report.path), True))
     notices += [(text, False) for text in exchange_notes(report)]
     notices += [(text, True) for text in exchange_warnings(report)]

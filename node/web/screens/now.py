@@ -134,7 +134,7 @@ def _list_unfinished(call: PageCall) -> list[tuple[str, TypedForm, str]]:
     for key, form in reversed(call.shift.typed.forms.copy().items()):
         if form.is_touched and form.screen.startswith(("/new/", "/r/")):
             new_type = form.screen.partition("?")[0].partition("/new/")[2]
-            name = _("correction") if key == form.screen else _("a text on a record")
+            name = _("correction") if key == form.screen else _("text for a record")
             rows.append((key, form, type_label(new_type) if new_type else name))
     return rows
 

@@ -139,7 +139,7 @@ def _settle(call: PageCall, id_: str) -> WriteResult:
     if call.field("entry") in entries:
         return settle_target(call.session, target, [f"{name}={entries.index(call.field('entry')) + 1}"])
     if not entries or name not in target.merged or call.field("sides").split() != list(target.live[FIELD + name]):
-        raise UsageError("The record has changed meanwhile. Open it again.")
+        raise UsageError("The record has changed since you opened it. Open it again.")
     elements = enumerate(target.merged[name].conflicts(), 1)
     choices = [f"{element}={call.field(f'element {number}')}" for number, element in elements]
     return settle_target(call.session, target, choices)

@@ -78,7 +78,7 @@ def add_subject_to_case(call: PageCall) -> Response:
     ids = [row["id"] for row in dossier.named_in if row["type"] != "case"] if dossier else []
     if not ids:
         return call.go("/")
-    return add_records_to_case(call, ids, _("Add the records that name it ({count}) to which case?"))
+    return add_records_to_case(call, ids, _("Add the records that mention it ({count}) to which case?"))
 
 
 def _load(call: PageCall) -> Dossier | None:

@@ -129,7 +129,7 @@ def undo(call: PageCall) -> Response:
         name = call.field("name")
         count = len(retract_import(call.session, name, is_dry_run=False)) if name else 0
         return WriteResult().with_notices(
-            Notice(_("{count} records from {file} are taken back").format(count=count, file=name))
+            Notice(_("{count} records from {file} were retracted").format(count=count, file=name))
         )
 
     return call.run(sign, lambda: "/import")

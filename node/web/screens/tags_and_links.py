@@ -52,7 +52,7 @@ def link(call: PageCall) -> Response:
             return write_link(call.session, id_, other, call.field("relation"), remove=True)
         relation = parse_relation(call.field("relation"))
         if not call.field("words"):
-            raise UsageError("{field}: this is needed", field=_("Plate, phone, name or id"))
+            raise UsageError("{field}: this field is required", field=_("Plate, phone, name or id"))
         other = choose_record(call.session, call.field("words"), with_cases=True)
         return link_records(call.session, id_, other, relation)
 
@@ -63,7 +63,7 @@ def _split_tags(text: str) -> list[str]:
     """Return the typed tags, which spaces or commas separate. Raises UsageError if there are none."""
     if tags := text.replace(",", " ").split():
         return [*dict.fromkeys(tags)]
-    raise UsageError("{field}: this is needed", field=label("tags"))
+    raise UsageError("{field}: this field is required", field=label("tags"))
 
 
 ADDRESSES: Final[dict[str, Responder]] = {"POST /r/{id}/tag": tag, "POST /r/{id}/link": link, "POST /tag": tag_selected}

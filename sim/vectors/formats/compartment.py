@@ -335,7 +335,7 @@ def _make_refused_grant_cases() -> list[Case]:
         "a handed record of 31 bytes": ({"record": IDS[0][:31]}, "32 bytes"),
         "tell: true": ({"tell": True}, "nil or an id"),
         "a grant with a reason": ({"reason": "x"}, "exactly these fields"),
-        "handed keys in plain": ({"keys": _GRANTED_KEYS}, "a sealed body"),
+        "shared keys that are not encrypted": ({"keys": _GRANTED_KEYS}, "a sealed body"),
         "one handed key too few": (keys(GRANT, (), _GRANTED_KEYS[:32]), "one for each entry"),
         "handed keys as a step": (keys("step", (), _GRANTED_KEYS), "kind grant"),
         "handed keys with refs": (keys(GRANT, IDS, _GRANTED_KEYS), "no refs"),

@@ -56,7 +56,7 @@ def make_tell_cases() -> list[Case]:
             [],
             {},
         ),
-        "a void tell, told anew by its audience": (
+        "a void tell, told again by its audience": (
             [
                 _make_grant("retired", first_circle, counts=False),
                 _make_grant("author", first_circle, 0),

@@ -340,7 +340,7 @@ def make_duty_vectors() -> tuple[str, list[Case], list[Case]]:
     about = (
         "SPEC.md 4.5, 4.6, 11.2, 12, 15. The node N is in the network of charter.json, or of `charter`. A key's seed is"
         " SHA-256 of its name. N's log is empty, it knows that, and its checkpoint_s is 300. In each of the `steps`, in"
-        " this order: N `holds` so many messages of the bundle; it `stops`; it `starts`, or starts anew, as this"
+        " this order: N `holds` so many messages of the bundle; it `stops`; it `starts`, or restarts, as this"
         " program at these addresses; it is `called` to attest; somebody `asks` for a `record` or for those with a"
         " `word`, with a purpose `why` or none, as an `officer` or as who `signs`; or hands in the last signature"
         " again (`signs_again`). They are `shown` the content of these records. Then, within `wait_s`, N `writes` these"

@@ -219,7 +219,7 @@ def make_fleet_vectors() -> tuple[str, list[Case], list[Case]]:
         " all nodes have addresses, and these are `metered`. N is `linked` with these, and was sent `full` by those"
         " `after_s` ago. To have enough links it `dials` these. `is` search: among ten nodes, N is set to so many"
         " `links` and has them, with B, C and on. B's `routes` reach these nodes; null: its peers tell none. Others"
-        " are `metered`, or have just sent `full`. In 30 minutes N `dials` these, in vain. `is` spare: N is set to so"
+        " are `metered`, or have just sent `full`. In 30 minutes N `dials` these, and fails. `is` spare: N is set to so"
         " many `links`, and has had one with B and one with C for a minute. B's `routes` reach these nodes. C runs an"
         " `older` program or not, and has dialled (`inbound`) or not. N `ends` these links. `is` file: N has all its"
         " `links` as in a search, and B reaches all but H. It holds a file, for which the `callers` call in turn, and"

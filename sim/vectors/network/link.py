@@ -264,7 +264,7 @@ def _make_budget_cases() -> Iterator[Case]:
     yield _make_overspending_case(
         "entries held already", 6000, lambda scene, times: scene.pushes("B", run("x", 0, 50), times), already_stored
     )
-    scene = Scene("budget: digest, want and probe share one, which starts anew after 30 seconds").link("B")
+    scene = Scene("budget: digest, want and probe share one, which restarts after 30 seconds").link("B")
     for seconds, times in ((1, 1900), (41, 1900), (81, 2020)):
         for message in (Digest(digest()), Want(((_Y, 0, 1),)), Probe(_Y, (0,))):
             scene.at(seconds).sends("B", message, times)
@@ -321,7 +321,7 @@ def _make_compression_cases() -> Iterator[Case]:
     for frame in frames:
         scene.pushes("B", frame)
     yield scene.gets("B", "ack", 2.1, says=3).case(x=6)
-    scene = Scene("a frame with another print is passed over, until the sender begins anew").link("B")
+    scene = Scene("a frame with another print is passed over, until the sender starts over").link("B")
     scene.pushes("B", frames[0]).at(3).pushes("B", frames[2], 16).never("B", "ack bye", 2.9)
     sender = History()
     for seq in (4, 5):

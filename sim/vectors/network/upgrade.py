@@ -49,7 +49,7 @@ def _make_recount_cases() -> Iterator[Case]:
     story.attest_up_to(1)
     story.start_node("revoke", counts=3, upgrade=True)
     story.start_node(counts=1)
-    yield story.to_case("an upgraded node counts anew, though nothing has arrived")
+    yield story.to_case("an upgraded node counts again, though nothing has arrived")
 
     story = _RestartStory()
     story.attest_up_to(3)
@@ -58,7 +58,7 @@ def _make_recount_cases() -> Iterator[Case]:
     story.attest_up_to(2)
     story.start_node("revoke", counts=3, upgrade=True)
     story.start_node(counts=2)
-    yield story.to_case("a node that went back to an older program for a while counts anew too")
+    yield story.to_case("a node that went back to an older program for a while counts again too")
 
 
 def _make_blame_cases() -> Iterator[Case]:

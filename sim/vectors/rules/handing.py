@@ -188,7 +188,7 @@ def _make_helping_node_cases() -> Iterator[Case]:
         yield team.to_case(f"a key in use: node {turn} in turn", node, _SMALLER_KEY, "dilya", turn=(_COMPARTMENT, turn))
     team = _TeamStory()
     team.share_key("ali", _SMALLER_KEY, "circle", made=())
-    yield team.to_case("no node hands on a key that is not in use", "post", _SMALLER_KEY, "dilya")
+    yield team.to_case("no node shares a key that is not in use", "post", _SMALLER_KEY, "dilya")
 
 
 def make_handing_vectors() -> tuple[str, list[Case], list[Case]]:
@@ -197,6 +197,6 @@ def make_handing_vectors() -> tuple[str, list[Case], list[Case]]:
         "SPEC.md 13.5. Bundles of the network in charter.json, each with one compartment. The `author`, whose key has"
         " this `seed`, takes steps 2 to 4 of writing for the circle or compartment `space` alone: it chooses the `key`"
         " of this name (null: it makes one), seals it `to` these people and circles' keys, and lets it carry those in"
-        " `carries`. `turns`: [subject, ms] for each need in `space` that it meets unasked, and after how long."
+        " `carries`. `turns`: [subject, ms] for each need in `space` that it meets automatically, and after how long."
     )
     return about, [*_make_writer_cases(), *_make_helping_node_cases()], []

@@ -35,8 +35,8 @@ class _MergeStory(DocumentStory):
         step = self.step(number, "amend", {"set": changed}, saw)
         replaced = {self.record, *(earlier.id if isinstance(earlier, Entry) else earlier for earlier in saw)}
         for name, value in changed.items():
-            kept = {op: old for op, old in self._standing.get(name, {}).items() if op not in replaced}
-            self._standing[name] = kept | {step.id: value}
+            unreplaced = {op: old for op, old in self._standing.get(name, {}).items() if op not in replaced}
+            self._standing[name] = unreplaced | {step.id: value}
         return step
 
     def merge_case(
@@ -72,9 +72,9 @@ def _two_sides(name: str, base: object, one: object, other: object) -> tuple[_Me
 
 
 def _make_list_cases() -> Iterator[Case]:
-    story, one, two = _two_sides("suspects", ["S"], ["S", "A"], ["S", "B"])
-    yield story.merge_case("two additions both stay", suspects=["S", *_by_id((one, "A"), (two, "B"))])
-    story.change("one", one, two, suspects=["S", "B"])
+    story, first_step, second_step = _two_sides("suspects", ["S"], ["S", "A"], ["S", "B"])
+    yield story.merge_case("two additions both stay", suspects=["S", *_by_id((first_step, "A"), (second_step, "B"))])
+    story.change("one", first_step, second_step, suspects=["S", "B"])
     yield story.merge_case("a single value stands as written", merges=False, suspects=["S", "B"])
 
     story, *_ = _two_sides("suspects", ["S"], ["S", "A", "A"], ["S", "A"])
@@ -85,8 +85,8 @@ def _make_list_cases() -> Iterator[Case]:
     yield story.merge_case("a removal and a change of another element both apply", suspects=["A", "C"])
     story, *_ = _two_sides("suspects", ["S", "A", "B"], ["A", "C"], ["A", "B"])
     yield story.merge_case("an element is paired after the same neighbour", suspects=["A", "C"])
-    story, one, two = _two_sides("suspects", ["S"], ["T"], ["U"])
-    options = _by_id((one, "T"), (two, "U"))
+    story, first_step, second_step = _two_sides("suspects", ["S"], ["T"], ["U"])
+    options = _by_id((first_step, "T"), (second_step, "U"))
     yield story.merge_case("two changes of one element conflict", {"suspects[0]": options}, suspects=options[:1])
     story, *_ = _two_sides("suspects", ["S"], ["T"], ["S", "T"])
     yield story.merge_case("a copy that no side has does not count", {"suspects[1]": [None, "T"]}, suspects=["T"])
@@ -94,8 +94,8 @@ def _make_list_cases() -> Iterator[Case]:
 
 def _make_item_cases() -> Iterator[Case]:
     both = [_HEROIN_2, _OPIUM_1]
-    story, one, two = _two_sides("items", both, [_HEROIN_3, _OPIUM_1], [_HEROIN_4, _OPIUM_5])
-    options = _by_id((one, _HEROIN_3), (two, _HEROIN_4))
+    story, first_step, second_step = _two_sides("items", both, [_HEROIN_3, _OPIUM_1], [_HEROIN_4, _OPIUM_5])
+    options = _by_id((first_step, _HEROIN_3), (second_step, _HEROIN_4))
     yield story.merge_case("only one item conflicts", {"items[0]": options}, items=[options[0], _OPIUM_5])
 
     for changer, remover in (("one", "two"), ("two", "one")):
@@ -109,8 +109,8 @@ def _make_item_cases() -> Iterator[Case]:
     yield story.merge_case("items of one substance are paired", items=[_OPIUM_5])
     story, *_ = _two_sides("items", [_HEROIN_2, _HEROIN_2], [_HEROIN_3, _HEROIN_2], [_HEROIN_2, _HEROIN_4])
     yield story.merge_case("equal items are paired from both ends", items=[_HEROIN_3, _HEROIN_4])
-    story, one, two = _two_sides("items", both, [_HEROIN_2], [_OPIUM_1])
-    first = _by_id((one, [_HEROIN_2]), (two, [_OPIUM_1]))[0]
+    story, first_step, second_step = _two_sides("items", both, [_HEROIN_2], [_OPIUM_1])
+    first = _by_id((first_step, [_HEROIN_2]), (second_step, [_OPIUM_1]))[0]
     yield story.merge_case("a seizure is never left without items", merges=False, items=first)
 
     heroin_words = {"substance": "geroin", "text": "geroin 2 kg"}
@@ -125,20 +125,22 @@ def _make_map_cases() -> Iterator[Case]:
     base = {"tlp": "GREEN", "codes": ["H0"]}
     story, *_ = _two_sides("handling", base, {"tlp": "AMBER", "codes": ["H0", "H1"]}, {"tlp": "GREEN", "note": "n"})
     yield story.merge_case("maps merge by key", handling={"tlp": "AMBER", "codes": ["H1"], "note": "n"})
-    story, one, two = _two_sides("handling", base, base | {"tlp": "AMBER"}, base | {"tlp": "CLEAR"})
-    options = _by_id((one, "AMBER"), (two, "CLEAR"))
+    story, first_step, second_step = _two_sides("handling", base, base | {"tlp": "AMBER"}, base | {"tlp": "CLEAR"})
+    options = _by_id((first_step, "AMBER"), (second_step, "CLEAR"))
     yield story.merge_case("one key conflicts", {"handling.tlp": options}, handling=base | {"tlp": options[0]})
 
     point = {"latitude": "41", "longitude": "69"}
     north, east = point | {"latitude": "42"}, point | {"longitude": "70"}
-    story, one, two = _two_sides("position", point, north, east)
-    yield story.merge_case("a position is never split", merges=False, position=_by_id((one, north), (two, east))[0])
+    story, first_step, second_step = _two_sides("position", point, north, east)
+    yield story.merge_case(
+        "a position is never split", merges=False, position=_by_id((first_step, north), (second_step, east))[0]
+    )
 
     many = {f"key {number}": 0 for number in range(255)}
-    story, one, two = _two_sides("totals", {}, many, {"other": 1})
+    story, first_step, second_step = _two_sides("totals", {}, many, {"other": 1})
     yield story.merge_case("256 keys merge", totals=many | {"other": 1})
-    story, one, two = _two_sides("totals", {}, many, more := {"other": 1, "third": 1})
-    yield story.merge_case("257 keys do not", merges=False, totals=_by_id((one, many), (two, more))[0])
+    story, first_step, second_step = _two_sides("totals", {}, many, more := {"other": 1, "third": 1})
+    yield story.merge_case("257 keys do not", merges=False, totals=_by_id((first_step, many), (second_step, more))[0])
 
 
 def _make_history_cases() -> Iterator[Case]:
@@ -148,16 +150,19 @@ def _make_history_cases() -> Iterator[Case]:
     name = "what was entered again conflicts with a removal"
     yield story.merge_case(name, {"suspects[1]": ["A", None]}, suspects=["S", "A"])
 
-    story, one, two = _two_sides("suspects", ["S"], ["S", "A"], ["S", "B"])
-    story.change("one", one, two, suspects=["S", "A"])
-    story.change("two", one, two, suspects=["S", "B"])
+    story, first_step, second_step = _two_sides("suspects", ["S"], ["S", "A"], ["S", "B"])
+    story.change("one", first_step, second_step, suspects=["S", "A"])
+    story.change("two", first_step, second_step, suspects=["S", "B"])
     yield story.merge_case("each removes one addition after both saw both", suspects=["S"])
 
     story, missing = _MergeStory(suspects=["S"]), EntryId(filler("never came"))
-    one, two = story.change("one", missing, suspects=["S", "A"]), story.change("two", suspects=["S", "B"])
-    first = _by_id((one, ["S", "A"]), (two, ["S", "B"]))[0]
+    first_step, second_step = (
+        story.change("one", missing, suspects=["S", "A"]),
+        story.change("two", suspects=["S", "B"]),
+    )
+    first = _by_id((first_step, ["S", "A"]), (second_step, ["S", "B"]))[0]
     yield story.merge_case("a missing step after the base prevents a merge", merges=False, suspects=first)
-    settled = story.change("one", one, two, missing, suspects=["S", "A", "B"])
+    settled = story.change("one", first_step, second_step, missing, suspects=["S", "A", "B"])
     story.change("one", settled, suspects=["S", "A"])
     story.change("two", settled, suspects=["S", "B"])
     yield story.merge_case("a missing step before the base does not", suspects=["S"])

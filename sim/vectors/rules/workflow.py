@@ -222,7 +222,7 @@ def _make_amended_request_cases() -> Iterator[Case]:
     story.at(5).step(_ASKER, request, "amend", set={"urgency": "urgent"})
     yield story.request_case("a reply that names the amendment answers", request, ("replied", 2, 10))
     second = story.at(20).step(_ASKER, request, "amend", [first], set={"question": "Who drove it?"})
-    yield story.request_case("an answered request that is amended is due anew", request, ("open", 2, 28))
+    yield story.request_case("an answered request that is amended is due again", request, ("open", 2, 28))
     story.at(21).step(_OFFICER, request, "refuse", [second], reason="no")
     yield story.request_case("a current refusal comes before an outdated reply", request, ("refused", 2, 28))
     story.at(22).step(_ASKER, request, "amend", set={"purpose": "case 7"})

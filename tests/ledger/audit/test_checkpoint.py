@@ -310,7 +310,7 @@ def test_right_alarm_is_a_note() -> None:
     for report in both(world):
         assert [fault.kind for fault in report.faults] == ["differs"]
         assert [note.kind for note in report.notes] == ["alarm"]
-        assert "right" in report.notes[0].means
+        assert "the alarm is correct" in report.notes[0].means
 
 
 def test_checkpoint_by_an_officer_attests_nothing() -> None:

@@ -152,10 +152,10 @@ def other_item(body: HitBody) -> HitBody:
 @pytest.mark.parametrize(
     ("code", "twist", "plate", "fault", "note"),
     [
-        ("scc", proofs(bytes(4)), "01A777BC", "asks about the kept target", ""),
+        ("scc", proofs(bytes(4)), "01A777BC", "asks about the watched target", ""),
         ("scc", proofs(b"lies"), "01A555BC", "", "claims a hit"),
-        ("mia", masks(b"\x00"), "01A777BC", "leaves out that scc has a hit", ""),
-        ("mia", masks(b"\x01"), "01A555BC", "", "whose proof is not here"),
+        ("mia", masks(b"\x00"), "01A777BC", "does not report that scc has a hit", ""),
+        ("mia", masks(b"\x01"), "01A555BC", "", "but that agency's proof is missing"),
         ("mia", other_item, "01A777BC", "differs from its target", ""),
     ],
 )
@@ -177,7 +177,7 @@ def test_a_question_without_a_target_or_its_second_person_is_noted() -> None:
     case.clerks["mia"].papers.agreed[case.ask("mia", SILENT, "a friend", "01A111BC")].add("nobody")
     case.settle()
     first, second = said(case.audit("mia", "duty").notes)
-    assert "no officer's target" in first
+    assert "no matching officer's target" in first
     assert "needs a second person" in second
 
 

@@ -57,7 +57,7 @@ def test_limited_key_is_an_alarm_at_its_agency_until_it_is_revoked(office: Offic
         assert requires_attention(answer) == (node is office.node)
         [(_, text)] = lines(answer, "trouble", "capped_logs")
         assert text.startswith(f"scc proposed the key of officer mia (mia) as a root key (act {proposal[:12]})")
-        assert "Room left: 3." in text
+        assert "Entries it can still write: 3." in text
     office.revoke(office.key("mia"), office.officer.public, office.place(office.officer.public).prev)
     answer = desk_of(office, tmp_path, office.node).ledger_status()
     assert not requires_attention(answer)
@@ -70,12 +70,12 @@ def test_long_log_is_named_before_and_its_loss_after(office: Office, tmp_path: P
     assert desk_of(office, tmp_path, office.node).ledger_status()["long_logs"] == ["officer mia"]
     propose_as_root(office, office.officer)
     desk = desk_of(office, tmp_path, office.node)
-    assert "Void for that reason: 2 (" in dict(lines(desk.ledger_status(), "trouble", "capped_logs"))["LIMITED"]
+    assert "Entries void for that reason: 2 (" in dict(lines(desk.ledger_status(), "trouble", "capped_logs"))["LIMITED"]
     with pytest.raises(AdmissionError, match="was proposed as a root key"):
         desk.prepare({"key": office.officer.public})
     office.revoke(office.key("mia"), office.officer.public, ours[-2])
     answer = desk_of(office, tmp_path, office.node).ledger_status()
-    assert "Void for that reason: 1 (" in dict(lines(answer, "detail", "capped_logs"))["limited"]
+    assert "Entries void for that reason: 1 (" in dict(lines(answer, "detail", "capped_logs"))["limited"]
 
 
 def test_council_refuses_a_key_that_consented_to_another_agency_and_no_other() -> None:

@@ -157,8 +157,8 @@ def test_revocation_that_is_thought_of_moves_what_the_signed_one_does(ledger: Le
 @pytest.mark.parametrize(
     ("actor", "subject", "why"),
     [
-        (MIA, OFFICER, "only that agency"), (ADMIN, ADMIN, "a higher one"), (SCC, MIA, "by the council"),
-        (SCC, key_of(NAME, "nobody"), "no standing"), (OFFICER, OTHER, "a higher one"),
+        (MIA, OFFICER, "only that agency"), (ADMIN, ADMIN, "a key of higher rank"), (SCC, MIA, "only the council"),
+        (SCC, key_of(NAME, "nobody"), "no valid certificate"), (OFFICER, OTHER, "a key of higher rank"),
     ],
 )  # fmt: skip
 def test_revocation_of_no_effect_says_why_and_has_none(
@@ -201,10 +201,11 @@ def test_acts_without_effect_are_told_with_the_reason(ledger: Ledger) -> None:
     say(ledger, MIA, Approve(EntryId(bytes(32))))
     why = [told for _, _, told in without_effect(ledger)]
     assert sorted(word for told in why for word in (
-        "no say over", "this is about scc", "only an agency's root key", "cannot be read", "is not here",
+        "no authority over", "the act concerns scc", "only an agency's root key", "cannot be read",
+        "is not on this node",
     ) if word in told) == sorted(
-        ["no say over", "this is about scc", "only an agency's root key", "only an agency's root key",
-         "cannot be read", "is not here"]
+        ["no authority over", "the act concerns scc", "only an agency's root key", "only an agency's root key",
+         "cannot be read", "is not on this node"]
     )  # fmt: skip
 
 

@@ -233,9 +233,9 @@ def lie(case: Case, node: SigningKey) -> None:
 def test_what_is_no_record_is_not_proved(case: Case) -> None:
     record = case.record(case.officer, place="Denov")
     step = case.step(case.officer, record, "comment", text="x")
-    with pytest.raises(LocalError, match="no record"):
+    with pytest.raises(LocalError, match="not a record"):
         case.proof(step)
-    with pytest.raises(LocalError, match="not here"):
+    with pytest.raises(LocalError, match="not on this node"):
         case.proof(EntryId(bytes(32)))
 
 

@@ -84,10 +84,10 @@ def test_the_page_says_that_it_was_sealed_and_for_whom(court: Court) -> None:
     alone, more = (" ".join(Page(page_of(court, proof)).words) for proof in (court.proof(), court.proof(*court.steps)))
     for text in (alone, more):
         assert WORD in text
-        assert "What was written here was sealed for these readers alone:" in text
+        assert "This text was sealed for these readers only" in text
         assert "all people of mia" in text
         assert "Saidova (scc)" in text
-    assert "the one key that opens this text" in alone
+    assert "the key that decrypts this text" in alone
     assert "contains 3 keys" in more
 
 
@@ -95,7 +95,7 @@ def test_of_a_plain_step_nobody_says_that_it_was_sealed(court: Court) -> None:
     step = court.step(court.officer, court.record, "comment", text="open")
     proof = build_proof(court.ledger, court.record, [step], {court.record: court.seal_of(court.record)})
     text = " ".join(Page(page_of(court, proof)).words)
-    assert "1 of the 2 texts here were sealed for these readers alone" in text
+    assert "1 of the 2 texts in this proof were sealed for these readers only" in text
 
 
 def test_a_plain_step_changes_nothing_in_a_sealed_record(court: Court) -> None:
@@ -136,7 +136,7 @@ def test_no_other_text_can_be_shown_as_that_record(court: Court) -> None:
 
 
 def test_without_a_key_there_is_no_proof_of_it(court: Court) -> None:
-    with pytest.raises(LocalError, match="no record that can be read here"):
+    with pytest.raises(LocalError, match="not a record that can be read on this node"):
         build_proof(court.ledger, court.record, ())
 
 
@@ -147,4 +147,4 @@ def test_lists_with_an_owner_say_that_they_can_change(court: Court) -> None:
     proof = build_proof(court.ledger, known, (), {known: court.seal_of(known)})
     text = " ".join(Page(page_of(court, proof)).words)
     assert "the people of mia in imt-4" in text
-    assert "mia can add readers and remove them" in text
+    assert "mia can add and remove readers" in text

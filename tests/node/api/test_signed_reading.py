@@ -113,7 +113,7 @@ def test_nothing_is_told_before_the_signature_and_then_what_was_signed(office: O
     assert shown == set(office.ids[:2])
     check_read(found["to_sign"], told["read"], shown)
     for read, records in ((told["read"], set()), ([[bytes(16), office.ids[:2]]], shown), ([], shown), (None, shown)):
-        with pytest.raises(FormatError, match="other records"):
+        with pytest.raises(FormatError, match="different records"):
             check_read(found["to_sign"], read, records)
     assert len(office.journal.pending()) == 1
 

@@ -20,7 +20,7 @@ from node.cli.toplevel.parser import parse
     ],
 )
 def test_long_dash_before_an_option_stops_the_command(words, option):
-    with pytest.raises(UsageError, match=f"Write {option},"):
+    with pytest.raises(UsageError, match=f"Type {option},"):
         parse(words)
 
 
@@ -42,7 +42,7 @@ def test_dash_in_a_sentence_is_a_dash(text):
     ],
 )
 def test_option_that_an_unusual_space_glues_to_a_word_stops_the_command(space, words, option):
-    with pytest.raises(UsageError, match=f"(beside|Write) {option}[ ,]"):
+    with pytest.raises(UsageError, match=f"(next to|Type) {option}[ ,]"):
         parse([word.replace("~", space) for word in words])
 
 

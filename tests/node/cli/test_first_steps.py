@@ -62,8 +62,11 @@ def test_a_paper_is_of_the_period_that_was_said_and_replaces_none(town: Town, ty
     assert (answer["records"], "2.41" in page, "what came" in page) == (2, True, False)
     assert "what came" in Path(town.json("report type:rfi,seizure")["file"]).read_text()
     screen = typing("--home mia-hq report", "whenever", "4")
-    assert all(text in screen for text in ("no period", "From 1 January", "seizures: 1", "2.41 kg", "xdg-open"))
-    assert "NO SEIZURE FITS «for the chief»" in typing("--home mia-hq report for the chief")
+    assert all(
+        text in screen
+        for text in ("not recognised as a period", "From 1 January", "seizures: 1", "2.41 kg", "xdg-open")
+    )
+    assert "NO SEIZURE MATCHES «for the chief»" in typing("--home mia-hq report for the chief")
     pages = [path.read_text() for path in Path().glob("report-*.html")]
     assert (len(pages), page in pages) == (4, True)
     assert not any("No seizure is on record" in one for one in pages)
@@ -73,8 +76,8 @@ def test_a_paper_is_of_the_period_that_was_said_and_replaces_none(town: Town, ty
 
     screen = typing("--home mia-hq stolen imt-4")
     assert screen.endswith("  hamkor stolen imt-4 --key scc.key\n")
-    assert ("hamkor revoke" in screen, "is ended" in screen) == (False, False)
-    assert "NOTHING IS CLOSED YET" in "".join(screen.splitlines()[-5:])
+    assert ("hamkor revoke" in screen, "  is revoked" in screen) == (False, False)
+    assert "NOTHING IS REVOKED YET" in "".join(screen.splitlines()[-5:])
     assert typing("--home mia-hq stolen", "", "imt-4").endswith(screen)
     town.ok("stolen imt-4 --yes", "scc")
     town.carry("mia-hq", "imt-4")
@@ -91,7 +94,7 @@ def test_an_officers_key_is_made_by_questions_and_found_again(town: Town, typing
     screen = typing("--home mia-hq certify account/tursunov-aziz.card --key scc.key", secret)
     assert screen.index("officer Турсунов Азиз of scc, unit imt-4") < screen.index("Passphrase")
     assert "Passphrase for Турсунов Азиз" in typing("--home mia-hq add case title=x", "pw")
-    assert "whose key?" in town.refused("add case title=x")  # a program names its key, as ever
+    assert "no key was given" in town.refused("add case title=x")  # a program names its key, as ever
 
 
 def test_enter_takes_the_inviters_agency_or_none(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -111,7 +114,7 @@ def test_news_of_a_period_has_ones_own_and_handover_counts_alerts_that_hold(
     for words in ("since yesterday", "вчера", "со вчера", "kecha", "kechadan beri", "--since yesterday"):
         assert "Termiz" in typing(f"--home mia-hq news {words}").partition("your unit wrote")[2], words
     assert "Termiz" not in typing("--home mia-hq news", status=1)
-    assert "give the time once" in typing("--home mia-hq news kecha --since 3d", status=2)
+    assert "give the time only once" in typing("--home mia-hq news kecha --since 3d", status=2)
 
     town.ok("alert send --to imt-4 'Stop the Cobalt'", "Karimov")
     alert = town.json("alert list")["rows"][0]["id"]
@@ -150,4 +153,4 @@ def test_the_debrief_blames_nobody_for_what_was_never_sent(
     came = tuple(ExpectationResult(one, told_ms, None) for one in case.expected)
     words = (FactSpread(case.facts[0], None, (TeamKnowledge("oct", None, None, None),)),)
     tell_scores(Debrief(case, "net", 1, (), came, words, {"verdict": "sound"}), "en")
-    assert ("nobody wrote it down" in capsys.readouterr().out) == is_blamed
+    assert ("nobody recorded it" in capsys.readouterr().out) == is_blamed

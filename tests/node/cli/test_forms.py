@@ -81,7 +81,7 @@ def test_without_a_terminal_nothing_is_asked(town, command):
 
 def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town, sit):
     record = town.json(SEIZURE, "Karimov")["ids"][0]
-    assert "975-fold" in sit(f"fix {record} items[0].amount=2.410 items[0].unit=g", "", status=2).err
+    assert "a factor of 975" in sit(f"fix {record} items[0].amount=2.410 items[0].unit=g", "", status=2).err
     screen = sit(f"--lang uz fix {record}", "3", "geroin 2,410 g", "1", "", "", "3", "geroin 2,410 g", "2", "")
     assert "2 g 410 mg. Farq 975 baravar" in screen.err
     items = town.json(f"show {record}")["fields"]["items"]
@@ -93,7 +93,7 @@ def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     exhibit = fields(town, sit("evidence", "1", "1", "2", "E-1", "A 004411", "2410,5", "", ""))
     assert (exhibit["record"], exhibit["object"], exhibit["net_mass_g"]) == (seizure, "opium 5 g powder", "2410.5")
     sit(f"evidence give {seizure}", "", "scc", "", "", "")
-    assert "no exhibit waits" in sit("evidence take", by="Aliyev", status=2).err
+    assert "no exhibit is waiting" in sit("evidence take", by="Aliyev", status=2).err
     assert "2.5 g LESS" in sit("evidence take --seal А 004411", "", "some", "2.408", "2", "", by="Tosheva").err
     (row,) = town.json("evidence list")["rows"]
     sit(f"evidence give --to lab --mass 2408 --seal B7 {row['short']}", by="Tosheva")

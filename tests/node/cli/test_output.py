@@ -157,7 +157,7 @@ def test_what_was_written_in_plain_for_few_says_who_has_it(capsys: pytest.Captur
         if "sealed" in more:
             shown["sealed"] = {"since_ms": 1, "author": dict(AUTHOR), "readers": []}
         entry_page(shown)
-        assert ("every agency of this network has it" in capsys.readouterr().out) is told
+        assert ("every agency in this network has a copy" in capsys.readouterr().out) is told
 
 
 def test_no_word_and_no_command_is_broken_at_the_edge_of_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:

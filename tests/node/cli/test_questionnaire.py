@@ -147,7 +147,7 @@ def test_mistake_is_asked_about_again_with_what_was_typed(desk, capsys):
 
 def test_answer_that_is_no_choice_is_told_what_is(desk, capsys):
     desk.run("22:40", "Denov", "", "", "gashish 3,2 kg", "tramadol 1200 tabletka", "2")
-    assert "'tramadol 1200 tabletka' is none of these; type a number from 1 to 7" in capsys.readouterr().err
+    assert "'tramadol 1200 tabletka' is not one of the choices; type a number from 1 to 7" in capsys.readouterr().err
 
 
 def test_draft_of_what_is_to_be_sealed_is_not_left_in_plain(desk, monkeypatch):
@@ -231,7 +231,7 @@ def test_editor_comes_back_with_the_mistake_marked(desk, monkeypatch, tmp_path):
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
     owner = KeyOwner(SigningKey.from_seed(bytes(32)).public, "officer", "Tosheva", "scc", "imt-4")
     assert add._edit_until_valid("case", {"title": ""}, owner, Typed(tmp_path / "case")) == {"title": "Termiz"}
-    assert "not JSON" in seen[1]
+    assert "not valid JSON" in seen[1]
     assert '"title": "Termiz",}' in seen[1]
     assert ">>> deadline" in seen[2]
     assert '"deadline": "soon"' in seen[2]

@@ -171,7 +171,7 @@ def test_answer_that_cannot_be_written_is_one_sentence(office: Office, words: li
     with Path("/dev/full").open("w") as full:
         done = subprocess.run(command, stdout=full, stderr=subprocess.PIPE, text=True, check=False, env=env)
     assert done.returncode == 3
-    assert done.stderr == "hamkor: the answer could not be written: No space left on device\n"
+    assert done.stderr == "hamkor: the output could not be written: No space left on device\n"
     closed = subprocess.run(["sh", "-c", '"$@" >&-', "sh", *command], stderr=subprocess.PIPE, check=False, env=env)
     assert closed.returncode == 0
     assert re.fullmatch(rb"(shown: 20 of \d+; more: --limit \d+\n)?", closed.stderr)
@@ -226,7 +226,7 @@ def test_those_who_follow_the_node_leave_room_for_the_others(office: Office) -> 
             follower.settimeout(30)
             follower.connect(str(office.node.home.socket_path))
             follower.sendall(len(request).to_bytes(4, "big") + request)
-        until(lambda: "follow this node already" in office.run("log", "--follow", "--limit", "1")[2], 60, "no more")
+        until(lambda: "already following" in office.run("log", "--follow", "--limit", "1")[2], 60, "no more")
         assert office.ok("status")["running"]
 
 

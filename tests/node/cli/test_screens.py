@@ -132,7 +132,7 @@ def test_first_screen_says_where_as_whom_what_came_and_what_to_do(look):
     text = "\n".join(lines)
     assert (status, len(lines) <= 23) == (0, True)
     assert lines[0].startswith("node-0 · officer 0 · ")
-    for told in ("alerts to you", "hamkor alert ack", "questions to you", "hamkor reply", "on what you wrote: 1"):
+    for told in ("alerts to you", "hamkor alert ack", "questions to you", "hamkor reply", "updates to your records: 1"):
         assert told in text
     assert f"reply: {LONG}" in " ".join(text.split())
 
@@ -174,7 +174,7 @@ def test_word_one_letter_off_a_command_is_asked_about(look):
 @pytest.mark.parametrize(
     ("words", "told"),
     [
-        (("find", "plat:99Z999ZZ"), "there is no selector plat:; the nearest is plate:"),
+        (("find", "plat:99Z999ZZ"), "there is no search filter plat:; the nearest is plate:"),
         (("find", "type:siezure"), "the nearest is type:seizure"),
         (("find", "region:UZ-SX"), "UZ-SU"),
         (("find", "substance:heorin"), "the nearest is substance:heroin"),

@@ -159,7 +159,7 @@ def test_certifier_decides_on_rank_unit_and_roles_and_an_admin_makes_no_admins(a
              "-o", f"{name}.key", "--kdf", "interactive")  # fmt: skip
     done(shell, "--home", "home", "certify", "chief.card", "--key", "sss.key")
     status, _, error = shell.here("--home", "home", "certify", "deputy.card", "--key", "chief.key", secret=SECRET)
-    assert (status, "root key only" in error) == (2, True)
+    assert (status, "root key can make" in error) == (2, True)
     done(shell, "--home", "home", "certify", "--key", "chief.key", "clerk.card", "--unit", "imt-2",
          "--role", "coordinator")  # fmt: skip
     done(shell, "--home", "home", "certify", "deputy.card", "--rank", "officer", "--key", "chief.key")
@@ -327,42 +327,42 @@ def shrink_store(home: Path) -> None:
     [
         (damage_nothing, ["add", "case", "title=b", "--key", "tosheva.key"], "wrong", 4, "wrong passphrase"),
         (lambda home: (home / "charter").unlink(), ["run"], None, 5, "no charter"),
-        (make_port_busy, ["run"], None, 7, "another process has that port"),
-        (swap_charter, ["run"], None, 5, "another network"),
+        (make_port_busy, ["run"], None, 7, "another process is using that port"),
+        (swap_charter, ["run"], None, 5, "different networks"),
         (lambda home: (home / "hamkor.toml").write_text("listen = 3"), ["status"], None, 5, "list of addresses"),
         (lambda home: (home / "hamkor.toml").write_text("= ="), ["status"], None, 5, "not valid TOML"),
-        (lambda home: (home / "hamkor.toml").unlink(), ["status"], None, 5, "not a hamkor home"),
+        (lambda home: (home / "hamkor.toml").unlink(), ["status"], None, 5, "not a node folder"),
         (damage_nothing, ["add", "intel", "a", "--key", "tosheva.key"], SECRET, 2, "FIELD=VALUE"),
         (damage_nothing, ["add", "Case", "title=b", "--key", "tosheva.key"], SECRET, 2, "there is no type"),
-        (damage_nothing, ["add", "case", "title=b", "--key", "mia.key"], SECRET, 4, "needs a key of officer"),
+        (damage_nothing, ["add", "case", "title=b", "--key", "mia.key"], SECRET, 4, "needs a key of rank officer"),
         (damage_nothing, ["add", "case", "title=b", "--key", "nosuch.key"], SECRET, 4, "no key file"),
-        (damage_nothing, ["add", "case", "title=b"], SECRET, 2, "whose key"),
+        (damage_nothing, ["add", "case", "title=b"], SECRET, 2, "no key was given"),
         (damage_nothing, ["import", "nosuch.bundle"], None, 3, "no bundle"),
         (damage_nothing, ["import", "charter"], None, 11, "not a hamkor bundle"),
         (damage_nothing, ["join", "charter"], None, 11, "invitation is expected"),
-        (damage_nothing, ["certify", "b/node.card", "--key", "mia.key"], SECRET, 2, "certifies its own"),
+        (damage_nothing, ["certify", "b/node.card", "--key", "mia.key"], SECRET, 2, "can certify only its own"),
         (damage_nothing, ["show", "xyz"], None, 2, "not an id"),
-        (swap_charter, ["find", "heroin"], None, 5, "another network"),
-        (swap_charter, ["export", "never.bundle"], None, 5, "another network"),
+        (swap_charter, ["find", "heroin"], None, 5, "different networks"),
+        (swap_charter, ["export", "never.bundle"], None, 5, "different networks"),
         (damage_nothing, ["export", "mia.key"], None, 3, "not a hamkor bundle"),
         (damage_nothing, ["invite", "-o", "mia.key"], None, 3, "not a hamkor invitation"),
         (damage_nothing, ["heads", "-o", "mia.card"], None, 3, "not a hamkor heads file"),
         (damage_nothing, ["export", "never.bundle", "--for", "charter"], None, 11, "heads is expected"),
-        (damage_nothing, ["step", "0000000", "ack", "--key", "tosheva.key"], SECRET, 3, "no entry here begins"),
-        (damage_nothing, ["init", "--charter", "charter", "--name", "n", "--agency", "mia"], None, 5, "home already"),
+        (damage_nothing, ["step", "0000000", "ack", "--key", "tosheva.key"], SECRET, 3, "no entry on this node"),
+        (damage_nothing, ["init", "--charter", "charter", "--name", "n", "--agency", "mia"], None, 5, "is already a"),
         (damage_nothing, ["log", "--follow"], None, 7, "stopped"),
         (damage_nothing, ["log", "--limit", "0"], None, 2, "limit"),
-        (damage_nothing, ["who", "nobody here"], None, 1, "nobody known"),
+        (damage_nothing, ["who", "nobody here"], None, 1, "knows nobody"),
         (damage_nothing, ["certify", "mia.card", "--key", "mia.key"], SECRET, 2, "is an agency"),
         (damage_nothing, ["certify", "tosheva.key", "--key", "mia.key"], SECRET, 11, "a hamkor card is expected"),
-        (damage_nothing, ["certify", "tosheva.card", "--key", "tosheva.key"], SECRET, 4, "needs a key of agency"),
+        (damage_nothing, ["certify", "tosheva.card", "--key", "tosheva.key"], SECRET, 4, "key of rank agency"),
         (damage_nothing, ["certify", "b/node.card", "--key", "scc.key"], "", 4, "wrong passphrase"),
         (damage_nothing, ["unit", "imt-4", "--title", "T", "--region", "surxon", "--key", "mia.key"], SECRET, 2,
          "ISO 3166-2"),
-        (damage_nothing, ["charter", "sign", "charter", "--key", "tosheva.key"], SECRET, 4, "needs a key of agency"),
+        (damage_nothing, ["charter", "sign", "charter", "--key", "tosheva.key"], SECRET, 4, "key of rank agency"),
         (damage_nothing, ["agency", "new", "A B", "--title", "T", "--key", "never.key"], SECRET, 2, "a-z"),
         (damage_nothing, ["agency", "new", "mia", "--title", "T", "--key", "mia.key"], SECRET, 4, "exists already"),
-        (damage_nothing, ["agency", "new", "x", "--title", "T", "--key", "never.key"], "", 4, "empty passphrase"),
+        (damage_nothing, ["agency", "new", "x", "--title", "T", "--key", "never.key"], "", 4, "cannot be empty"),
         (damage_nothing, ["unit", "imt-4", "--title", "T", "--key", "mia.key"], None, 2, "--passphrase-fd"),
         (damage_nothing, ["unit", "imt-4", "--title", "T", "--key", "mia.key", "--passphrase-fd", "99"], None, 2,
          "cannot be read"),
@@ -459,8 +459,8 @@ def test_audit_of_a_damaged_bundle_ends_with_1_and_names_the_entry(founded: Shel
     assert "signature" in {fault["kind"] for fault in answer["faults"] if fault["seq"] == 0}
     shown = founded("audit", tmp_path / "damaged", "--charter", "charter")[1]
     assert "DAMAGED" in shown
-    assert "get it again" in shown
-    assert "signature" not in shown.partition("get it again")[2]  # nobody is accused
+    assert "get a new copy" in shown
+    assert "signature" not in shown.partition("get a new copy")[2]  # nobody is accused
 
 
 def test_lost_card_is_made_again_from_its_key_and_no_key_is_written_over(founded: Shell, tmp_path: Path) -> None:
@@ -494,6 +494,6 @@ def test_help_of_every_command_shows_an_example() -> None:
         nested = [a.choices for a in command._actions if isinstance(getattr(a, "choices", None), dict)]
         if nested:
             waiting += nested[0].values()
-        each = f"an example of each: {command.prog} COMMAND"
+        each = f"for examples: {command.prog} COMMAND"
         shown = command.format_help()
         assert "example: hamkor " in shown or (nested and each in shown), command.prog

@@ -114,7 +114,9 @@ def test_what_needs_the_files_of_a_home_says_whose_account_can_do_it(
     assert sorted(path.name for path in folder.iterdir()) == ["FILE", "home"]
 
 
-@pytest.mark.parametrize(("mode", "told"), [(0o700, "for the account {me} alone"), (0o710, "usermod -aG {group} NAME")])
+@pytest.mark.parametrize(
+    ("mode", "told"), [(0o700, "only the account {me} can use"), (0o710, "usermod -aG {group} NAME")]
+)
 def test_an_account_that_may_not_use_a_node_is_told_whom_to_ask(
     folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], mode: int, told: str
 ) -> None:
@@ -170,7 +172,7 @@ def test_who_only_uses_a_node_is_told_where_it_does_not_run(
     monkeypatch.setattr("os.access", lambda *_, **__: False)  # as an account of the group finds it
     for words in (("find", "x"), ("fetch", "abcd")):
         assert main(["--home", str(home.path), "--lang", "en", *words]) == BusyError.exit_code
-        assert "this node does not run, or does not serve your account" in capsys.readouterr().err
+        assert "this node is not running, or your account" in capsys.readouterr().err
 
 
 def test_an_account_that_only_uses_a_node_keeps_its_own_searches(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -190,6 +192,6 @@ def test_an_account_without_a_home_directory_is_told_what_to_do(
     monkeypatch.setattr("node.system.accounts.HOME", Path("/nowhere"))
     monkeypatch.setattr(os, "getuid", lambda: 54_321)  # nobody's: so `~` means nothing
     assert main(["--lang", "en", "status"]) == LocalError.exit_code
-    assert "no home directory: name the node's home with --home" in " ".join(capsys.readouterr().err.split())
+    assert "no home directory: give the node folder with --home" in " ".join(capsys.readouterr().err.split())
     with pytest.raises(UsageError, match="no file ~nobody-of-this-name/a"):
         photo_of("~nobody-of-this-name/a.jpg")

@@ -75,9 +75,9 @@ def test_the_first_connection_brings_the_alert_and_each_one_part_of_a_file(tmp_p
         tunnel.carry()
         until(lambda: office.run(1, "show", alert)[0] == 0, 60, "the alert is stored")
         for is_restarted in (False, True):
-            assert "the rest waits for a link" in " ".join(office.ok(1, "status").split())
+            assert "the rest is waiting for a connection" in " ".join(office.ok(1, "status").split())
             status, _, told = office.run(1, "find", "heroin")
-            assert (status, "not all searched" in told, "on record" in told) == (9, True, False)
+            assert (status, "incomplete search" in told, "on record" in told) == (9, True, False)
             if not is_restarted:
                 second.kill()
                 office.cluster.start([second], linked=False)

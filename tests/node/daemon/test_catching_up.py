@@ -41,15 +41,15 @@ def test_a_newcomer_says_how_much_is_here_and_only_find_ends_otherwise(tmp_path:
                 until(lambda: bool(newcomer.status()["coming"]), 60, "it knows what it lacks")
                 said = " ".join(office.ok(1, "status", "--check").split())
                 assert "is catching up: 6 of 20" in said
-                assert "entries are here; the rest is on its way" in said
+                assert "entries received; the rest is on its way" in said
                 for words, ending in ((("find", "heroin"), 9), (("stats",), 1), (("alert", "list"), 1)):
                     status, _, told = office.run(1, *words)
-                    assert (status, "not all searched: 6 of 20" in told, "on record" in told) == (ending, True, False)
+                    assert (status, "incomplete search: 6 of 20" in told, "on record" in told) == (ending, True, False)
                 status, shown, _ = office.run(1, "find", "heroin", "--json")
                 assert (status, json.loads(shown)["coming"]["entries"] >= 2000) == (9, True)
                 fast.set()
                 until(lambda: office.run(1, "find", "heroin")[0] == 0, 60, "all has come")
-                assert "is well" in office.ok(1, "status")
+                assert "is healthy" in office.ok(1, "status")
                 used = office.json(1, "peers")["peers"][0]["month_bytes"]
                 assert used["entries"] > 10 * used["comparing"] > used["files"] == 0
                 assert newcomer.stop() == 0

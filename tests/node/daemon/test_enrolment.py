@@ -88,7 +88,7 @@ def test_a_host_without_a_node_is_visited_and_strangers_do_it_no_harm() -> None:
             found = visit("127.0.0.1", port, b"question")
             assert (found.answer, found.own_host) == (sha256(b"question").digest(), "127.0.0.1")
             assert visit("127.0.0.1", port, b"wrong").answer == b""
-        with pytest.raises(BusyError, match="cannot be listened on"), hosting(port, answer):
+        with pytest.raises(BusyError, match="cannot listen on port"), hosting(port, answer):
             pass
     assert came == [(b"question", "127.0.0.1"), (b"wrong", "127.0.0.1")]
     with pytest.raises(LocalError, match="cannot be reached"):
@@ -109,7 +109,7 @@ def test_address_is_taken_as_people_type_it(typed: str, found: tuple[str, int]) 
 
 @pytest.mark.parametrize("typed", ["", ":4090", "hq:", "hq:0", "hq:65536", "hq:x", "hq:٤"])
 def test_what_is_no_address_is_refused(typed: str) -> None:
-    with pytest.raises(UsageError, match="no address"):
+    with pytest.raises(UsageError, match="not a node address"):
         split_address(typed)
 
 
@@ -132,7 +132,7 @@ async def test_a_running_node_expects_guests_only_while_a_code_is_good() -> None
     assert open_answer(secret, visitors.answer(question, "192.0.2.7"), question).state == "refused"
     offline = True
     assert not visitors.expects()
-    with pytest.raises(UsageError, match="not a state"):
+    with pytest.raises(UsageError, match="not a valid state"):
         visitors.control({"secret": secret, "state": "x"})
     with pytest.raises(LocalError, match="code has expired"):
         visitors.control({"secret": OTHER})

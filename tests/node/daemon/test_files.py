@@ -67,7 +67,7 @@ def test_an_account_that_only_uses_a_node_attaches_and_fetches_by_way_of_it(
             assert office.ok(1, "fetch", record, "-o", folder, by=0) == "photo.jpg\n"
             assert (folder / "photo.jpg").read_bytes() == photo.read_bytes()
         status, _, error = office.run(1, "fetch", told, "-o", tmp_path, by=1)
-        assert (status, "only its readers can open it" in error) == (3, True)
+        assert (status, "only its readers can decrypt it" in error) == (3, True)
         for wrong in ({"content": bytes(CHUNK_BYTES_MAX + 1)}, {"chunk": b"x"}, {}):
             with pytest.raises(UsageError):
                 office.nodes[1].ask("chunk", **wrong)

@@ -66,8 +66,10 @@ def test_a_damaged_file_counts_as_empty_and_a_missing_folder_stops_nothing(tmp_p
 
 def test_the_rest_and_a_file_are_told_in_minutes() -> None:
     coming = {"here": 63, "entries": 1497, "seconds": 530, "linked": True}
-    assert describe_download(coming) == "63 of 1560 entries are here; the rest takes about 9 min"
-    assert describe_download(coming | {"seconds": None, "linked": False}).endswith("the rest waits for a link")
+    assert describe_download(coming) == "63 of 1560 entries received; the rest takes about 9 min"
+    assert describe_download(coming | {"seconds": None, "linked": False}).endswith(
+        "the rest is waiting for a connection"
+    )
     peers = [
         {"name": "hq", "up": True, "rate": 9_000_000}, {"name": "imt-4", "up": True, "rate": 7300},
         {"name": "imt-5", "up": False, "rate": 300}, {"name": "older", "up": True},

@@ -73,7 +73,7 @@ def test_damaged_chunk_is_dropped_and_missed(source: FileStore, tmp_path: Path) 
     known, _, whole = source.add_file(tmp_path / "in")
     chunk = sha256(bytes(CHUNK_BYTES_MAX)).digest()
     source.path(chunk).write_bytes(b"damaged")
-    with pytest.raises(LocalError, match="damaged here"):
+    with pytest.raises(LocalError, match="damaged on this node"):
         source.write_out(known, whole, tmp_path / "out")
     assert not (tmp_path / "out").exists()
     assert source.missing(known) == [chunk]

@@ -37,7 +37,7 @@ def test_an_address_is_read_as_it_is_said(address: str) -> None:
 
 @pytest.mark.parametrize("text", ["", "/ip4/1.2.3.4", "/ip4/1.2.3.4/tcp/x", "/ip4/1.2.3.4/tcp/65536", "/a/b/udp/1"])
 def test_what_is_no_address_is_refused(text: str) -> None:
-    with pytest.raises(UsageError, match="is no address"):
+    with pytest.raises(UsageError, match="is not a valid address"):
         host_and_port(text)
 
 

@@ -90,7 +90,7 @@ def test_a_flipped_bit_is_damage_on_the_way_and_accuses_nobody(world: World, tmp
     whole = path.read_bytes()
     for at in range(16, len(whole), 101):
         path.write_bytes(whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1 :])
-        with pytest.raises(RemoteError, match="damaged on its way"):
+        with pytest.raises(RemoteError, match="damaged in transit"):
             Import(str(path)).commit(create(MemoryStorage(), world.ledger.charter_file))
     path.write_bytes(b"a photo" + whole)
     with pytest.raises(FormatError, match="not a hamkor bundle"):

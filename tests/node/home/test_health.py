@@ -88,7 +88,7 @@ def test_check_fails_for_a_node_that_is_stopped_cut_off_or_hangs(
         assert cut_off_ms(*asked, ("mia",), now_ms) is None, "it wants no link with any node that there is"
     three.start([node])
     assert ends(typed, node) == (0, 1)
-    assert "NEEDS YOU:\n  CUT OFF" in typed(node, "status")[1]
+    assert "NEEDS ATTENTION:\n  CUT OFF" in typed(node, "status")[1]
     typed(node, "offline")
     assert ends(typed, node) == (0, 0)
     typed(node, "online")
@@ -148,7 +148,7 @@ def test_peers_shows_what_each_node_lacks_and_what_is_wrong_with_it(three: Clust
     until(lambda: not seen(node, away)["up"], 30, "the link ends")
     three.write(node, three.officers[0], [seizure(2), seizure(3)])
     assert seen(node, away)["lacks"] == {"entries": 2, "since_ms": 3}
-    assert "node-2, when last heard: its key cannot sign" in typed(node, "peers")[1]
+    assert "node-2, when last heard from: its key cannot sign" in typed(node, "peers")[1]
     assert not seen(node, away)["refused"]
 
 

@@ -75,7 +75,7 @@ def yields(node: Node) -> list[str]:
 def is_gone(office: Office, text: str) -> bool:
     """Whether a node knows of all that they dropped a text."""
     count = len(office.nodes)
-    return f"gone on {count} of {count} nodes" in office.run(0, "erased", text)[1]
+    return f"erased on {count} of {count} nodes" in office.run(0, "erased", text)[1]
 
 
 @pytest.mark.slow
@@ -187,16 +187,21 @@ def test_a_person_sees_what_goes_and_a_second_one_lets_it_go(network: Network) -
     status, error = network.refused(*words, "tosheva.key", secret=SECRET)
     assert (status, "coordinators and admins of scc" in error) == (2, True)
     said = network.text(*words, "chief.key", secret=SECRET)
-    for told in ("Tosheva", "1 steps are erased with it", other[:7], "closed; a second key"):
+    for told in (
+        "Tosheva",
+        "1 steps are erased with it",
+        other[:7],
+        "closed; to erase it, run the same command with a second key",
+    ):
         assert told in said, (told, said)
     assert network.shell.here("--home", "scc", "find", MARK)[:2] == (1, "")
     said = network.text("--home", "scc", "show", known)
     assert ("CLOSED" in said, "request of the person: asked for" in said, MARK in said) == (True, True, False)
-    assert "is closed and is to be erased" in network.refused("--home", "scc", "history", known)[1]
+    assert "is closed and will be erased" in network.refused("--home", "scc", "history", known)[1]
     status, out, _ = network.shell.here("--home", "scc", "erased", known)
     assert (status, "Chief" in out, "person: asked for" in out) == (1, True, True)
     proving = ("--home", "scc", "prove", known, "-o", "proof.html", "--partial")
-    assert "is closed and is to be erased" in network.refused(*proving)[1]
+    assert "is closed and will be erased" in network.refused(*proving)[1]
     assert network.run(*words, "scc.key")["rows"][0]["state"] == "erased"
     assert not [
         path for path in (network.folder / "scc").rglob("*") if path.is_file() and MARK in str(path.read_bytes())
@@ -208,8 +213,9 @@ def test_a_person_sees_what_goes_and_a_second_one_lets_it_go(network: Network) -
     status, said, _ = network.shell.here("verify", "proof.html", "--charter", "charter")  # by whoever has no ledger
     assert (status, "UNPROVEN" in said, "by Chief (scc), request of the person: asked for" in said) == (1, True, True)
     status, said, beside = network.shell.here("--home", "scc", "erased", known)
-    assert (status, "gone on 1 of 3 nodes" in said) == (0, True), said
-    assert ("has said nothing yet" in said, "runs 0.1" in beside) == (True, False)  # the others have never run
+    assert (status, "erased on 1 of 3 nodes" in said) == (0, True), said
+    # The other nodes have never run.
+    assert ("has not been heard from yet" in said, "runs version 0.1" in beside) == (True, False)
     said = network.text("--home", "scc", "show", known)
     assert ("ERASED" in said, "request of the person: asked for" in said, MARK in said) == (True, True, False)
     adding = ("--home", "scc", "comment", known, "more", "--key", "karimov.key")
@@ -228,7 +234,8 @@ def test_all_that_a_revoked_key_wrote_goes_by_one_command(network: Network) -> N
     network.run("--home", "scc", "revoke", "tosheva", "--last", good, "--reason", "stolen", "--key", "scc.key")
     assert "coordinators and admins of scc" in network.refused(*words, "mia.key", secret=SECRET)[1]
     said = network.text(*words, "chief.key", secret=SECRET)
-    assert ("3 record, 1 step" in said, "closed; a second key" in said) == (True, True), said
+    assert "3 record, 1 step" in said
+    assert "closed; to erase it, run the same command with a second key" in said
     assert network.run(*words, "scc.key")["erased"] == 4
     home = network.folder / "scc"
     assert not [path for path in home.rglob("*") if path.is_file() and MARK in str(path.read_bytes())]

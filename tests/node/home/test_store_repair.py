@@ -89,7 +89,7 @@ def test_what_follows_a_damaged_block_is_taken_and_its_author_is_told_here(two: 
     shutil.copy(first.home.store_path / "data.mdb", second.home.store_path / "data.mdb")
     damage(first, hurt.public, EACH - 1)
     two.start()
-    with pytest.raises(StorageError, match="the others give all back"):
+    with pytest.raises(StorageError, match="it gets all entries back"):
         two.write(first, hurt, [seizure(10**6)])
     two.write(second, hurt, [seizure(10**6)])
     two.write(first, sound, [seizure(10**6 + 1)])
@@ -119,12 +119,12 @@ def test_export_of_a_damaged_store_holds_what_can_be_read_and_replaces_nothing(
     first, second = two.nodes
     start, bundle = damage(first, two.officers[0].public, EACH // 2), tmp_path / "all.bundle"
     assert main(["--home", str(first.home.path), "export", str(bundle)]) == 6
-    assert "holds only what could be read" in capsys.readouterr().err
+    assert "contains only what could be read" in capsys.readouterr().err
     assert main(["--home", str(second.home.path), "import", str(bundle)]) == 0
     assert f"{EACH + start} entries are new" in capsys.readouterr().out
     before = bundle.read_bytes()
     assert main(["--home", str(first.home.path), "export", str(bundle)]) == 6
-    assert "take another name" in capsys.readouterr().err
+    assert "choose another name" in capsys.readouterr().err
     assert bundle.read_bytes() == before
     assert main(["--home", str(first.home.path), "export", str(tmp_path / "all.csv"), "--format", "csv"]) == 6
-    assert "holds only what could be read" in capsys.readouterr().err
+    assert "contains only what could be read" in capsys.readouterr().err

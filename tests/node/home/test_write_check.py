@@ -28,8 +28,8 @@ from tests.support.cluster import Cluster, Node, seizure, until
 from tests.support.small_disk import small  # noqa: F401
 
 pytestmark = pytest.mark.live
-FULL = "the disk of this home is full"
-READ_ONLY = "the disk of this home can only be read"
+FULL = "the disk with the node folder is full"
+READ_ONLY = "the disk with the node folder is read-only"
 
 
 @pytest.fixture
@@ -110,7 +110,7 @@ def test_the_index_leaves_room_for_those_who_write(small: Path, capsys: pytest.C
     room = shutil.disk_usage(small)
     (small / "fill").write_bytes(bytes(room.free - room.total // 10))
     assert main(find) == IndexBehindError.exit_code
-    assert "the rest of it is for what people write" in capsys.readouterr().err
+    assert "the remaining space is reserved for new entries" in capsys.readouterr().err
     assert shutil.disk_usage(small).free > room.total // 11
     (small / "fill").unlink()
     assert main(find) == 0
@@ -132,13 +132,13 @@ def test_a_node_whose_store_is_gone_gets_it_back(
     shutil.rmtree(node.home.store_path)
     write_settings(Home(node.home.path, replace(node.home.settings, peers=())))
     assert main(["--home", str(node.home.path), "find", "report"]) == HomeError.exit_code
-    assert "is gone; start the node (hamkor run)" in capsys.readouterr().err
+    assert "is missing; start the node (hamkor run)" in capsys.readouterr().err
 
     cluster.start([node])
-    assert "waits for a linked node" in str(node.status()["unwell"])
+    assert "is waiting to connect to a node" in str(node.status()["unwell"])
     assert main(["--home", str(node.home.path), "status"]) == 1
-    assert "gets it back from the others" in capsys.readouterr().out
-    with pytest.raises(BusyError, match="write again when"):
+    assert "is restoring it from other nodes" in capsys.readouterr().out
+    with pytest.raises(BusyError, match="other nodes; try again when"):
         cluster.write(node, cluster.officers[0], [seizure(20)])
     cluster.start([other], linked=False)
     until(lambda: not node.status()["unwell"], 60, "its store back")
@@ -174,7 +174,7 @@ def test_a_store_that_cannot_be_opened_comes_back(
         else:
             file.write(begins)
     assert main(["--home", str(node.home.path), "find", "report"]) == HomeError.exit_code
-    assert "is gone; start the node" in capsys.readouterr().err
+    assert "is missing; start the node" in capsys.readouterr().err
     cluster.start([node])
     until(lambda: not node.status()["unwell"] and cluster.converged(), 60, "all that was in it")
 
@@ -189,7 +189,7 @@ def test_a_store_of_another_version_is_to_be_exported_and_accuses_nobody(
     for words in (["--home", str(home.path), "find", "x"], ["audit", str(home.path), "--charter", charter]):
         assert main(words) != 0
         out, err = capsys.readouterr()
-        assert "export what is in it with the program that wrote it" in err
+        assert "export its entries with the version that wrote it" in err
         assert not out
 
 
@@ -313,7 +313,7 @@ def test_a_copy_of_a_running_home_accuses_nobody(
         copy.write(file.read())
     status, told = run("audit", torn, "--charter", home / "charter")
     assert status in (1, 2)
-    assert "copied while its node wrote to it" in told
+    assert "copied while the node was writing to it" in told
     assert "FAULTY" not in told
 
     assert run("--home", home, "copy", whole)[0] == 0

@@ -109,8 +109,8 @@ def test_figures_and_marks_are_shown() -> None:
     words = " ".join(Page(render_report(REPORT, same, "en")).words)
     expected = (
         "500 tablet", "1.23 t", "24.35 kg", "OVERDUE", "[conflict, disputed]", "1 of 5 records", "removed",
-        "imt-6 last heard 2026-", "imt-2 last heard never", "12 earlier months", "2 reports left out",
-        "1 pairs are possibly the same", "Unanswered requests; OVERDUE: 1", "A joint seizure counts once",
+        "imt-6 last heard from 2026-", "imt-2: not heard from yet", "12 earlier months", "2 reports left out",
+        "1 pairs may be the same seizure", "Unanswered requests; OVERDUE: 1", "A joint seizure counts once",
     )  # fmt: skip
     assert [told for told in expected if told not in words] == []
 
@@ -150,18 +150,18 @@ def test_quiet_months_are_drawn_and_a_wrong_year_pushes_none_away() -> None:
     bars = [told for told in page.told if re.match(r"[0-9]{4}-[0-9]{2}:", told)]
     assert [told[:10] for told in bars] == ["2026-01: 1", "2026-02: 0", "2026-03: 1", "9999-12: 1"]
     assert page.words.count("…") == 1
-    assert "Seizures of no known month: 2." in " ".join(page.words)
+    assert "Seizures with an unknown month: 2." in " ".join(page.words)
 
 
 def test_seizures_outside_the_map_are_told() -> None:
     report = {"regions": {"UZ-SU": {"count": 3}}, "agencies": [{"agency": "scc", "count": 5, "mass_g": "1"}]}
-    assert "Seizures in no region of this map: 2." in render_report(report, same, "en")
+    assert "Seizures outside the regions of this map: 2." in render_report(report, same, "en")
 
 
 @pytest.mark.parametrize("report", [{}, {"records": [], "months": [], "regions": {}, "not_heard": []}])
 def test_empty_report_says_that_nothing_is_known_here(report: dict[str, Any]) -> None:
     page = Page(render_report(report, same, "uz"))
-    assert page.words.count("none known here") == 6
+    assert page.words.count("none on this node") == 6
     assert sorted(page.ids) == sorted(MAP_REGIONS)
     assert "div" not in page.tags  # no warning: every node is heard
 
@@ -169,7 +169,7 @@ def test_empty_report_says_that_nothing_is_known_here(report: dict[str, Any]) ->
 def test_absence_names_the_nodes_that_may_know_more() -> None:
     missing = [{"name": f"imt-{number}", "heard_ms": None} for number in range(1, 6)]
     page = Page(render_report({"not_heard": missing}, same, "en"))
-    told = "none known here; imt-1 last heard never; imt-2 last heard never; imt-3 last heard never; …"
+    told = "none on this node; imt-1: not heard from yet; imt-2: not heard from yet; imt-3: not heard from yet; …"
     assert page.words.count(told) == 6
     assert page.tags.count("li") == 5 + 5  # all of them in the warning, beside the five sums
 

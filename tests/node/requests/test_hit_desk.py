@@ -51,9 +51,9 @@ def work(net: HitNetwork, now_ms: int) -> int:
 def test_a_desk_goes_on_after_each_start_and_floods_nothing_when_its_clock_is_set_back(tmp_path: Path) -> None:
     net = HitNetwork(tmp_path)
     status, said = net.run("scc-hq", "scc", "desk", "--phone=+998 71 120 76 00", "--yes")
-    assert (status, "node scc-hq serves in scc-hq from now on" in said) == (0, True)
+    assert (status, "node scc-hq now belongs to scc-hq" in said) == (0, True)
     status, said = net.run("scc-hq", "Karimov", "hit", "01A777BC", "--keep", "--why=case 12")
-    assert (status, "your own desk has not taken it yet" in said) == (9, True)
+    assert (status, "your own desk has not picked it up yet" in said) == (9, True)
     now_ms = wall_ms()
     assert [work(net, now_ms), work(net, now_ms)] == [3, 0], "naming, question, heard"
     assert [work(net, now_ms + 2 * DAY_MS), work(net, now_ms), work(net, now_ms - 400 * DAY_MS)] == [1, 0, 0], "a round"

@@ -8,6 +8,7 @@ import subprocess
 from collections.abc import Iterator
 from contextlib import closing
 from dataclasses import replace
+from html import unescape
 from pathlib import Path
 
 import pytest
@@ -47,8 +48,8 @@ def test_index_that_cannot_follow_is_told_of_until_it_has(cluster: Cluster, caps
         assert main([*home, "find", "qorovul"]) == 9
         told = capsys.readouterr()
         assert told.out == ""
-        assert "not all searched: the search index lacks 1 of the entries held here" in told.err
-        assert "none known" not in told.err
+        assert "incomplete search: the search index lacks 1 of this node's entries" in told.err
+        assert "on record" not in told.err
         assert main([*home, "find", "earlier", "--json"]) == 9  # what is found may not be all
         answer = json.loads(capsys.readouterr().out)
         assert (len(answer["hits"]), answer["not_searched"]) == (1, 1)
@@ -91,14 +92,14 @@ def test_every_question_to_the_index_says_that_not_all_was_searched(
     monkeypatch.setattr(Projection, "catch_up", fail)
     assert main(["--home", str(home.path), *words]) == 9
     told = capsys.readouterr().err
-    assert "not all searched: the search index lacks 2 of the entries held here; the disk is full" in told
+    assert "incomplete search: the search index lacks 2 of this node's entries; the disk is full" in told
     if words[0] == "report":
-        assert "the search index lacks 2 of the entries held here" in Path("report.html").read_text()
+        assert "the search index lacks 2 of this node's entries" in unescape(Path("report.html").read_text())
     assert main(["--home", str(home.path), "status"]) == 1
     monkeypatch.undo()
     monkeypatch.chdir(cluster.folder)
     assert main(["--home", str(home.path), *words]) in (0, 1)
-    assert "not all searched" not in capsys.readouterr().err
+    assert "incomplete search" not in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

@@ -158,7 +158,7 @@ def test_what_cannot_be_read_is_shown_as_such(desk: RequestRouter) -> None:
         return shown["status"], shown.get("note")
 
     assert status(2)[0] == "malformed"
-    assert "kind that this program does not know" in str(status(3)[1])
+    assert "kind that this version does not know" in str(status(3)[1])
     assert status(4)[0] == "ok"
     book: Ledger = desk.book  # type: ignore[attr-defined]
     counts = desk.ledger_status()

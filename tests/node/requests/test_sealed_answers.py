@@ -394,7 +394,7 @@ def test_who_stops_waiting_for_an_answer_spoils_no_other(office: Office) -> None
         may_answer.set()
         found = await asking.ask({"op": "read", "question": {"op": "find", "words": WORD}})
         assert len(found["answer"]["hits"]) == 1
-        with pytest.raises(UsageError, match="statistics are by"):
+        with pytest.raises(UsageError, match="statistics can be grouped by"):
             await asking.ask({"op": "read", "question": {"op": "stats", "by": "nothing"}})
         ours.shutdown(SHUT_WR)
         with pytest.raises(BusyError):

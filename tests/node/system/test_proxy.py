@@ -36,7 +36,7 @@ def test_url_is_understood(url: str, proxy: ProxyServer | None) -> None:
      "http://u:hunter2#@h:1", "http://u:hunter2 x@h:1", "http://u:hunter2%ff@h:1", "http://h:1\n", "http://[:1"],
 )  # fmt: skip
 def test_wrong_url_is_refused_without_repeating_it(url: str) -> None:
-    with pytest.raises(UsageError, match="a proxy is written") as refusal:
+    with pytest.raises(UsageError, match="write a proxy as") as refusal:
         parse_proxy(url)
     assert "hunter2" not in str(refusal.value)
 
@@ -55,7 +55,7 @@ def test_setting_is_saved_and_checked(tmp_path: Path) -> None:
     assert open_home(home.path).settings == settings
     assert "hunter2" not in repr(home) + repr(parse_proxy(settings.proxy))
     home.settings_path.write_text("proxy = 3128")
-    with pytest.raises(HomeError, match="a proxy is written"):
+    with pytest.raises(HomeError, match="write a proxy as"):
         open_home(home.path)
 
 

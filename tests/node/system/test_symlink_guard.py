@@ -37,5 +37,5 @@ def test_a_store_on_another_disk_is_followed_and_looked_into(tmp_path: Path) -> 
     link(tmp_path / "home", "charter", tmp_path / "roots", owner=0)
     refuse_foreign_links(tmp_path / "home")
     link(tmp_path / "disk", "lock.mdb", tmp_path / "roots")
-    with pytest.raises(HomeError, match=r"lock\.mdb leads to"):
+    with pytest.raises(HomeError, match=r"lock\.mdb points to"):
         refuse_foreign_links(tmp_path / "home")

@@ -102,11 +102,11 @@ def test_found_names_the_service_and_systemd_hears_why_it_does_not_start(
     printed = capsys.readouterr().out
     assert "encrypt --tpm2-pcrs= - /etc/credstore.encrypted/hamkor'\n  sudo systemctl enable --now hamkor\n" in printed
     assert main(run) == UsageError.exit_code
-    assert b"STATUS=the node's key has a passphrase; hand it to systemd: sudo sh -c" in systemd.recv(4096)
+    assert b"STATUS=the node's key has a passphrase; store it in systemd: sudo sh -c" in systemd.recv(4096)
     Path("hamkor").write_text("another\n")
     monkeypatch.setenv("CREDENTIALS_DIRECTORY", str(Path.cwd()))
     assert main(run) == KeyFileError.exit_code
-    assert b"does not open the node's key" in systemd.recv(4096)
+    assert b"does not unlock the node's key" in systemd.recv(4096)
     monkeypatch.delenv("NOTIFY_SOCKET")
     capsys.readouterr()
     assert (main(["run"]), main(["status"])) == (UsageError.exit_code, 1)
@@ -120,7 +120,7 @@ def test_account_that_forgets_sudo_is_warned_and_gets_its_own_node(
     monkeypatch.setattr("os.access", lambda path, *more, **named: path != machine and access(path, *more, **named))
     assert found() == 0
     printed = capsys.readouterr()
-    assert "Without sudo this makes a node for your account alone" in printed.err
+    assert "Without sudo, the node is created in" in printed.err
     assert printed.out.endswith("\n  hamkor run\n")
     assert not any(machine.iterdir())
 
@@ -141,7 +141,7 @@ async def test_service_waits_for_a_command_that_has_the_store(
         with trio.move_on_after(15) as waiting:
             await _open_store(home)
         assert waiting.cancelled_caught
-        assert systemd.recv(4096) == b"STATUS=waits for a command that has the store"
+        assert systemd.recv(4096) == b"STATUS=waiting for a command that is using the store"
         monkeypatch.delenv("NOTIFY_SOCKET")
         with pytest.raises(HomeInUseError):
             await _open_store(home)
@@ -181,7 +181,7 @@ def test_machines_node_reads_a_bundle_from_its_own_home(
 
     monkeypatch.setattr("node.client.connection.request", noting)
     assert main(["--home", str(home.path), "import", str(bundle)]) == 0
-    assert "0 entries are new, 2 were here already" in capsys.readouterr().out
+    assert "0 entries are new, 2 were already on this node" in capsys.readouterr().out
     assert str(home.incoming_path / "all.bundle") in paths
     assert not home.incoming_path.exists()
 

@@ -22,7 +22,7 @@ HEROIN = {"substance": "heroin", "form": "powder", "amount": "24.350", "unit": "
         ({"place": "Sariosiyo posti"}, {"place": "Sariosiyo posti, 2-yo‘lak"}, ['place: + ", 2-yo‘lak"']),
         ({"place": "Denov"}, {"place": "Termiz"}, ["place: Denov → Termiz"]),
         ({"suspects": ["A", "B"]}, {"suspects": ["B", "C"]}, ["suspects: − A, + C"]),
-        ({"place": "Denov"}, {"place": None}, ["place: Denov taken out"]),
+        ({"place": "Denov"}, {"place": None}, ["place: Denov removed"]),
         ({}, {"place": "Denov"}, ["place: Denov"]),
         ({"place": "Denov"}, {"place": "Denov"}, []),
     ],

@@ -179,7 +179,7 @@ def test_charter_is_held_to_the_clock_of_each_who_signs_it() -> None:
     check_founding_date(T, T + 90 * DAY, insisted=False)
     with pytest.raises(ClockError, match="this charter is dated"):
         check_founding_date(T + 2 * DAY, T, insisted=False)
-    with pytest.raises(ClockError, match="no network is as old"):
+    with pytest.raises(ClockError, match="which is too early to be correct"):
         check_founding_date(CLOCK_FIRST_MS - 1, T, insisted=False)
     check_founding_date(T + 2 * DAY, T, insisted=True)
 
@@ -294,15 +294,15 @@ def test_status_names_the_machine_whose_clock_is_off(ledger: Ledger) -> None:
     assert ahead == ["the clock of mia-hq is 5 h 0 min ahead of this machine's"]
     assert behind == ["the clock of mia-hq is 2 d 0 h behind this machine's"]
     own = told(ledger, T + 5 * HOUR_MS, {"mia": -5 * HOUR_MS, "sss": -5 * HOUR_MS})
-    assert own[0] == "this machine's clock is 5 h 0 min ahead of those of the linked nodes"
+    assert own[0] == "this machine's clock is 5 h 0 min ahead of the connected nodes"
     [wrong] = told(ledger, T + 400 * DAY, {"mia": -400 * DAY, "sss": -400 * DAY})
-    assert "this node signs nothing until it is set" in wrong
+    assert "this node signs nothing until the clock is corrected" in wrong
 
 
 def test_status_names_a_log_that_stays_ahead_after_the_clock_was_set(ledger: Ledger) -> None:
     for agency in PEOPLE:
         write(ledger, officer(agency), record(), T)
     write(ledger, node("mia"), [("address", encode({"addresses": []}), ())], T + 40 * DAY)
-    assert told(ledger, T, {}) == ["mia-hq dates what it writes 40 d 0 h ahead"]
+    assert told(ledger, T, {}) == ["mia-hq dates its entries 40 d 0 h in the future"]
     [line] = told(ledger, T, {"mia": 0})
     assert "hamkor rekey" in line

@@ -80,8 +80,8 @@ def test_messages_of_every_floor_are_extracted() -> None:
     found = {message.id for message in extracted()}
     assert {
         "{path} is not a hamkor key file",  # keys
-        "a frame of {count} bytes; from 2 to {frame_bytes_max} are accepted",  # protocol
-        "entry {known} is not here",  # ledger
+        "the frame has {count} bytes; it must have 2 to {frame_bytes_max}",  # protocol
+        "entry {known} is not on this node",  # ledger
         "nothing on record here",  # node
     } <= found
 
@@ -107,9 +107,7 @@ def test_nothing_stays_nothing() -> None:
     assert _("nothing on record here") == "не значится"
 
 
-@pytest.mark.parametrize(
-    ("code", "told"), [("ru", "найти записи"), ("uz", "yozuvlarni topish"), ("en", "find records")]
-)
+@pytest.mark.parametrize(("code", "told"), [("ru", "найти записи"), ("uz", "bo‘yicha topish"), ("en", "find records")])
 def test_help_speaks_the_language(code: str, told: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["--lang", code, "help", "look"]) == 0
     assert told in capsys.readouterr().out

@@ -584,7 +584,7 @@ async def test_a_stranger_may_ask_one_thing_while_it_is_expected_and_nothing_els
         async def ask(question: bytes) -> bytes:
             return (await trio.to_thread.run_sync(visit, "127.0.0.1", port, question)).answer
 
-        with pytest.raises(BusyError, match="expects nobody"):
+        with pytest.raises(BusyError, match="has no active invitation code"):
             await ask(b"x")
         door.expected = True
         assert await ask(b"x" * 100_000) == b"127.0.0.1" + b"x" * 100_000

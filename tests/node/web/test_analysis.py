@@ -111,12 +111,14 @@ def test_saved_search_can_be_stopped(units: Units, window: Window) -> None:
     assert "Saved as lochin" in window.get(window.send(f"{address}/watch", {"name": "lochin", ":back": address}))
     assert "already" in window.post(f"{address}/watch", {"name": "lochin"}).json["dialog"]
     assert "lochin" in json.dumps(units.run("tosheva", "searches"))
-    assert "Tell me when" in window.get(window.send(f"{address}/watch", {"forget": "lochin", ":back": address}))
+    assert "Notify me of new matches" in window.get(
+        window.send(f"{address}/watch", {"forget": "lochin", ":back": address})
+    )
 
 
 def test_month_is_compared_with_the_one_before_and_the_paper_follows(window: Window) -> None:
     screen = window.get("/picture?kind=month&first=20230320")
-    assert "March 2023 2023-03-01 to 2023-03-31, against 2023-02-01 to 2023-02-28" in text_of(screen)
+    assert "March 2023 2023-03-01 to 2023-03-31, compared with 2023-02-01 to 2023-02-28" in text_of(screen)
     assert "50 kg ↑ 100% before: 25 kg seizures 31" in text_of(screen, "totals")
     assert "oct 46.5 kg 30 imt-4 3.5 kg ↓ 86% 1" in text_of(screen, "by-unit")
     assert re.search("hashish.*sealed.*3000 g", text_of(screen, "largest"))
@@ -128,7 +130,7 @@ def test_part_of_a_month_is_marked_on_the_screen_and_on_paper(window: Window) ->
     dates = "kind=dates&first=2023-02-01&last=2023-03-10"
     assert re.findall(r'(?s)partial">.*?<span>([^<]*)', window.follow(f"/picture?{dates}")) == ["1–10 Mar"]
     assert "only part of its month: 2023-03." in window.get(f"/picture/report?{dates}")
-    assert "No seizure is known here" in window.get("/picture?kind=year&first=20010101")
+    assert "This node has no seizures" in window.get("/picture?kind=year&first=20010101")
     for bad in ("first=x", "first=99991231", "first=00010101", "kind=dates&first=20230302&last=20230301"):
         assert window.request("GET", f"/picture?{bad}").status == 422
 
@@ -151,8 +153,8 @@ def test_chart_folds_records_into_ties_and_finds_a_path(units: Units, window: Wi
     assert ties_of(window.get(address)) == first_ties
     window.send(address, {"entity": f"Vehicle:{truck}", "path": f"Vehicle:{car}", "select": f"Phone:{phone}"})
     assert f"Path {car} → {saidov} → {truck} → {phone}" in text_of(window.get(address))
-    assert "Records in it: 4." in window.get(window.send(f"{address}/export"))
-    assert "give no path" in window.get(window.send(address, {"since": "2021-07-01", "until": ""}))
+    assert "Records in the file: 4." in window.get(window.send(f"{address}/export"))
+    assert "has no path" in window.get(window.send(address, {"since": "2021-07-01", "until": ""}))
     window.send(address, {"since": "", "hide": f"Phone:{phone}"})
     assert ties_of(window.get(address)) == first_ties
     units.write("tosheva", "add", "case", "title=Truck")
@@ -166,7 +168,7 @@ def test_table_is_signed_only_as_it_was_confirmed_and_can_be_undone(units: Units
         for day, mass in enumerate((1, 2, 3, 4, 900), 1)
     ]
     address = drop(window, "april.csv", (HEADER + "\n".join([*rows, "нет;Бухара;Олот;опий;1;;"])).encode())
-    assert "New, will be signed 5 Refused Save them to fix 1" in text_of(window.get(address), "outcomes")
+    assert "New, will be signed 5 Refused Save them for fixing 1" in text_of(window.get(address), "outcomes")
     assert "Choose who will read it" in window.post(address, {"do": "sign"}).json["dialog"]
     form = {"do": "sign", "readers": re.search('name="readers" value="([^"]*)"', window.get(address))[1]}
     assert "225 times the next largest" in window.post(address, form).json["dialog"]

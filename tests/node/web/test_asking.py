@@ -65,7 +65,7 @@ def test_an_officer_asks_from_a_search_and_is_told_whom_to_call(network: HitNetw
     unclear = window.send("/find", {"words": "Tolo Komol Hotok 1990"})
     assert "which words are the surname" in window.post(f"{unclear}/ask", {"why": "x"}).json["dialog"]
 
-    for wrong, said in (({"why": " "}, "this is needed"), ({"why": "x", "phone": "soon"}, "telephone number")):
+    for wrong, said in (({"why": " "}, "this field is required"), ({"why": "x", "phone": "soon"}, "telephone number")):
         assert said in window.post(f"{plate}/ask", wrong).json["dialog"]
     fields = {"why": "<b>a stop</b>", "phone": "+998 90 123 45 67", ":once": "1"}
     assert window.send(f"{plate}/ask", fields) == window.send(f"{plate}/ask", fields) == plate
@@ -78,8 +78,8 @@ def test_an_officer_asks_from_a_search_and_is_told_whom_to_call(network: HitNetw
 
     assert f'value="{fields["phone"]}"' in window.get(other)
     window.send(f"{other}/ask", {"why": "a stop"})
-    until(lambda: "Nobody says: call us" in line(window, other), 60, "the answer")
-    assert "scc says nothing" in line(window, other)
+    until(lambda: "No agency reported a match" in line(window, other), 60, "the answer")
+    assert "scc reported no match" in line(window, other)
     for language, said in (("ru", "Спросить снова"), ("uz", "Yana so‘rash"), ("en", "Ask again")):
         window.post("/language", {"language": language})
         assert said in line(window, other)
@@ -160,6 +160,6 @@ def test_a_sealed_record_from_the_page_keeps_its_targets_unless_it_is_red(networ
 
     assert "is told to call your desk" not in write("01D100EE", "RED")
     screen = write("01D200EE", "")
-    assert "Who asks for 01D200EE is told to call your desk" in screen
+    assert "Anyone who asks about 01D200EE is told to call your desk" in screen
     assert "hamkor hits" not in screen
     assert (targets("01D100EE"), targets("01D200EE")) == ([], ["keep"])

@@ -63,7 +63,7 @@ def test_every_output_tells_the_same_story_and_follows_changes(units: Units, win
     units.write("tosheva", "evidence", "take", exhibit, "--seal=A1", "--mass=1690")
     form = form_inputs(window.follow(f"{case}/new/rfi")) | {"to": "oct", "question": "Who sold the car?"}
     assert window.send("/new/rfi", form) == case
-    facts = ("heroin 2.4 kg", "Kim Oleg", "name only", "E-17: packets", "now at imt-4", "Nobody has explained E-17")
+    facts = ("heroin 2.4 kg", "Kim Oleg", "name only", "E-17: packets", "now at imt-4", "No explanation yet for E-17")
     for output in outputs(units, window, case):
         assert [fact for fact in facts if fact not in output] == []
         assert re.search("2025-11-21.*heroin 400 g.*2025-12-12.*310 g LESS.*Who sold the car", output)
@@ -77,7 +77,7 @@ def test_every_output_tells_the_same_story_and_follows_changes(units: Units, win
     units.write("karimov", "amend", late, "items=opiy 2 kg kukun")
     for output in outputs(units, window, case):
         assert all(fact in output for fact in ("A dealer in Denov", "It had dried", "RETRACTED", "opium 2 kg"))
-        assert not re.search("no exhibit|no answer|Nobody has explained|heroin 2", output)
+        assert not re.search("no exhibit|no answer|No explanation yet for|heroin 2", output)
     units.run("karimov", "erase", late, "--ground=unfounded", "--reason=a mistake", "--yes")
     window.send(f"/r/{early}/case", {"leave": case[3:]})
     for output in outputs(units, window, case):
@@ -87,9 +87,9 @@ def test_every_output_tells_the_same_story_and_follows_changes(units: Units, win
 def test_closing_warns_of_what_is_open_and_keeps_the_outcome(units: Units, window: Window) -> None:
     case = window.send("/new/case", {"title": "To close"})
     window.send(f"{case}/add", {"words": units.write("karimov", "alert", "send", "--to=imt-4", "Stop it")})
-    assert "this is needed" in window.post(f"{case}/close").json["dialog"]
+    assert "this field is required" in window.post(f"{case}/close").json["dialog"]
     dialog = window.post(f"{case}/close", {"outcome": "Convicted"}).json["dialog"]
-    assert "An alert of oct is still in force" in dialog
+    assert "An alert from oct is still in force" in dialog
     window.post(f"{case}/close", {"outcome": "Convicted", ":answer": buttons(dialog)["No"]})
     assert "Convicted" not in window.get(case)
     assert "Outcome: Convicted" in window.get(window.send(f"{case}/close", {"outcome": "Convicted"}, press=["Yes"]))

@@ -57,14 +57,17 @@ def test_one_element_is_settled_with_a_button(units: Units, window: Window) -> N
     assert "seized, No. 1: IN CONFLICT" in page
     assert '<p class="text">opium 300 g powder</p>' in page
     form = correct_on_page(window, record, ["geroin 3 kg kukun", "opiy 7 g kukun", ITEMS[2]])
-    assert "Settle the conflict first" in window.post(f"/r/{record}/correct", form).json["dialog"]
+    assert "Resolve the conflict first" in window.post(f"/r/{record}/correct", form).json["dialog"]
 
     number = re.findall(r'(?s)<b>heroin 3 kg powder</b>.*?name="element 1" value="(\d)"', page)[0]
     answer = {"field": "items", "sides": hidden_input(page, "sides"), "element 1": number}
-    assert "changed meanwhile" in window.post(f"/r/{record}/step/settle", answer | {"sides": "00"}).json["dialog"]
+    assert (
+        "changed since you opened it"
+        in window.post(f"/r/{record}/step/settle", answer | {"sides": "00"}).json["dialog"]
+    )
     window.send(f"/r/{record}/step/settle", answer)
     assert amounts(units, record) == ["3", "300", "1"]
-    assert "changed meanwhile" in window.post(f"/r/{record}/step/settle", answer).json["dialog"]
+    assert "changed since you opened it" in window.post(f"/r/{record}/step/settle", answer).json["dialog"]
 
 
 def test_several_elements_are_settled_in_one_form(units: Units, window: Window) -> None:

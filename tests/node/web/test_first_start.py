@@ -41,14 +41,14 @@ def test_newcomer_is_certified_after_a_refusal_and_a_restart(admin: InvitingAdmi
         window.send("/start/code", {"code": admin.give_code()})
         assert "Waiting for your agency" in window.get(window.send("/start/key", FORM))
         admin.refuse()
-        assert "The other side said no" in window.post("/start/check").text
+        assert "The request was refused" in window.post("/start/check").text
         window.send("/start/code", {"code": admin.give_code()})
         assert (admin.certify().name, window.send("/start/check")) == ("imt-7", "/start")
         assert is_alive(open_home(tmp_path / "node"))
     with empty_machine(tmp_path) as served:
         window = served.window
         assert 'href="/start"' in window.get("/")
-        assert "The key of D. Yusupova needs a code" in window.get("/start")
+        assert "The key of D. Yusupova needs its own invitation code" in window.get("/start")
         window.send("/start/code", {"code": admin.give_code()})
         key = admin.certify().key
         assert "scc has certified the key of D. Yusupova" in window.get(window.send("/start/check"))

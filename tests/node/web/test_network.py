@@ -39,14 +39,14 @@ def test_row_names_only_those_who_are_on_duty_today(units: Units, window: Window
     row = row_of_oct(window)
     assert "Reachable" in row
     assert re.findall("Former|Present|Future|more", row) == ["Present"]
-    assert "Every linked node has answered" in window.get(window.send("/network/check"))
+    assert "Every connected node has answered" in window.get(window.send("/network/check"))
 
 
 def test_unit_that_is_not_heard_is_named_on_every_screen(units: Units, window: Window) -> None:
     units.nodes["karimov"].kill()
     until(lambda: not units.nodes["tosheva"].status()["peers"], 60, "no link")
-    assert "Not heard for" in row_of_oct(window)
-    assert "Not heard: oct" in window.get("/cases").partition("<footer")[2]
+    assert "No contact for" in row_of_oct(window)
+    assert "Not heard from: oct" in window.get("/cases").partition("<footer")[2]
 
 
 def test_drive_carries_an_alert_between_stopped_nodes(units: Units, window: Window, tmp_path: Path) -> None:
@@ -54,7 +54,7 @@ def test_drive_carries_an_alert_between_stopped_nodes(units: Units, window: Wind
         node.kill()
     units.write("karimov", "alert", "send", "--to=imt-4", "Carried by hand")
     units.run("karimov", "stick", str(tmp_path))
-    assert "Put a USB drive in" in window.post("/network/exchange", {"folder": ""}).json["dialog"]
+    assert "Insert a USB drive" in window.post("/network/exchange", {"folder": ""}).json["dialog"]
     screen = window.get(window.send("/network/exchange", {"folder": str(tmp_path)}))
     assert "For your unit: alerts: 1" in screen
     assert "This node is stopped" in screen
@@ -67,7 +67,7 @@ def test_stopped_node_is_started_from_the_page(units: Units, window: Window) -> 
         screen = window.get(window.send("/network/start"))
     finally:
         stop_node(units.nodes["tosheva"].home)
-    assert "Units within reach: 0 of 1" in screen
+    assert "Reachable units: 0 of 1" in screen
 
 
 def test_only_writable_media_count_as_drives(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -77,7 +77,7 @@ def test_mistyped_id_gets_the_nearest_one(units: Units, window: Window) -> None:
 def test_record_says_that_its_review_is_due(units: Units, window: Window) -> None:
     record = units.write("karimov", "add", "case", "title=Old", "handling.review_at=2020-01-01T00:00:00Z")
     assert f"(hamkor review keep {record[:7]}, or erase)" in on_terminal(units, "show", record)
-    assert "to be reviewed since" in on_page(window, f"/r/{record}")
+    assert "review due since" in on_page(window, f"/r/{record}")
 
 
 def test_history_says_that_a_seal_differed(units: Units, window: Window) -> None:
@@ -101,6 +101,6 @@ def test_figures_say_that_similar_reports_count_twice(units: Units, window: Wind
     fields = ("seized_at=yesterday 12:00", "place=Termiz", "region=UZ-SU", "items=geroin 2 kg kukun")
     for officer in ("karimov", "tosheva"):
         units.write(officer, "add", "seizure", *fields, "vehicles=01A777BC")
-    warning = "They count twice until both sides answer"
+    warning = "They are counted twice until both units answer"
     assert f"{warning} (hamkor same)" in on_terminal(units, "stats", "since:30d")
     assert warning in on_page(window, "/picture?since=7d")

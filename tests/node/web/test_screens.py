@@ -231,7 +231,7 @@ def test_file_of_a_marked_record_is_refused_without_a_purpose_and_nothing_is_ask
     window.get("/")  # another screen ends the purpose
     refusal = window.request("GET", picture)
     assert refusal.status == 422
-    assert "say what you read it for" in refusal.text
+    assert "say why you need to read it" in refusal.text
     assert "--why" not in refusal.text
 
 
@@ -293,8 +293,8 @@ def test_steps_on_a_sealed_marked_record(units: Units, window: Window) -> None:
     assert "seen again" in window.get(window.send(f"{address}/step/comment", {"text": "seen again"}))
     shared = window.get(window.send(f"{address}/step/tell", {"recipients": "oct"}, press=["Yes"]))
     assert "A. Karimov" in shared
-    assert "is handed on to" in shared
-    assert "Saved here; this network has no other node yet." in shared  # whether it was sent
+    assert "is shared with" in shared
+    assert "Saved on this node; the network has no other node yet." in shared  # whether it was sent
     assert "RETRACTED: twice" in window.get(window.send(f"{address}/step/retract", {"reason": "twice"}))
     assert "RETRACTED" not in window.get(window.send(f"{address}/step/restore"))
 

@@ -95,5 +95,5 @@ def test_port_that_another_program_holds_gives_no_address(tmp_path: Path, monkey
     with socket.create_server(("127.0.0.1", 0)) as other:
         status, printed, error = Shell(tmp_path).here(*page, other.getsockname()[1])
     assert (status, printed) == (7, "")
-    assert "this is not your page" in error
+    assert "the page there is not yours" in error
     assert "--port must be from 1024" in Shell(tmp_path).here(*page, 80)[2]

@@ -86,7 +86,7 @@ def test_people_are_joined_by_name_and_year(units: Units, window: Window) -> Non
     )
     screen = search(window, "Saidov Rustam 1984")
     assert caveats(screen) == {born_1984[:7]: "", with_year[:7]: "", without_year[:7]: "name only"}
-    assert "Others of this name Saidov Rustam 1961" in part(screen, "facts")
+    assert "Others with this name Saidov Rustam 1961" in part(screen, "facts")
     assert "907776655" not in screen
     assert re.search('name="entity" value="Person:[^"]* 1984"', screen)  # or the chart would include his namesake
     screen = search(window, "Saidov Rustam")

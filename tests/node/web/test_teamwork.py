@@ -67,7 +67,7 @@ def test_cancelled_alert_is_quoted_whole_without_a_question(units: Units, window
     text = "Stop the lorry. Driver is armed --do not approach alone"
     alert = units.write("tosheva", "alert", "send", "--to=oct", text)
     screen = unescape(window.get(window.send(f"/r/{alert}/step/cancel", {"reason": "found"})))
-    assert set(re.findall(r"it had said: ([^<]*)", screen)) == {text}
+    assert set(re.findall(r"earlier text: ([^<]*)", screen)) == {text}
     assert "--sealed" not in screen
 
 
@@ -91,7 +91,7 @@ def test_sealed_reply_leaves_only_a_pointer_in_plain(units: Units, window: Windo
 def test_alert_that_changed_after_it_was_shown_is_not_acknowledged(units: Units, window: Window) -> None:
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "Stop it")
     amendment = units.write("karimov", "amend", alert, "instruction=Let it pass")
-    assert "has changed meanwhile" in window.post(f"/r/{alert}/step/ack", {":amendments": ""}).text
+    assert "has changed since you opened it" in window.post(f"/r/{alert}/step/ack", {":amendments": ""}).text
     now = window.get("/")
     assert alert[:7] in waiting_ids(now)
     assert f'name=":amendments" value="{amendment}"' in now

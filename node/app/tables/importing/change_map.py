@@ -20,7 +20,7 @@ def ask_for_change(table: Table) -> Map | None:
     indexes = [index for index, name in enumerate(table.names) if name.strip()]
     names = [table.names[index].strip() for index in indexes]
     others = [_("none: read the hidden rows too")] if table.hidden_lines else []
-    column_choice = choose(_("Which column is to be read otherwise?"), Unranked([*names, *others, _("none: stop")]))
+    column_choice = choose(_("Which column should be read differently?"), Unranked([*names, *others, _("none: stop")]))
     if column_choice >= len(names):
         return table.map.with_options(hidden=True) if column_choice < len(names) + len(others) else None
     name, fields = names[column_choice], list(names_by_field(table.type))
@@ -71,5 +71,5 @@ def _ask_about_joining(table: Table, field: str, index: int) -> list[int]:
     if field not in JOINABLE_FIELDS or not earlier - {index}:
         return [index]
     options = [index], sorted({*earlier, index})
-    labels = Unranked([" + ".join(_name_in_map(table.names, one) for one in option) for option in options])
+    labels = Unranked([" + ".join(_name_in_map(table.names, column) for column in option) for option in options])
     return options[choose(_("Which column is the field «{field}»?").format(field=field_label(field)), labels)]

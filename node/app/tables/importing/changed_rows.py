@@ -89,7 +89,7 @@ def _signatures(content: Mapping[str, Value]) -> Iterator[int]:
     if len(hashes) >= _EQUAL_VALUES_MIN:
         yield total
     if len(hashes) > _EQUAL_VALUES_MIN:
-        yield from (total - one for one in hashes)
+        yield from (total - field_hash for field_hash in hashes)
 
 
 def _values_of(content: Mapping[str, Value]) -> _Values:

@@ -70,7 +70,7 @@ class RowChecker:
             return Notice(row.problem)
         source, type_name, ids = self._options.source, row.type or self._options.type or "", self.identity(row)
         if source and not row.key:
-            return Notice(_("its key is empty"))
+            return Notice(_("the row's key is empty"))
         try:
             fields = self._filler_of_type(type_name)(row.fields)
             fields.pop("import_source", None)  # of an exported record
@@ -78,7 +78,9 @@ class RowChecker:
             if row.key:
                 fields |= {"import_key": row.key, "import_source": source} if source else {"import_key": row.key}
             if (tlp := never_plain(fields)) and not self._options.readers:
-                return Notice(_("TLP {tlp} is not written in plain:").format(tlp=tlp), _("write it with hamkor add"))
+                return Notice(
+                    _("TLP {tlp} cannot be written unencrypted:").format(tlp=tlp), _("write it with hamkor add")
+                )
             if problems := record_problems(type_name, fields):
                 return Notice("; ".join(translate(problem.told) for problem in problems))
             body = encode_record(type_name, fields)

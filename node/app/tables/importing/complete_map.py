@@ -119,10 +119,10 @@ def _ask_about_numbers(column_map: Map, index: int, name: str, example: str, *, 
     may_be_grams = may_be_weight and split_unit(name)[1] in ("", "g") and not sources[AMOUNT].grams
     if may_be_grams and sources.get(UNIT, kilograms) == kilograms:
         with_grams = sources | {AMOUNT: replace(sources[AMOUNT], grams=position), UNIT: kilograms}
-        maps_by_option[_("grams, beside the kilograms")] = replace(column_map, sources=tuple(with_grams.values()))
+        maps_by_option[_("grams, to add to the kilograms")] = replace(column_map, sources=tuple(with_grams.values()))
     ignored = [*column_map.options.get("ignore", ()), position]
     maps_by_option[_("leave it out")] = replace(column_map, options={**column_map.options, "ignore": ignored})
-    choice = choose(translate(problem), Unranked([*maps_by_option, _("stop: I will name it")]))
+    choice = choose(translate(problem), Unranked([*maps_by_option, _("stop: I will name the column")]))
     if choice == len(maps_by_option):
         raise UsageError("nothing was changed; nothing was written")
     return list(maps_by_option.values())[choice]
@@ -169,7 +169,7 @@ def _add_agencies(session: Session, table: Table) -> Map:
     unknown = [name for name in names if name not in agencies]
     if unknown and (not titles or not can_ask() or len(unknown) > _AGENCIES_ASKED_MAX):
         if old_source is None:
-            warning = _("column {column} is left out: all rows count for {agency}")
+            warning = _("column {column} is left out: all rows are counted for {agency}")
             notify(Notice(warning.format(column=source.columns[0], agency=session.key[1].agency)))
         return table.map
     options = Unranked(f"{code} ({title})" for code, title in titles.items())

@@ -44,29 +44,33 @@ def find_earlier(
     """Return the findings for each of these rows, which are given as (ids, digest of their content)."""
     if not notes.is_supported:
         return _ask_old_node(session, node, [ids for ids, _digest in rows])
-    asked = [] if notes.is_empty else [(one, digest) for ids, digest in rows for one in ids[:3] if one]
-    noted, alike = notes.look_up(node, asked)
-    records = {note["record"] for row_notes in noted.values() for note in row_notes}
+    lookups = (
+        [] if notes.is_empty else [(import_id, digest) for ids, digest in rows for import_id in ids[:3] if import_id]
+    )
+    noted_records, alike = notes.look_up(node, lookups)
+    records = {note["record"] for row_notes in noted_records.values() for note in row_notes}
     records.update(*alike.values(), filter(None, (_record_id(ids.record) for ids, _digest in rows if ids.record)))
     statuses = reader.statuses(node, records)
     findings = [_NOTHING] * len(rows)
     for at, (ids, digest) in enumerate(rows) if records else ():
         own = [
-            EarlierRecord(record, statuses[record], one == ids.import_id, note["is_same"], one == ids.without_source)
-            for one in ids[:3]
-            for note in noted.get(one, ())
+            EarlierRecord(
+                record, statuses[record], import_id == ids.import_id, note["is_same"], import_id == ids.without_source
+            )
+            for import_id in ids[:3]
+            for note in noted_records.get(import_id, ())
             if (record := note["record"]) in statuses and not (ids.without_source and note["is_same_source"] is False)
         ]
         if (status := statuses.get(exported := _record_id(ids.record))) is not None:
             own.append(EarlierRecord(exported, "stands" if status == "undone" else status, is_noted=True, is_same=True))
-        is_free = all(note["is_same_source"] is not False for note in noted.get(ids.without_source, ()))
+        is_free = all(note["is_same_source"] is not False for note in noted_records.get(ids.without_source, ()))
         findings[at] = RowFindings(own, _with_statuses(alike.get(digest, ()), statuses), is_free)
     unsettled = {
-        one: at
+        import_id: at
         for at, (ids, _digest) in enumerate(rows)
         if findings[at] is _NOTHING or not any(record.status in STANDING for record in findings[at].own)
-        for one in ids[: 3 if findings[at].is_second_id_free else 2]
-        if one
+        for import_id in ids[: 3 if findings[at].is_second_id_free else 2]
+        if import_id
     }
     for row in reader.with_import_ids(node, list(unsettled)):
         at = unsettled[row["import_id"]]
@@ -89,10 +93,10 @@ def _record_id(digits: str) -> bytes:
 
 def _ask_old_node(session: Session, node: Node, rows: Sequence[RowIdentity]) -> list[RowFindings]:
     """Return the findings of a node that only knows which ids its records have."""
-    ids, present = [one for row in rows for one in row if one], set[str]()
+    ids, present = [import_id for row in rows for import_id in row if import_id], set[str]()
     for start in range(0, len(ids), _IDS_PER_REQUEST):
         request = ImportedRequest(ids=ids[start : start + _IDS_PER_REQUEST], agency=session.key[1].agency)
         answer = send(node, request.with_purpose(to_write(session)))
         present.update(answer)
-    known = RowFindings([EarlierRecord(b"", "stands", is_noted=True, is_same=True)])
-    return [_NOTHING if present.isdisjoint(row) else known for row in rows]
+    imported_before = RowFindings([EarlierRecord(b"", "stands", is_noted=True, is_same=True)])
+    return [_NOTHING if present.isdisjoint(row) else imported_before for row in rows]

@@ -58,7 +58,7 @@ def as_sheet(path: Path, file_name: str) -> Sheet:
     cells_max = SPARE_CELLS_MAX + CELLS_PER_VALUE_MAX * sum(map(len, objects))
     if len(columns) > COLUMNS_MAX or len(columns) * len(objects) > cells_max:
         raise UsageError(
-            "the objects in {file} have {count} different keys, so they are no table",
+            "the objects in {file} have {count} different keys, too many for a table",
             file=file_name,
             count=len(columns),
         )

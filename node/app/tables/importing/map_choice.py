@@ -42,7 +42,7 @@ class MapChoice:
 
 
 def unknown_type_error() -> UsageError:
-    return UsageError("which type of record is it?", hint=translatable("say --type; see: hamkor types"))
+    return UsageError("which type of record is it?", hint=translatable("add --type; see: hamkor types"))
 
 
 def choose_map(
@@ -67,8 +67,8 @@ def choose_map(
         return MapChoice(proposal.type, users_map, is_users_map=True, is_confirmed=True)
     if proposal is None:
         raise UsageError(
-            "{file}: no column is known here: {columns}",
-            hint=translatable("say which is which field with --map"),
+            "{file}: none of the columns was recognised: {columns}",
+            hint=translatable("match the columns to fields with --map"),
             file=sheet.name,
             columns=", ".join(filter(None, header.cells))[:200],
         )
@@ -107,7 +107,9 @@ def _remembered(
     proposal = proposed(type_name, header.cells, samples, hidden)
     columns = {source.field: {*source.columns} for source in column_map.sources}
     guesses = tuple(guess for guess in proposal.guesses if columns.get(guess.field, set()) & {*guess.columns})
-    if (guesses and can_ask()) or any(columns.get(one.field, {""}) < {*one.columns} for one in proposal.map.sources):
+    if (guesses and can_ask()) or any(
+        columns.get(source.field, {""}) < {*source.columns} for source in proposal.map.sources
+    ):
         return MapChoice(type_name, proposal.map, proposal.guesses, is_confirmed=not can_ask())
     return MapChoice(type_name, column_map, guesses, is_remembered=True, is_confirmed=is_confirmed)
 
@@ -139,7 +141,7 @@ def refuse_doubtful_guesses(guesses: Sequence[Guess]) -> None:
     if doubtful := [guess_notice(guess).text for guess in guesses if guess.reason != "partial"]:
         raise UsageError(
             "nothing was written: {why}",
-            hint=translatable('rename the columns, or give a map; to leave one out: [options] ignore = ["NAME"]'),
+            hint=translatable('rename the columns, or use a column map; to leave one out: [options] ignore = ["NAME"]'),
             why="; ".join(doubtful),
         )
 
@@ -151,7 +153,9 @@ def ask_about_guesses(table: Table, guesses: Sequence[Guess]) -> Table:
     left_out = {i for i, name in enumerate(table.names) if {f"#{i + 1}", same_name(name)} & ignored}
     accepted: set[str] = set()
     column_map, samples = table.map, None
-    while guess := next((one for one in guesses if len(one.columns) > 1 or one.columns[0] not in accepted), None):
+    while guess := next(
+        (source for source in guesses if len(source.columns) > 1 or source.columns[0] not in accepted), None
+    ):
         if len(guess.columns) > 1:
             question = _("Which column is the field «{field}»?").format(field=field_label(guess.field))
             options = Unranked([*guess.columns, _("none of these")])

@@ -132,6 +132,6 @@ def _hash(parts: Sequence[str]) -> bytes:
 
 def _old_node_error() -> UsageError:
     return UsageError(
-        "the running node is older than this program, and cannot follow a source or remember sealed rows",
+        "the running node is an older version, which cannot track a source or remember sealed rows",
         hint=translatable("restart the node"),
     )

@@ -71,9 +71,9 @@ class ImportResult:
     def summary(self, *, is_dry_run: bool) -> str:
         """Return the counts as a sentence."""
         if is_dry_run:
-            text = _("{rows} rows: {fresh} would be written, {known} are here already, {refused} are refused")
+            text = _("{rows} rows: {fresh} would be written, {known} are already imported, {refused} are refused")
         else:
-            text = _("{rows} rows: {written} written, {known} were here already, {refused} refused")
+            text = _("{rows} rows: {written} written, {known} were already imported, {refused} refused")
         text = text.format(
             rows=self.rows, fresh=self.new, written=self.written, known=self.duplicates, refused=self.refused
         )

@@ -61,7 +61,7 @@ class Unattended(Prompter):
 
     def choose(self, question: str, options: Sequence[str]) -> int:
         self.question_count += 1
-        raise UsageError("{question} It may be any of: {options}", question=question, options=" / ".join(options))
+        raise UsageError("{question} Possible answers: {options}", question=question, options=" / ".join(options))
 
 
 class ImportPlan:
@@ -257,7 +257,8 @@ class ImportPlan:
             self._add_known(row, earlier.record, is_noted=False, second_id=second_id)
         elif self.options.readers and not facts.is_sealed:
             self._refuse(
-                imported, Notice(_("it has changed, but its record is not sealed, so every agency would read that"))
+                imported,
+                Notice(_("the row has changed, but its record is not sealed, so every agency could read the change")),
             )
         elif self.options.source:
             try:

@@ -128,9 +128,9 @@ def guess_notice(guess: Guess) -> Notice:
     if guess.reason == "competing":
         text = _("several columns may be the field {field}: {columns}")
     elif guess.reason == "other_meaning":
-        text = _("column {columns} looks like the field {field}, but seems to hold something else")
+        text = _("column {columns} looks like the field {field}, but seems to contain something else")
     else:
-        text = _("column {columns} is read as the field {field}; that is a guess, since its name matches only in part")
+        text = _("column {columns} is read as the field {field}; this is a guess, because the name matches only partly")
     return Notice(
         text.format(field=field, columns=abbreviate_list([f"«{column}»" for column in guess.columns], _LISTED_MAX))
     )
@@ -139,7 +139,7 @@ def guess_notice(guess: Guess) -> Notice:
 def _sheet_warnings(preview: ImportPreview) -> Iterator[Notice]:
     if preview.counts.hidden:
         text = _("rows that are hidden in the sheet, and left out: {count}").format(count=preview.counts.hidden)
-        yield Notice(text, _("to import them, show them, or give a map with [options] hidden = true"))
+        yield Notice(text, _("to import them, unhide them, or use a column map with [options] hidden = true"))
     if hidden := [column.name or column.position for column in preview.unread if column.is_hidden and column.example]:
         yield Notice(
             _("columns that are hidden in the sheet, and left out: {names}").format(
@@ -150,10 +150,13 @@ def _sheet_warnings(preview: ImportPreview) -> Iterator[Notice]:
         text = _("columns that are hidden in the sheet, but read: {names}")
         yield Notice(text.format(names=abbreviate_list(preview.hidden_read_columns, _LISTED_MAX)))
     cell_warnings = (
-        (preview.error_cells, _("cells that show an error: {cells}. #N/A is read as empty; others refuse their row")),
+        (
+            preview.error_cells,
+            _("cells that show an error: {cells}. #N/A is read as empty; rows with other errors are refused"),
+        ),
         (
             preview.merged_cells,
-            _("merged cells: {cells}. Their value goes to all their rows, but an amount counts once"),
+            _("merged cells: {cells}. Their value applies to all their rows, but an amount counts only once"),
         ),
         (preview.lost_letters, _('texts with "?" in place of a letter, by line: {cells}')),
     )
@@ -161,7 +164,7 @@ def _sheet_warnings(preview: ImportPreview) -> Iterator[Notice]:
     is_given = preview.map is not None and preview.map.option("encoding")
     if preview.encoding and not is_given and not preview.encoding.startswith(("utf", "cp1251")):
         text = _("the encoding seems to be {name}; check the letters").format(name=_encoding_name(preview.encoding))
-        yield Notice(text, _("for another, give a map with [options] encoding = '...'"))
+        yield Notice(text, _("to choose another encoding, use a column map with [options] encoding = '...'"))
 
 
 def _value_warnings(preview: ImportPreview) -> Iterator[Notice]:
@@ -172,7 +175,7 @@ def _value_warnings(preview: ImportPreview) -> Iterator[Notice]:
             yield Notice(text.format(amount=amount, line=field.largest.line, times=field.outlier_factor))
     if unlisted := preview.unlisted_drugs:
         yield Notice(
-            _("drugs that are not on the list, and get codes of their own: {names}").format(
+            _("drugs that are not on the standard list, and get their own codes: {names}").format(
                 names=abbreviate_list(unlisted, _LISTED_MAX)
             )
         )
@@ -189,15 +192,22 @@ def _history_warnings(preview: ImportPreview) -> Iterator[Notice]:
             _("records to retract, because the source no longer has their rows: {count}").format(count=counts.gone)
         )
     elif preview.cannot_retract:
-        yield Notice(_("nothing is retracted, because a refused row has no key: it may be one of those that seem gone"))
+        yield Notice(
+            _(
+                "nothing is retracted, because a refused row has no key: it may be one of the rows that seem to be "
+                "missing"
+            )
+        )
     elif preview.vanished and counts.new and not (preview.map and preview.map.option("key")):
-        text = _("earlier rows that are no longer in {file}: {count}. If they were only changed, they now count twice")
+        text = _(
+            "earlier rows that are no longer in {file}: {count}. If they were only changed, they are now counted twice"
+        )
         yield Notice(text.format(file=preview.file_name, count=preview.vanished))
     if preview.repeated:
-        text = _("new rows that say the same as a record that was imported before: {count}. They may count twice")
+        text = _("new rows with the same content as a record imported earlier: {count}. They may be counted twice")
         yield Notice(text.format(count=preview.repeated))
     if preview.is_node_outdated:
-        text = _("the running node is older than this program, so rows of erased records are not withheld")
+        text = _("the running node is an older version, so rows of erased records are not withheld")
         yield Notice(text, _("restart the node"))
 
 
@@ -209,9 +219,9 @@ def set_aside_notice(row: RowWithRecord) -> Notice:
     """Say why a row was withheld, or that it has changed."""
     text = {
         "erased": _("withheld, because its record {id} was erased"),
-        "closed": _("withheld, because its record {id} is closed and is to be erased"),
+        "closed": _("withheld, because its record {id} is closed and will be erased"),
         "retracted": _("withheld, because its record {id} was retracted"),
-        "changed": _("it has changed since it became record {id}, and is left out"),
+        "changed": _("the row has changed since it was imported as record {id}, and is left out"),
     }[row.why].format(id=row.record.hex()[:10])
     names = [label(name) if can_ask() else name for name in row.fields]
     return problem_notice(

@@ -39,12 +39,12 @@ def carry_out(session: Session, plan: ImportPlan) -> int:
         _write_new_records(session, plan)
         return 0
     # Rows that a later step needs, or that stay undecided, must be found again if this import is cut short.
-    awaited = {one.record for one in chain(plan.lookalikes, plan.corrections)}
+    awaited = {change.record for change in chain(plan.lookalikes, plan.corrections)}
     awaited.update(plan.gone if plan.options.source else ())
     with session.node() as node:
         for notes in _batches(plan.new_notes):
             plan.notes.write(node, notes)
-        plan.notes.detach(node, [one for record in plan.handles.keys() - awaited for one in plan.handles[record]])
+        plan.notes.detach(node, [handle for record in plan.handles.keys() - awaited for handle in plan.handles[record]])
     written = _write_new_records(session, plan)
     _write_corrections(session, plan)
     retract_records(session, plan.reader, plan.retracted, absence_reason(plan.options.source or ""))
@@ -77,7 +77,11 @@ def _still_new(session: Session, plan: ImportPlan, batch: Sequence[NewRow]) -> S
     with session.node() as node:
         rows = [(new.row.ids._replace(without_source=""), new.row.digest) for new in batch]
         findings = find_earlier(session, node, plan.notes, plan.reader, rows)
-    return [new for new, found in zip(batch, findings, strict=True) if all(one.status == "undone" for one in found.own)]
+    return [
+        new
+        for new, row_findings in zip(batch, findings, strict=True)
+        if all(earlier.status == "undone" for earlier in row_findings.own)
+    ]
 
 
 def _sign_and_note(
@@ -118,17 +122,21 @@ def _write_corrections(session: Session, plan: ImportPlan) -> None:
         for is_pending in (True, False):
             notes = [
                 note
-                for one in batch
+                for correction in batch
                 for note in notes_for(
-                    one.row, one.record, is_sealed=one.is_sealed, second_id=one.notes_second_id, is_pending=is_pending
+                    correction.row,
+                    correction.record,
+                    is_sealed=correction.is_sealed,
+                    second_id=correction.notes_second_id,
+                    is_pending=is_pending,
                 )
             ]
             with session.node() as node:
-                superseded = [handle for one in batch for handle in plan.handles.pop(one.record, ())]
+                superseded = [handle for correction in batch for handle in plan.handles.pop(correction.record, ())]
                 plan.notes.detach(node, superseded, is_superseded=True)
                 plan.notes.write(node, notes)
             if is_pending:
-                _write_steps(session, plan.reader, [(one.record, one.draft) for one in batch])
+                _write_steps(session, plan.reader, [(correction.record, correction.draft) for correction in batch])
 
 
 def retract_records(session: Session, reader: RecordReader, records: Sequence[bytes], reason: str) -> None:

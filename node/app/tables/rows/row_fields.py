@@ -171,7 +171,7 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
         raise UsageError("cell {cell} shows the error {text}", cell=cell_name(line, index), text=text[:20])
     if plan.kind == "substance":  # for a drug, "unknown" is a real value
         if is_total_label(text):
-            raise UsageError("it is a total of other rows")
+            raise UsageError("the row is a total of other rows")
         if text in ("-", "—", "–", "?", "#N/A", "#Н/Д"):
             return ""
     elif is_empty(text) or (plan.kind == "country" and fold(text) in _NO_COUNTRY):
@@ -220,5 +220,7 @@ def _combine_weight(kilograms: Value, grams: Value) -> str:
         if not kg or (kg == int(kg) and g < 1000):
             return f"{kg + g.scaleb(-3):f}"
     raise UsageError(
-        "{kilograms} kg and {grams} g are not one weight; write it in one column", kilograms=kilograms or 0, grams=grams
+        "{kilograms} kg and {grams} g cannot be combined into one weight; write the weight in one column",
+        kilograms=kilograms or 0,
+        grams=grams,
     )

@@ -75,7 +75,7 @@ class WorkbookScan:
         workbook = workbook_member(archive)
         if not workbook:
             if "content.xml" not in archive.namelist():
-                raise self._unreadable(translatable("it is an archive or a document, but no workbook"))
+                raise self._unreadable(translatable("it is an archive or a document, not a workbook"))
             if b"encryption-data" in _start_of(archive, "META-INF/manifest.xml"):
                 raise EncryptedError
             self._keep_all(scan_ods(archive))
@@ -111,7 +111,7 @@ class WorkbookScan:
 
     def _too_large(self, bytes_max: int) -> UsageError:
         return UsageError(
-            "{file} takes {size} MiB when it is opened, and the limit for it is {limit} MiB; cut it into parts",
+            "{file} takes {size} MiB when unpacked, and the limit is {limit} MiB; split it into smaller files",
             file=self._file_name,
             size=-(-self.unpacked_bytes >> 20),
             limit=bytes_max >> 20,

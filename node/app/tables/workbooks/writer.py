@@ -96,7 +96,7 @@ class _SheetRows:
         return f'{style} t="inlineStr"><is><t{space}>{text}</t></is></c>'
 
     def _too_large_error(self) -> UsageError:
-        return UsageError("row {line} does not fit into xlsx; write a .csv file", line=self._line)
+        return UsageError("row {line} is too large for xlsx; export to a .csv file instead", line=self._line)
 
 
 def _escape(match: re.Match[str]) -> str:

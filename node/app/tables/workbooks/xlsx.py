@@ -55,17 +55,17 @@ def _elements(archive: ZipFile, member: str, tag: str) -> list[Mapping[str, str]
     """Return the attributes of each element with this tag in a small XML file."""
     if archive.getinfo(member).file_size > _INDEX_BYTES_MAX:
         raise ValueError(member)
-    found: list[Mapping[str, str]] = []
+    elements: list[Mapping[str, str]] = []
 
     def start(name: str, attributes: dict[str, str]) -> None:
         if name.rpartition(":")[2] == tag:
-            found.append(attributes)
+            elements.append(attributes)
 
     parser = expat.ParserCreate()
     parser.StartElementHandler = start
     with archive.open(member) as file:
-        parse_xml(file, parser, lambda: (len(found), 0))
-    return found
+        parse_xml(file, parser, lambda: (len(elements), 0))
+    return elements
 
 
 def scan_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:

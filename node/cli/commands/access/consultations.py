@@ -22,10 +22,10 @@ def declare(parser: Parser) -> None:
         "about",
         nargs="?",
         metavar="ID_OR_OFFICER",
-        help=_("a record, by its id's first digits, or an officer or account (default: all)"),
+        help=_("a record (the start of its id), an officer or an account (default: all)"),
     )
-    parser.add_argument("--since", metavar="TIME", help=_("from then on: 2026-03-14T22:00, 3d"))
-    parser.add_argument("--until", metavar="TIME", help=_("up to then"))
+    parser.add_argument("--since", metavar="TIME", help=_("start time: 2026-03-14T22:00, 3d"))
+    parser.add_argument("--until", metavar="TIME", help=_("end time"))
     parser.add_argument("--limit", type=int, default=100)
     add_own_key(parser)
 
@@ -39,13 +39,13 @@ def consultations(session: Session, *, about: str | None, since: str | None, unt
         print_json(answer)
         return status
     for pending in answer["pending"]:
-        _print_reading(pending, _("through this node"), red("  " + _("waits to be written into its log")))
+        _print_reading(pending, _("through this node"), red("  " + _("not yet written to the node's log")))
     for row in answer["rows"]:
         state = "" if row["status"] == "ok" else red(f"  [{_(row['status'])}]")
         _print_reading(row, _("through {node}").format(node=f"{row['node']['agency']}/{row['node']['name']}"), state)
     print_truncation_notice(len(answer["rows"]), answer.get("total"))
     if status:
-        note(_("no consultation is known here"))
+        note(_("this node knows of no consultations"))
     return status
 
 
@@ -56,6 +56,6 @@ def _print_reading(row: ReadingRow, node_text: str, state: str) -> None:
         template = "{name} ({account})" if row["signed"] else _("{account}, as {name} without a signature")
         reader = template.format(account=row["user"], name=officer["name"] or officer["key"][:12])
     records = abbreviate_list([record["short"] for record in row["records"]], _RECORDS_SHOWN_MAX)
-    records = records or _("searched, and found none")
+    records = records or _("searched, and found nothing")
     say(f"{when(row['time_ms'])}  {reader}  {row['command']}  {records}  {node_text}" + state)
     say("    " + row["why"].replace("\n", " "))

@@ -14,20 +14,23 @@ def declare(parser: Parser) -> None:
     """Declare the arguments of `erase`."""
     runs(parser, erase, "hamkor erase 3fa9c1d --reason 'five years have passed' --ground expired")
     list_of(parser, "ids", str, "ID", nargs="*")
-    parser.add_argument("--void", metavar="NAME", help=_("all void entries of a revoked key"))
+    parser.add_argument("--void", metavar="NAME", help=_("erase all void entries of this revoked key"))
     parser.add_argument(
-        "--reason", required=True, metavar="TEXT", help=_("the reason; it is kept for ever, so do not quote the text")
+        "--reason",
+        required=True,
+        metavar="TEXT",
+        help=_("the reason; it is stored permanently, so do not quote the erased text"),
     )
     parser.add_argument(
         "--ground",
         choices=("expired", "unfounded", "court", "person"),
         default="expired",
-        help=_("on what ground (default: expired)"),
+        help=_("the ground for erasing (default: expired)"),
     )
     parser.add_argument(
-        "--undo", action="store_true", help=_("cancel this key's order to erase, while the text is still here")
+        "--undo", action="store_true", help=_("cancel this key's order to erase, if the text is not erased yet")
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
     add_key(parser)
 
 
@@ -42,7 +45,7 @@ def erase(
 ) -> int:
     """Order the erasure, and print the state of the texts afterwards. Exits with 1 if nothing was signed."""
     if bool(ids) == bool(void):
-        raise UsageError("give ids, or with --void a key that was revoked")
+        raise UsageError("give either record ids, or --void with a revoked key")
     if void:
         erasure = erase_void_texts(session, name=void, reason=reason, ground=ground, undo=undo, preview=_print_line)
     else:

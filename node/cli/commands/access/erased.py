@@ -31,7 +31,7 @@ def erased(session: Session, *, id_: str) -> int:
     say_row(state_line(row))
     _print_orders(row["words"])
     if row["state"] != "kept" and (foreign_steps := foreign_steps_text(row)):
-        say("  " + _("with it, steps by other agencies: {agencies}").format(agencies=foreign_steps))
+        say("  " + _("this includes steps by other agencies: {agencies}").format(agencies=foreign_steps))
     if row["state"] == "erased":
         _print_progress(row)
     print_notices(old_node_notices(row))
@@ -61,12 +61,12 @@ def _print_progress(row: ErasureAnswer) -> None:
     """Print how many nodes have erased the text, and name those that have not confirmed it."""
     peers, lost_nodes = row["nodes"], lost_node_lines(row)
     erased_count = sum(peer["state"] == "gone" for peer in peers)
-    say(_("gone on {gone} of {count} nodes").format(gone=erased_count, count=len(peers) + len(lost_nodes)))
+    say(_("erased on {gone} of {count} nodes").format(gone=erased_count, count=len(peers) + len(lost_nodes)))
     for line in lost_nodes:
         say("  " + line)
     for peer in peers:
         if peer["state"] == "unheard" and peer["last_ms"] is None:
-            say("  " + _("{node} has said nothing yet").format(node=peer["node"]["name"]))
+            say("  " + _("{node} has not been heard from yet").format(node=peer["node"]["name"]))
         elif peer["state"] == "unheard":
-            message = _("{node} has not confirmed the erasure yet; it last wrote {time}")
+            message = _("{node} has not confirmed the erasure yet; its last entry is from {time}")
             say("  " + message.format(node=peer["node"]["name"], time=when(peer["last_ms"])))

@@ -65,13 +65,13 @@ def exposed_records(session: Session, keys: Set[PublicKey]) -> list[ExposedRecor
 def print_exposed_records(rows: Sequence[ExposedRecord]) -> None:
     """Print how many records are exposed, and list the first of them."""
     if not rows:
-        say(_("Nothing that is sealed here opens with it."))
+        say(_("No sealed record on this node is exposed."))
         return
-    say(_("Sealed records that open with it, also after it is revoked: {count}").format(count=len(rows)))
+    say(_("Exposed sealed records (revoking does not protect them): {count}").format(count=len(rows)))
     for row in rows[:_ROWS_SHOWN_MAX]:
         kind = f"{type_label(row['type']) if row['type'] else '?'} {row['marked']}".strip()
         say_row(f"  {row['short']}  {when(row['time_ms'])[:10]}  {kind}  {who_of(row)} → {row['readers']}")
     if len(rows) > _ROWS_SHOWN_MAX:
         say("  " + _("and more; --json lists them"))
     if not all(row["type"] for row in rows):
-        say("  " + _("?: this node cannot open it; it is a record, or something said on one"))
+        say("  " + _("?: this node cannot decrypt the entry; it is a record or a step on one"))

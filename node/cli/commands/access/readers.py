@@ -22,11 +22,17 @@ from node.text.i18n import _, translate
 def declare(parser: Parser) -> None:
     """Declare the arguments of `readers`."""
     runs(parser, readers, "hamkor readers shamol --add Tosheva,imt-4")
-    parser.add_argument("name", nargs="?", metavar="LIST", help=_("without it, all lists are shown"))
-    parser.add_argument("--add", action="append", metavar="NAME,...", help=_("they read all of it, from the start"))
-    parser.add_argument("--remove", action="append", metavar="NAME,...", help=_("they read nothing new"))
-    parser.add_argument("--unread", action="store_true", help=_("whom to ask about what this node cannot open"))
-    parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
+    parser.add_argument("name", nargs="?", metavar="LIST", help=_("the reader list (default: show all lists)"))
+    parser.add_argument(
+        "--add", action="append", metavar="NAME,...", help=_("add readers; they can also read earlier records")
+    )
+    parser.add_argument(
+        "--remove", action="append", metavar="NAME,...", help=_("remove readers; they cannot read new records")
+    )
+    parser.add_argument(
+        "--unread", action="store_true", help=_("show who to ask about entries that this node cannot decrypt")
+    )
+    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
     add_key(parser)
 
 
@@ -74,7 +80,7 @@ def _print_lists(session: Session, lists: Sequence[ReaderListRow]) -> None:
         for line in reader_lines({"readers": members, "former": row["former"], "since_ms": None, "author": None}):
             say_row("  " + line)
         if row["waiting"]:
-            text = _("wait for its keys, which the next reader's program gives them: {names}")
+            text = _("waiting for the list's keys, which are sent when another reader next uses hamkor: {names}")
             say("  " + text.format(names=", ".join(row["waiting"])))
         for crossing in row["crossed"]:
             alarm(describe_crossed_change(crossing))

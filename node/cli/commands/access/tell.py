@@ -14,9 +14,9 @@ def declare(parser: Parser) -> None:
     runs(parser, tell, "hamkor tell 3fa9c1d --to scc-hq")
     list_of(parser, "ids", str, "ID")
     parser.add_argument(
-        "--to", action="append", required=True, metavar="NAME,...", help=_("units, agencies, persons or lists")
+        "--to", action="append", required=True, metavar="NAME,...", help=_("units, agencies, people or reader lists")
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
     add_key(parser)
 
 

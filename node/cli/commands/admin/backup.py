@@ -16,7 +16,9 @@ from node.text.i18n import _
 
 def declare(parser: Parser) -> None:
     runs(parser, backup, "hamkor backup /media/usb")
-    parser.add_argument("folder", type=Path, help=_("a new folder, or an existing one that gets a dated folder"))
+    parser.add_argument(
+        "folder", type=Path, help=_("a new folder, or an existing one in which to create a dated folder")
+    )
     add_why(parser)
 
 
@@ -27,6 +29,6 @@ def backup(session: Session, *, folder: Path) -> int:
         folder = next(path for path in numbered_paths(folder / f"hamkor-{moment:%Y-%m-%d-%H%M%S}") if not path.exists())
     status = copy(session, folder=folder)
     if not session.json:
-        say(_("Root keys and officers' keys are not in it. If this node is lost, type:"))
+        say(_("The backup does not include root keys or officers' keys. If this node is lost, run:"))
         say("  " + join(["hamkor", "restore", str(folder)]))
     return status

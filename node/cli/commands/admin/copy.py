@@ -18,7 +18,7 @@ from node.text.i18n import _
 
 def declare(parser: Parser) -> None:
     runs(parser, copy, "hamkor copy /media/stick/hq-copy")
-    parser.add_argument("folder", type=Path, help=_("a new folder: to audit, to search, or to keep"))
+    parser.add_argument("folder", type=Path, help=_("a new folder for the copy, which you can audit, search or keep"))
     add_why(parser)
 
 
@@ -43,10 +43,10 @@ def copy(session: Session, *, folder: Path) -> int:
     if session.json:
         print_json({"folder": str(folder), "entries": entries, "root": root})
     else:
-        text = _("{folder}: {entries} entries, ledger root {root}; it has no key, and is not a node")
+        text = _("{folder}: {entries} entries, ledger root {root}; the copy has no key, and is not a node")
         say(text.format(folder=folder, entries=entries, root=root.hex()[:16]))
     if not is_complete:
-        note(_("other nodes attest entries that have not arrived here; an audit of the copy says which"))
+        note(_("other nodes attest entries that this node has not received; audit the copy to see which"))
     return 0
 
 

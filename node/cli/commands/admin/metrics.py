@@ -30,7 +30,7 @@ def declare(parser: Parser) -> None:
 
 
 def metrics(session: Session, *, output: Path | None) -> int:
-    """Print or write the metrics. Exits with 0 even if the node is stopped or unwell, since the metrics say that."""
+    """Print or write the metrics. Exits with 0 even if the node is stopped or unhealthy, since the metrics say that."""
     home = session.home
     status, peers = _ask_node(home)
     disk = disk_usage(home.path)

@@ -22,5 +22,9 @@ def set_links(session: Session, *, up: bool) -> int:
     if session.json:
         print_json(answer)
     else:
-        say(_("links are open") if up else _("offline: every link is closed until 'hamkor online' or a restart"))
+        say(
+            _("online: connections are allowed")
+            if up
+            else _("offline: all connections are closed until 'hamkor online' or a restart")
+        )
     return 0

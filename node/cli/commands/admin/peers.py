@@ -24,7 +24,7 @@ _PURPOSES: Final = ("entries", "files", "comparing", "upkeep")
 
 def declare(parser: Parser) -> None:
     runs(parser, peers, "hamkor peers")
-    parser.add_argument("-v", "--verbose", action="store_true", help=_("what came over each link, too"))
+    parser.add_argument("-v", "--verbose", action="store_true", help=_("also show the traffic of each connection"))
 
 
 def peers(session: Session, *, verbose: bool = False) -> int:
@@ -61,12 +61,12 @@ def _print_fleet(peer_rows: Sequence[PeerRow]) -> None:
                 _state_word(peer),
             )
         )
-    table((_("node"), _("unit"), _("program"), _("link"), _("heard"), _("lacks"), _("since"), _("state")), rows)
+    table((_("node"), _("unit"), _("version"), _("link"), _("last heard"), _("behind"), _("since"), _("state")), rows)
 
 
 def _print_traffic(peer_rows: Sequence[PeerRow]) -> None:
     rows = [(peer["name"], peer.get("admitted"), peer.get("duplicates")) for peer in peer_rows if peer["up"]]
-    table((_("node"), _("new"), _("again")), rows)
+    table((_("node"), _("new"), _("duplicate")), rows)
 
 
 def _is_slow(peer: PeerRow) -> bool:
@@ -86,8 +86,8 @@ def _print_month_usage(peer_rows: Sequence[PeerRow]) -> None:
         rows.append((_("all together"), None, *map(megabytes, (sum(parts), *parts))))
     if rows:
         say()
-        say(_("Megabytes this month, both ways:"))
-        table((_("node"), _("kbit/s"), _("in all"), _("entries"), _("files"), _("comparing"), _("upkeep")), rows)
+        say(_("Megabytes this month, sent and received:"))
+        table((_("node"), _("kbit/s"), _("total"), _("entries"), _("files"), _("sync"), _("overhead")), rows)
 
 
 def _version_text(peer: PeerRow) -> str:
@@ -98,7 +98,7 @@ def _version_text(peer: PeerRow) -> str:
 
 def _link_word(peer: PeerRow) -> str:
     if peer.get("unlinked"):
-        return _("unlinked")
+        return _("blocked")
     if peer.get("through") and not peer["banned"]:
         return _("via {node}").format(node=peer["through"])
     return _("banned") if peer["banned"] else _("up") if peer["up"] else _("no")
@@ -109,24 +109,24 @@ def _state_word(peer: PeerRow) -> str:
         return _("revoked")
     if peer.get("troubles"):
         return _("FAULT")
-    return _("well") if peer["up"] and peer.get("troubles") is not None else "?"
+    return _("healthy") if peer["up"] and peer.get("troubles") is not None else "?"
 
 
 def _remarks(peer_rows: Sequence[PeerRow], answer: PeersAnswer) -> Iterator[str]:
     """Yield the lines below the table: faults, queues, entries that were refused, and refused connections."""
     for peer in peer_rows:
         if troubles := peer.get("troubles"):
-            text = _("{node}: {troubles}") if peer["up"] else _("{node}, when last heard: {troubles}")
+            text = _("{node}: {troubles}") if peer["up"] else _("{node}, when last heard from: {troubles}")
             yield text.format(node=peer["name"], troubles=describe_troubles(troubles))
     for peer in peer_rows:
         waiting = peer.get("waiting") or {"entries": 0, "bytes": 0}
         if waiting["entries"] or waiting["bytes"] >= 1000:
-            text = _("waiting for {node}: {count} entries, behind {size} KB that are on their way")
+            text = _("queued for {node}: {count} entries, after {size} KB that are being sent")
             yield text.format(node=peer["name"], count=waiting["entries"], size=waiting["bytes"] // 1000)
     for peer in peer_rows:
         if peer["refused"]:
-            yield _("not taken from {node}: {counts}").format(node=peer["name"], counts=counts_text(peer["refused"]))
+            yield _("refused from {node}: {counts}").format(node=peer["name"], counts=counts_text(peer["refused"]))
     for stranger in answer.get("strangers") or ():
-        message = _("refused at the door: {key}, {times} times, from {addresses}")
+        message = _("connection refused: {key}, {times} times, from {addresses}")
         addresses = ", ".join(stranger.get("addresses") or ()) or "?"
         yield message.format(key=stranger["key"][:16], times=stranger["times"], addresses=addresses)

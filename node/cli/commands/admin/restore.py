@@ -60,9 +60,9 @@ class _Restored:
 
 def declare(parser: Parser) -> None:
     runs(parser, restore, "hamkor restore /media/usb/hq-copy")
-    parser.add_argument("copy", metavar="COPY", type=Path, help=_("a folder that hamkor copy or hamkor backup wrote"))
-    parser.add_argument("--agency", help=_("who will certify it"))
-    parser.add_argument("--yes", action="store_true", help=_("ask nothing; take the defaults from the copy"))
+    parser.add_argument("copy", metavar="COPY", type=Path, help=_("a folder created by hamkor copy or hamkor backup"))
+    parser.add_argument("--agency", help=_("the agency that will certify the node"))
+    parser.add_argument("--yes", action="store_true", help=_("ask no questions; take the defaults from the copy"))
     add_node_options(parser)
 
 
@@ -103,13 +103,15 @@ def _open_copy(path: Path) -> Home:
     if not (path / SETTINGS).exists():
         if dated := sorted(settings.parent for settings in path.glob(f"hamkor-*/{SETTINGS}")):
             raise HomeError(
-                "{path} holds dated copies; to take the newest: hamkor restore {newest}", path=path, newest=dated[-1]
+                "{path} contains dated copies; to restore the newest: hamkor restore {newest}",
+                path=path,
+                newest=dated[-1],
             )
-        raise HomeError("{path} is not a finished copy from hamkor copy or hamkor backup", path=path)
+        raise HomeError("{path} is not a complete copy made by hamkor copy or hamkor backup", path=path)
     source = open_home(path)
     if not is_copy(source):
         raise HomeError(
-            "{path} is the home of a node, not a copy. To give it a new key: hamkor --home {path} rekey", path=path
+            "{path} is a node folder, not a copy. To give the node a new key: hamkor --home {path} rekey", path=path
         )
     return source
 
@@ -149,10 +151,10 @@ def _complete_plan(session: Session, plan: NodePlan, authority: Authority, old_n
 
 def _next_name(authority: Authority, old_node: Standing) -> str:
     """Return a name that was never used: "imt-4" leads to "imt-4-2", and that to "imt-4-3"."""
-    taken = {standing.name.casefold() for standing in authority.standings.values()}
+    used_names = {standing.name.casefold() for standing in authority.standings.values()}
     stem = re.sub(r"-\d+$", "", old_node.name)
-    stem = stem if stem.casefold() in taken else old_node.name
-    return next(name for number in count(2) if (name := f"{stem}-{number}").casefold() not in taken)
+    stem = stem if stem.casefold() in used_names else old_node.name
+    return next(name for number in count(2) if (name := f"{stem}-{number}").casefold() not in used_names)
 
 
 def _plan_settings(copied: Settings, plan: NodePlan, path: Path) -> Settings:
@@ -228,7 +230,7 @@ def _import_entries(source: Home, home: Home) -> tuple[int, list[str]]:
     remove_parts([home.incoming_path])
     if is_complete:
         return entries, []
-    text = _("only {entries} of the copy's {expected} entries are intact; other nodes or copies can bring the rest")
+    text = _("only {entries} of the copy's {expected} entries are intact; the rest can come from other nodes or copies")
     return entries, [text.format(entries=entries, expected=expected)]
 
 
@@ -236,15 +238,17 @@ def _warn_of_settings(copied: Settings, home: Home, plan: NodePlan) -> None:
     """Name each setting that could not be carried over as it was, or that may be wrong on this machine."""
     settings, proxy, remarks = home.settings, parse_proxy(home.settings.proxy), []
     if not plan.listen and settings.listen != copied.listen:
-        text = _("this machine lacks an address that the old node listened on, so it listens on {addresses}")
+        text = _(
+            "this machine does not have an address that the old node listened on, so the node listens on {addresses}"
+        )
         remarks.append(text.format(addresses=", ".join(settings.listen)))
     if not plan.announce and settings.announce:
-        text = _("announce still names {addresses}, which must now lead to this machine")
+        text = _("the setting announce is still {addresses}, which must now lead to this machine")
         remarks.append(text.format(addresses=", ".join(settings.announce)))
     if copied.group and not settings.group:
         remarks.append(_("this machine has no group {group}, so that setting was left out").format(group=copied.group))
     if proxy is not None and proxy.user and not proxy.password:
-        remarks.append(_("a copy does not hold the proxy's password, so add it to proxy"))
+        remarks.append(_("a copy does not include the proxy password; add it to the setting proxy"))
     if remarks:
         note(_("Check the settings in {path}:").format(path=home.settings_path))
     for remark in remarks:
@@ -263,11 +267,14 @@ def _print_result(session: Session, home: Home, plan: NodePlan, restored: _Resto
         return
     text = _("The node {name} is restored in {path}, with {entries} entries and a new key.")
     say(text.format(name=plan.name, path=home.path, entries=restored.entries))
-    text = _("One step is left: {agency} certifies its card at any node that still runs, or at this one if none does.")
+    text = _(
+        "One step is left: {agency} must certify the node's card at any running node, or at this one if no other "
+        "is running."
+    )
     say(text.format(agency=plan.agency))
     say(f"  {certify}")
     say(_("Run the node:"))
     say_how_to_run(session, plan)
     if lost is not None:
-        say(_("If {name} is lost for good, revoke it once this node has caught up:").format(name=lost.name))
+        say(_("If {name} is permanently lost, revoke it once this node has synced:").format(name=lost.name))
         say(f"  {revoke}")

@@ -59,7 +59,7 @@ def _run(session: Session) -> int:
         close_to_others()  # this process holds the key and sealed texts
     begin_again_where_unreadable(home, secret, ("--clock-is-right",) if session.clock_is_right else ())
     if sys.stderr.isatty():
-        note(_("The node runs as long as this window is open. Work in another one; Ctrl-C stops the node."))
+        note(_("The node runs as long as this window is open. Use another window to work; Ctrl-C stops the node."))
     try:
         trio.run(partial(run_daemon, home, signer, clock_is_right=session.clock_is_right))
     except BaseExceptionGroup as group:
@@ -80,7 +80,7 @@ def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
             signer, owner = load_key_file(home.key_path, secret)
         except PassphraseError:
             raise PassphraseError(
-                "the passphrase that systemd has does not open the node's key; hand it the right one: {command}",
+                "the passphrase stored in systemd does not unlock the node's key; store the right one: {command}",
                 command=" ".join(passphrase_lines()),
             ) from None
     else:
@@ -88,7 +88,7 @@ def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
         signer, owner = load_key_file(home.key_path, secret)
     if owner.rank != "node":
         raise KeyFileError(
-            "{key_path} holds the key of {rank} {name}, not of a node",
+            "{key_path} contains the key of {rank} {name}, not a node key",
             key_path=home.key_path,
             rank=translatable(owner.rank),
             name=owner.name,
@@ -100,7 +100,7 @@ def _passphrase_from_systemd() -> bytes:
     path = passphrase_file()
     if path is None:
         raise UsageError(
-            "the node's key has a passphrase; hand it to systemd: {command}", command=" ".join(passphrase_lines())
+            "the node's key has a passphrase; store it in systemd: {command}", command=" ".join(passphrase_lines())
         )
     with path.open("rb", buffering=0) as file:
         return read_passphrase(file.fileno())

@@ -21,8 +21,10 @@ _ANSWER_S: Final = 8.0  # with the command's own start, a node that hangs is rep
 
 def declare(parser: Parser) -> None:
     runs(parser, status, "hamkor status")
-    parser.add_argument("-v", "--verbose", action="store_true", help=_("what it holds, too"))
-    parser.add_argument("--check", action="store_true", help=_("end with 0 only if the node runs and needs nobody"))
+    parser.add_argument("-v", "--verbose", action="store_true", help=_("also show what the node stores"))
+    parser.add_argument(
+        "--check", action="store_true", help=_("exit with 0 only if the node is running and needs no attention")
+    )
 
 
 def status(session: Session, *, verbose: bool, check: bool = False) -> int:

@@ -21,7 +21,7 @@ from node.text.i18n import _
 
 def declare(parser: Parser) -> None:
     runs(parser, stick, "hamkor stick /media/stick")
-    parser.add_argument("folder", type=Path, metavar="FOLDER", help=_("the stick, or a folder on it"))
+    parser.add_argument("folder", type=Path, metavar="FOLDER", help=_("the USB drive, or a folder on it"))
     add_passphrase(parser)
 
 
@@ -36,8 +36,8 @@ def stick(session: Session, *, folder: Path) -> int:
     if session.json:
         print_json(_json_answer(report, urgent_counts))
     else:
-        rows = [(_("took in"), _imported_text(report, urgent_counts))]
-        rows += [(_("left"), describe_written(report))] if report.path is not None else []
+        rows = [(_("imported"), _imported_text(report, urgent_counts))]
+        rows += [(_("exported"), describe_written(report))] if report.path is not None else []
         rows += [(_("note"), text) for text in exchange_notes(report)]
         rows += [(_("now"), _next_step(report.path, is_here=result.is_on_own_disk))] if report.path is not None else []
         _print_rows(rows, warnings)
@@ -88,10 +88,12 @@ def _print_rows(rows: Sequence[tuple[str, str]], warnings: Sequence[str]) -> Non
 def _imported_text(report: ExchangeReport, urgent_counts: Mapping[str, int]) -> str:
     """Describe what was imported, from which nodes, and what in it is urgent."""
     text, counts = describe_imported(report), describe_urgent(urgent_counts)
-    return f"{text}. " + _("For you: {counts}. Read them: hamkor news").format(counts=counts) if counts else text
+    return f"{text}. " + _("For you: {counts}. To read them: hamkor news").format(counts=counts) if counts else text
 
 
 def _next_step(path: Path, *, is_here: bool) -> str:
     if is_here:
-        return _("this folder is on the node's own disk, not on a stick: carry {file} on").format(file=path)
-    return _("pull it out; whoever gets it types the same")
+        return _("this folder is on the node's own disk, not on a USB drive: take {file} to the next node").format(
+            file=path
+        )
+    return _("unplug the USB drive; run the same command at the next node")

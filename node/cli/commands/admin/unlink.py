@@ -11,7 +11,7 @@ from node.text.i18n import _
 def declare(parser: Parser) -> None:
     runs(parser, unlink, "hamkor unlink scc")
     parser.add_argument("agency")
-    parser.add_argument("--undo", action="store_true", help=_("link with them again"))
+    parser.add_argument("--undo", action="store_true", help=_("allow connections with this agency again"))
 
 
 def unlink(session: Session, *, agency: str, undo: bool) -> int:
@@ -19,11 +19,11 @@ def unlink(session: Session, *, agency: str, undo: bool) -> int:
     if session.json:
         print_json(answer)
     elif undo:
-        say(_("links with the nodes of {agency} are open to both sides again").format(agency=agency))
+        say(_("connections with the nodes of {agency} are allowed again, in both directions").format(agency=agency))
     else:
         message = _(
-            "no links with the nodes of {agency} until: hamkor unlink {agency} --undo\n"
-            "What its people write still comes by way of others; hamkor revoke ends a key."
+            "connections with the nodes of {agency} are blocked; to allow them: hamkor unlink {agency} --undo\n"
+            "Its entries still arrive through other nodes; to stop a key, use hamkor revoke."
         )
         say(message.format(agency=agency))
     return 0

@@ -47,26 +47,34 @@ UNREADABLE: Final = 2
 INTERRUPTED: Final = 130
 _SAVE_EVERY_S: Final = 30.0
 _COPIED: Final = noted(
-    "this home was copied while its node wrote to it, so it holds parts of several moments, which says nothing about"
-    " anybody: copy it again with hamkor copy"
+    "this node folder was copied while the node was writing to it, so the copy is inconsistent. This is not a sign of "
+    "tampering: copy it again with hamkor copy"
 )
 
 
 def declare(parser: Parser) -> None:
     runs(parser, audit, "hamkor audit ledger.bundle --charter charter")
-    list_of(parser, "sources", Path, "FILE_OR_HOME", text=_("several are audited one by one, then compared"))
+    list_of(
+        parser,
+        "sources",
+        Path,
+        "FILE_OR_HOME",
+        text=_("bundles or node folders; several are audited one by one, then compared"),
+    )
     parser.add_argument("--charter", type=Path, required=True, metavar="FILE")
     parser.add_argument(
-        "--since", metavar="CHECKPOINT", help=_("the checkpoint of an earlier audit: its id, or its note's file")
+        "--since",
+        metavar="CHECKPOINT",
+        help=_("the checkpoint of an earlier audit: its id, or the file with its signed note"),
     )
-    parser.add_argument("--resume", metavar="FILE", type=Path, help=_("go on with an audit that was interrupted"))
+    parser.add_argument("--resume", metavar="FILE", type=Path, help=_("resume an interrupted audit"))
     parser.add_argument("--csv", metavar="FILE", type=Path, help=_("write the findings as a table"))
-    parser.add_argument("--html", metavar="FILE", type=Path, help=_("write a page to print"))
+    parser.add_argument("--html", metavar="FILE", type=Path, help=_("write a printable page"))
     parser.add_argument(
         "--key",
         metavar="FILE",
         type=Path,
-        help=_("a reader's key file: open its sealed entries, and report those that fail"),
+        help=_("a reader's key file: decrypt that reader's sealed entries, and report any that fail"),
     )
     add_passphrase(parser)
 
@@ -135,7 +143,7 @@ class _AuditRun:
         self._journal = Journal(charter.network_id)
         if resume is not None and resume.exists():
             self._journal = read_journal(
-                read_file(resume, JOURNAL_BYTES_MAX, "what an interrupted audit left"), charter.network_id
+                read_file(resume, JOURNAL_BYTES_MAX, "the progress file of an audit"), charter.network_id
             )
         self._bar, self._name = ProgressBar(), ""
         self._damaged: dict[str, str] = {}  # source -> the cause of its damage, if that is nobody's fault
@@ -179,7 +187,7 @@ class _AuditRun:
         """Save the progress, say how to resume, and return the exit status."""
         self._bar.clear()
         if self.save():
-            message = _("interrupted; what was checked is kept: give --resume {file} to go on")
+            message = _("interrupted; progress is saved: to continue, add --resume {file}")
             note(f"hamkor: {message.format(file=self._resume)}")
         return INTERRUPTED
 
@@ -188,7 +196,10 @@ class _AuditRun:
         if not self._journal.met:
             return False
         if self._resume.exists() and not self._is_own_resume_file():
-            note("hamkor: " + _("{file} is another file, and stays as it is").format(file=self._resume))
+            note(
+                "hamkor: "
+                + _("{file} is not this audit's progress file, and was not overwritten").format(file=self._resume)
+            )
             return False
         try:
             replace_file(self._resume, self._journal.encode())
@@ -216,11 +227,11 @@ class _AuditRun:
         if not lost:
             return ()
         description = translatable(
-            "{lost} of the {count} stretches that were checked before are not here as they were",
+            "{lost} of the {count} log ranges that were checked earlier are now different or missing",
             lost=lost,
             count=len(self._journal.known),
         )
-        meaning = translatable("the source has grown, or was changed since; what is here was checked anew")
+        meaning = translatable("the source has grown or was changed since then; its current content was checked again")
         return (Finding("resumed", None, None, None, description, "", meaning),)
 
 
@@ -278,7 +289,7 @@ def _open_source(path: Path, charter: Charter, stack: ExitStack) -> BundleSource
     except OSError as error:
         raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
     if not is_bundle_file:
-        raise FormatError("{path} is neither a hamkor bundle nor a home", path=path)
+        raise FormatError("{path} is neither a hamkor bundle nor a node folder", path=path)
     return BundleSource(file, charter)
 
 

@@ -24,7 +24,7 @@ from protocol.entry import EntryId
 
 def declare(parser: Parser) -> None:
     runs(parser, authority, "hamkor authority --at 3fa9c1d")
-    parser.add_argument("--at", metavar="ENTRY", help=_("as far as the writer of that entry could know"))
+    parser.add_argument("--at", metavar="ENTRY", help=_("show what the author of this entry could know"))
     add_why(parser)
 
 
@@ -39,7 +39,7 @@ def authority(session: Session, *, at: str | None) -> int:
                 matching_ids = ledger.ids_with(at, 2)
             entry = ledger.entry(matching_ids[0]) if len(matching_ids) == 1 else None
             if entry is None:
-                note(_("no entry here has that id, or several ids begin with it"))
+                note(_("no entry on this node has that id, or several ids begin with it"))
                 return 1
             past = causal_past(ledger, entry)
             standing = known_authority(ledger, past)
@@ -94,7 +94,7 @@ def _say_authority(answer: dict[str, Any]) -> None:
     if "at" in answer:
         at = answer["at"]
         say(
-            _("as {who} could know it when writing {id} at {time}:").format(
+            _("what {who} could know when writing {id} at {time}:").format(
                 who=who_of(at), id=at["short"], time=when(at["time_ms"])
             )
         )
@@ -125,7 +125,7 @@ def _say_authority(answer: dict[str, Any]) -> None:
         return
     if answer["missed"]:
         say()
-        say(red(_("acts about its writer that the writer did not know:")))
+        say(red(_("acts that concern the author, but that the author did not know of:")))
         for act in answer["missed"]:
             entry_line(act)
-    say(_("{count} acts that are held here were not known to that writer").format(count=answer["acts_not_known"]))
+    say(_("{count} acts on this node were not known to that author").format(count=answer["acts_not_known"]))

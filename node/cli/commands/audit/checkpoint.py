@@ -18,7 +18,11 @@ def declare(parser: Parser) -> None:
     commands = subcommands(parser)
 
     sub = command(
-        commands, "show", show, _("the last checkpoint of every node, or one in full"), "hamkor checkpoint show imt-4"
+        commands,
+        "show",
+        show,
+        _("show the last checkpoint of every node, or one in full"),
+        "hamkor checkpoint show imt-4",
     )
     sub.add_argument(
         "name", nargs="?", metavar="NODE_OR_ID", help=_("a node's name, unit or key, or a checkpoint's id")
@@ -31,17 +35,20 @@ def declare(parser: Parser) -> None:
         _("write a checkpoint as a signed note, which others can verify"),
         "hamkor checkpoint export -o imt-4.note",
     )
-    sub.add_argument("name", nargs="?", metavar="NODE_OR_ID", help=_("whose, or which (default: this node's last)"))
-    sub.add_argument("-o", "--output", type=Path, metavar="FILE", help=_("instead of printing it"))
+    sub.add_argument(
+        "name",
+        nargs="?",
+        metavar="NODE_OR_ID",
+        help=_("a node, or a checkpoint's id (default: this node's last checkpoint)"),
+    )
+    sub.add_argument("-o", "--output", type=Path, metavar="FILE", help=_("write to this file instead of printing"))
     sub.add_argument(
         "--old",
         type=int,
         metavar="SIZE",
         help=_("write the request for a witness that last saw this node's log at that size (C2SP tlog-witness)"),
     )
-    sub.add_argument(
-        "--key", dest="key_only", action="store_true", help=_("print the key that verifies it, and no more")
-    )
+    sub.add_argument("--key", dest="key_only", action="store_true", help=_("print only the key that verifies the note"))
 
 
 def show(session: Session, *, name: str | None) -> int:
@@ -52,7 +59,7 @@ def show(session: Session, *, name: str | None) -> int:
     if session.json:
         print_json(answer)
     elif answer is None:
-        note(_("no checkpoint of {name} is here").format(name=name))
+        note(_("no checkpoint of {name} was found").format(name=name))
     else:
         _show_one(answer)
     return 0 if answer is not None else 1
@@ -96,7 +103,7 @@ def _show_one(checkpoint: CheckpointAnswer) -> None:
         pairs += [(_("attests"), what), (_("root"), checkpoint["root"])]
     pairs.append((_("here"), verdict))
     if checkpoint["here"] is not None and checkpoint["here"] != checkpoint.get("root"):
-        pairs.append((_("root here"), checkpoint["here"]))
+        pairs.append((_("local root"), checkpoint["here"]))
     if checkpoint["fault"]:
         pairs.append((_("fault"), checkpoint["fault"]))
     pairs.append((_("note key"), checkpoint["vkey"]))
@@ -124,13 +131,13 @@ def export(session: Session, *, name: str | None, output: Path | None, old: int 
         if answer is not None and answer["note"] is not None and not key_only:
             witness_note = send(node, NoteRequest(id=answer["id"], old=old))
     if answer is None or answer["note"] is None:
-        note(_("no checkpoint of {name} is here").format(name=name or _("this node")))
+        note(_("no checkpoint of {name} was found").format(name=name or _("this node")))
         return 1
     if key_only:
         say(answer["vkey"])
         return 0
     if witness_note is None and old is not None:
-        raise UsageError("only the running node can sign a note for a witness: ask at that node")
+        raise UsageError("only the running node can sign a note for a witness: run this command at that node")
     text = answer["note"] if witness_note is None else witness_note
     if output is not None:
         try:
@@ -145,6 +152,8 @@ def export(session: Session, *, name: str | None, output: Path | None, old: int 
         say(_("{file}: the note of checkpoint {id}").format(file=output, id=answer["short"]))
     if not session.json:
         if witness_note is None:
-            note(_("witnesses cannot follow this note; for them, export it at the node itself while it runs"))
-        note(_("its key, for any verifier of signed notes: {key}").format(key=answer["vkey"]))
+            note(
+                _("witnesses cannot use this note; for a witness, export it at its own node while that node is running")
+            )
+        note(_("the key for verifying this signed note: {key}").format(key=answer["vkey"]))
     return 0

@@ -34,20 +34,22 @@ from protocol.proof import Proof, write_proof
 
 def declare(parser: Parser) -> None:
     runs(parser, prove, "hamkor prove 3fa9c1d -o proof.html")
-    parser.add_argument("id", metavar="ID", help=_("the first digits of an id are enough"))
+    parser.add_argument("id", metavar="ID", help=_("the record's id; the first digits are enough"))
     parser.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
-    parser.add_argument("--partial", action="store_true", help=_("also when too few agencies attest it so far"))
-    parser.add_argument("--force", action="store_true", help=_("write over a file that is there"))
+    parser.add_argument(
+        "--partial", action="store_true", help=_("write the proof even if too few agencies have attested the record")
+    )
+    parser.add_argument("--force", action="store_true", help=_("overwrite an existing file"))
     parser.add_argument(
         "--steps",
         metavar="IDS",
-        help=_("only these steps on it, by the first digits of their ids, with commas; none: the record alone"),
+        help=_("include only these steps (the first digits of their ids, comma-separated); none: only the record"),
     )
     parser.add_argument(
         "--wait",
         type=int,
         metavar="SECONDS",
-        help=_("call on other nodes to attest it now, and wait so long (default: 60 at a terminal, else 0)"),
+        help=_("ask other nodes to attest the record now, and wait this long (default: 60 at a terminal, else 0)"),
     )
     add_why(parser)
     add_own_key(parser)
@@ -88,7 +90,12 @@ def prove(
         if session.json:
             print_json({"file": None, **verdict.to_json()})
         note(shortfall(view, _))
-        note(_("nothing was written: wait until nodes of more agencies attest it, or write it now with --partial"))
+        note(
+            _(
+                "nothing was written: wait until nodes of more agencies attest the record, or write the proof now "
+                "with --partial"
+            )
+        )
         return 1
     if mark:
         consult(session, [proof.record], mark)  # anybody with the file can read the record
@@ -105,13 +112,13 @@ def prove(
         say(erased_by(view, _))
     if seals and view["opens_files"]:
         text = _(
-            "whoever has this file reads the sealed texts in it ({count}), and can open these attached files:"
-            " {names}. To leave them out, choose the steps with --steps"
+            "anyone with this file can read the sealed texts in it ({count}), and can decrypt these attached files: "
+            "{names}. To leave them out, choose the steps with --steps"
         )
         say(text.format(count=seals, names=", ".join(view["opens_files"])))
     elif seals:
         say(
-            _("whoever has this file reads the sealed texts in it ({count}), and nothing else that is sealed").format(
+            _("anyone with this file can read the sealed texts in it ({count}), but no other sealed entries").format(
                 count=seals
             )
         )
@@ -134,12 +141,10 @@ def _find_record(ledger: Ledger, prefix: str) -> tuple[EntryId, bool]:
     """
     ids = ledger.ids_with(prefix)
     if not ids:
-        raise LocalError("no entry here has an id that begins with {prefix}", prefix=prefix)
+        raise LocalError("no entry on this node has an id that begins with {prefix}", prefix=prefix)
     if len(ids) > 1:
         listed = ", ".join(entry_id.hex()[: len(prefix) + 6] for entry_id in ids)
-        raise UsageError(
-            "{prefix} is the beginning of several ids: {listed}; give more digits", prefix=prefix, listed=listed
-        )
+        raise UsageError("several ids begin with {prefix}: {listed}; give more digits", prefix=prefix, listed=listed)
     entry = ledger.entry(ids[0])
     if entry is not None and entry.kind == "step" and entry.body is not None:
         try:
@@ -159,7 +164,7 @@ def _is_erased(ledger: Ledger, entry_id: EntryId) -> bool:
         closed = Closed(view).hides(entry_id, entry.kind, entry.refs)
     if closed and not erased:
         raise LocalError(
-            "the text of {id} is closed and is to be erased, so it cannot be proved; see who ordered that: hamkor "
+            "the text of {id} is closed and will be erased, so it cannot be proved; to see who ordered that: hamkor "
             "erased {id}",
             id=entry_id.hex()[:12],
         )
@@ -175,7 +180,7 @@ def _select_steps(option: str | None, steps: Collection[EntryId]) -> Collection[
         prefix = parse_id_prefix(word)
         matches = [step for step in steps if step.hex().startswith(prefix)]
         if len(matches) != 1:
-            raise UsageError("{id} names no single step on this record; see: hamkor history", id=prefix)
+            raise UsageError("{id} does not match exactly one step on this record; see: hamkor history", id=prefix)
         selected += matches
     return selected
 
@@ -183,7 +188,9 @@ def _select_steps(option: str | None, steps: Collection[EntryId]) -> Collection[
 def _require_valid(verdict: Verdict) -> Verdict:
     """Return the verdict on a fresh proof. Raises LocalError if it is refused, which means a damaged store."""
     if verdict.verdict == REFUSED:
-        raise LocalError("the proof does not hold ({detail}); run hamkor audit on this home", detail=verdict.detail)
+        raise LocalError(
+            "the proof is not valid ({detail}); run hamkor audit on this node folder", detail=verdict.detail
+        )
     return verdict
 
 

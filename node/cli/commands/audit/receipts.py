@@ -14,14 +14,14 @@ from node.text.i18n import _
 def declare(parser: Parser) -> None:
     runs(parser, receipts, "hamkor receipts 4f5a9c1")
     parser.add_argument("id")
-    parser.add_argument("--all", action="store_true", help=_("each step on the record, too"))
+    parser.add_argument("--all", action="store_true", help=_("also show each step on the record"))
 
 
 def receipts(session: Session, *, id_: str, all_: bool) -> int:
     """Run `hamkor receipts`, which lists the first checkpoint of each node to cover an entry. Return 1 if unknown."""
     rows = send(session, ReceiptsRequest(prefix=parse_id_prefix(id_), all=all_))
     if rows is None:
-        note(_("nothing is known here of {id}").format(id=id_))
+        note(_("this node knows nothing about {id}").format(id=id_))
         return 1
     if session.json:
         print_json(rows)
@@ -40,7 +40,7 @@ def _say_receipts(row: ReceiptsRow) -> None:
     kind, time = _(row["kind"]), when(row["time_ms"])
     say(head.format(id=row["short"], kind=kind, time=time, count=len(attested), all=len(nodes)))
     table(
-        (_("unit"), _("node"), _("agency"), _("held by"), _("checkpoint"), _("here")),
+        (_("unit"), _("node"), _("agency"), _("received by"), _("checkpoint"), _("here")),
         [
             (
                 node["unit"],

@@ -34,7 +34,7 @@ def shown_by_key(session: Session, known: EntryId) -> Shown:
     about = {item.entry.id: _record_of(reader_view.opened.ledger.entry(item.entry.id)) for item in sealed.entries}
     record = about[known] or known
     if record in reader_view.opened.hidden:
-        raise UsageError("{id} was taken back by its agency, so it is not handed on", id=record.hex()[:7])
+        raise UsageError("{id} was retracted by its agency, so it cannot be shared", id=record.hex()[:7])
     record_entries = [item.entry for item in sealed.entries if about[item.entry.id] == record]
     return Shown(record, {entry.id: seal_of(sealed.held, reader_view.ring, entry) for entry in record_entries})
 

@@ -32,16 +32,18 @@ from protocol.sentences import GROUND_DESCRIPTIONS
 UNREADABLE: Final = 2
 _REFUSAL_REASONS: Final = {  # why a proof is refused
     "form": noted("this is not a proof, or it was damaged"),
-    "page": noted("the page was changed after the proof was made; what it says may be false"),
-    "network": noted("it belongs to a different network than the charter"),
-    "entry": noted("an entry in it is malformed, or was changed"),
-    "signature": noted("a signature in it is invalid"),
-    "act": noted("an act in it has no effect at its position"),
-    "standing": noted("somebody in it lacks a certificate, or signed after the end of their log"),
-    "sealed": noted("a key in it does not open its sealed text, or the text has other readers than it says"),
-    "record": noted("its entries are not one record and steps on it, or the erasures of its text"),
-    "checkpoint": noted("an attestation in it is not a checkpoint of that node"),
-    "path": noted("an entry in it is not covered by the checkpoint"),
+    "page": noted("the page was changed after the proof was made; its text may be false"),
+    "network": noted("the proof belongs to a different network than the charter"),
+    "entry": noted("an entry in the proof is malformed, or was changed"),
+    "signature": noted("a signature in the proof is invalid"),
+    "act": noted("an act in the proof has no effect at its position"),
+    "standing": noted("a signer in the proof has no certificate, or signed after their log was ended"),
+    "sealed": noted(
+        "a key in the proof does not decrypt its sealed text, or the text's readers are not the stated ones"
+    ),
+    "record": noted("the proof must contain one record with its steps, or the erasures of its text, but does not"),
+    "checkpoint": noted("an attestation in the proof is not a checkpoint of that node"),
+    "path": noted("an entry in the proof is not covered by the checkpoint"),
 }
 
 
@@ -93,13 +95,13 @@ def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
     for person in view["people"]:
         say(f"{who(person, _)}  {person['key'][:16]}")
         for line in chain_lines(person, _)[1:]:
-            say("    " + _("under {who}").format(who=line))
+            say("    " + _("authorised by {who}").format(who=line))
         if person["ended"] is not None and person["ended"]["seq"] is not None:
-            say("    " + _("its log counts up to entry {seq}").format(seq=person["ended"]["seq"]))
+            say("    " + _("its log is valid up to entry {seq}").format(seq=person["ended"]["seq"]))
     if view["attested"]:
         say()
     for attestation in view["attested"]:
-        message = _("attested by {who}, by its clock on {time}: {covers} of {total} entries, checkpoint {id}")
+        message = _("attested by {who} on {time} (by its own clock): {covers} of {total} entries, checkpoint {id}")
         say(
             message.format(
                 who=who(attestation, _),
@@ -110,7 +112,7 @@ def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
             )
         )
     say()
-    say(_("It cannot show that there is nothing else: a revocation or a step that is left out. An audit shows that."))
+    say(_("A proof cannot show whether a revocation or a step was left out. An audit can."))
     say()
     say(outcome)  # repeated, because the first line has scrolled away
     say(attested_by(view, _) if proven else shortfall(view, _))

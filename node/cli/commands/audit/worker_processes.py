@@ -60,7 +60,9 @@ def _next_result(waiting: "deque[tuple[Task, Future[Result]]]") -> tuple[Task, R
     try:
         return task, future.result()
     except BrokenProcessPool:
-        raise LocalError("a process that checks signatures was killed; is there enough memory? start again") from None
+        raise LocalError(
+            "a process that checks signatures was killed; check that there is enough memory, and try again"
+        ) from None
 
 
 def _init_worker(checker: Checker) -> None:

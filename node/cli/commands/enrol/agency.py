@@ -15,15 +15,15 @@ def declare(parser: Parser) -> None:
         commands,
         "new",
         new_agency,
-        _("make an agency's root key, and its card beside it"),
+        _("create an agency's root key and its card"),
         "hamkor agency new scc --title 'State Customs Committee' --key scc.key",
     )
     sub.add_argument("name", help=_("short name: a-z, 0-9, '-'"))
     sub.add_argument("--title", required=True, help=_("full name"))
     one_of = sub.add_mutually_exclusive_group(required=True)
-    one_of.add_argument("--key", metavar="FILE", type=Path, help=_("the key file to make"))
+    one_of.add_argument("--key", metavar="FILE", type=Path, help=_("the key file to create"))
     one_of.add_argument(
-        "-o", "--output", metavar="DIR", type=Path, help=_("the folder to make NAME.key and NAME.card in")
+        "-o", "--output", metavar="DIR", type=Path, help=_("the folder in which to create NAME.key and NAME.card")
     )
     add_passphrase(sub, creates=True)
     add_card(commands, "hamkor agency card scc.key")

@@ -46,7 +46,7 @@ def make_key(
         text = (
             _("key of {name}: {path} (keep it in a safe)")
             if is_root
-            else _("key of {name}: {path} (keep it; it is never copied)")
+            else _("key of {name}: {path} (keep it safe; never copy it)")
         )
         say(text.format(name=card.name, path=path))
     return card
@@ -57,10 +57,10 @@ def say_card(key_path: Path) -> None:
     path = card_path(key_path)
     card = read_card(path)
     whom = _("the other founders") if card.rank == "agency" else card.agency
-    say(_("its card: {path} (hand it to {whom}; or send this text)").format(path=path, whom=whom))
+    say(_("its card: {path} (give the file to {whom}, or send this text)").format(path=path, whom=whom))
     say(f"\n{to_text(path.read_bytes())}")
     if card.rank != "agency" and can_ask():
-        note(_("The key cannot write until {agency} types this, and pastes the text:").format(agency=card.agency))
+        note(_("The key cannot write until {agency} runs this command and pastes the text:").format(agency=card.agency))
         note(f"  hamkor certify --key {card.agency}.key")
 
 
@@ -94,8 +94,8 @@ def show_card(session: Session, *, card: Path) -> int:
             {name: getattr(content, name) for name in ("rank", "key", "name", "agency", "unit", "roles", "addresses")}
         )
     else:
-        say(f"{content.rank} {content.name}, {content.agency}{', ' + content.unit if content.unit else ''}")
-        say(f"key {content.key.hex()}")
+        say(f"{_(content.rank)} {content.name}, {content.agency}{', ' + content.unit if content.unit else ''}")
+        say(f"{_('key')} {content.key.hex()}")
         if content.roles:
             say(_("asks for the roles {roles}").format(roles=", ".join(content.roles)))
     return 0
@@ -105,7 +105,7 @@ def _recreate_card(session: Session, path: Path) -> None:
     """Recreate a card from the key file, which lacks only the requested roles and a node's addresses."""
     owner = read_owner(path)
     signer, _ = load_key_file(
-        path, session.passphrase(translatable("{name} ({path}), to make its card again", name=owner.name, path=path))
+        path, session.passphrase(translatable("{name} ({path}), to recreate its card", name=owner.name, path=path))
     )
     card = Card(owner.rank, signer.public, owner.name, owner.agency, owner.unit, roles_of(owner.rank, ()))
     write_new(card_path(path), encode_card_file(card, signer))

@@ -26,21 +26,27 @@ from protocol.card import Card
 
 def declare(parser: Parser) -> None:
     runs(parser, certify, "hamkor certify imt-4.card tosheva.card --key scc.key")
-    text = _("a card's file; without one, or with -, you paste the card's text")
+    text = _("a card file; omit it, or give -, to paste the card's text")
     list_of(parser, "cards", Path, "CARD", nargs="*" if can_ask() else "+", text=text)
     parser.add_argument(
         "--key", metavar="FILE", type=Path, required=True, help=_("the agency's root key, or an admin's")
     )
-    parser.add_argument("--rank", choices=("admin", "node", "officer"), help=_("instead of what the cards ask for"))
-    parser.add_argument("--unit", help=_("instead of what the cards say; '' for none"))
+    parser.add_argument(
+        "--rank", choices=("admin", "node", "officer"), help=_("the rank to give, instead of the one on the cards")
+    )
+    parser.add_argument("--unit", help=_("the unit, instead of the one on the cards; '' for none"))
     parser.add_argument(
         "--role",
         action="append",
         choices=("officer", "coordinator", "auditor", "admin"),
-        help=_("instead of what the cards ask for; may be repeated"),
+        help=_("a role to give, instead of those on the cards; may be repeated"),
     )
-    parser.add_argument("--name", help=_("instead of the name on the one card, where somebody else has or had it"))
-    parser.add_argument("--same-person", action="store_true", help=_("a name that was used is the same person's"))
+    parser.add_argument(
+        "--name", help=_("a different name, if somebody else has or had the name on the card (one card only)")
+    )
+    parser.add_argument(
+        "--same-person", action="store_true", help=_("confirm that a name used before belongs to the same person")
+    )
     add_signing(parser)
 
 
@@ -57,10 +63,10 @@ def certify(
 ) -> int:
     """Run `hamkor certify`, which signs one certificate for each card in the certifier's log."""
     if not cards:
-        note(_("By telephone, without a text: hamkor invite --key {key}").format(key=key))
+        note(_("To do this by telephone instead: hamkor invite --key {key}").format(key=key))
     applicants = read_cards(cards or [Path("-")])
     if name is not None and len(applicants) != 1:
-        raise UsageError("--name is for one card")
+        raise UsageError("--name can be used with only one card")
     applicants = applicants if name is None else [replace(applicants[0], name=name)]
     home = session.home
     for card in applicants if can_ask() else ():
@@ -87,8 +93,8 @@ def certify(
         if any(act.subject == _own_node_key(home) for act in acts):
             say(
                 _(
-                    "other nodes let this one in once they have its certificate: type hamkor invite -o FILE here, and "
-                    "hamkor join FILE at one of them"
+                    "other nodes accept this node once they have its certificate: run hamkor invite -o FILE on this "
+                    "node, and hamkor join FILE on one of them"
                 )
             )
         if any(act.rank == "node" for act in acts):
@@ -121,10 +127,12 @@ def certificate(
 ) -> Certify:
     """Build the certificate that a card asks for, with any overrides. Raises UsageError if `owner` may not issue it."""
     if card.rank == "agency":
-        raise UsageError("{name} is an agency; agencies are named in the charter", name=card.name)
+        raise UsageError(
+            "{name} is an agency, which cannot be certified; agencies are listed in the charter", name=card.name
+        )
     if card.agency != owner.agency:
         raise UsageError(
-            "{name} is of {agency}; {own} certifies its own people and nodes only",
+            "{name} belongs to {agency}; {own} can certify only its own people and nodes",
             name=card.name,
             agency=card.agency,
             own=owner.agency,
@@ -132,7 +140,7 @@ def certificate(
     rank = other_rank or card.rank
     if owner.rank == "admin" and rank == "admin":
         raise UsageError(
-            "{owner} is an admin; {name} can be made one with the agency's root key only",
+            "{owner} is an admin; only the agency's root key can make {name} an admin",
             owner=owner.name,
             name=card.name,
         )

@@ -41,7 +41,7 @@ def declare(parser: Parser) -> None:
     )
     list_of(sub, "cards", Path, "CARD")
     sub.add_argument("--network", required=True, help=_("the network's name"))
-    sub.add_argument("--threshold", type=int, required=True, help=_("how many agencies the council needs"))
+    sub.add_argument("--threshold", type=int, required=True, help=_("how many agencies must agree in the council"))
     sub.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
     add_clock(sub)
 
@@ -67,7 +67,7 @@ def declare(parser: Parser) -> None:
     list_of(sub, "charters", Path, "CHARTER")
     sub.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
 
-    sub = command(commands, "show", show_charter, _("show what a charter says"), "hamkor charter show charter")
+    sub = command(commands, "show", show_charter, _("show the contents of a charter"), "hamkor charter show charter")
     sub.add_argument("charter", type=Path)
 
     sub = command(
@@ -152,17 +152,23 @@ def _print_charter(session: Session, signed: SignedCharter, text: str = "") -> i
             }
         )
         return 0
-    say(f"{charter.network}: founded {when(charter.founded_ms)}, network {charter.network_id.hex()[:16]}")
+    heading = _("{name}: founded {time}, network {id}")
+    say(heading.format(name=charter.network, time=when(charter.founded_ms), id=charter.network_id.hex()[:16]))
     needs = _("the council needs {threshold} of {count} agencies")
     say(needs.format(threshold=charter.threshold, count=len(charter.agencies)))
     table(
-        ("agency", "title", "root key", "signed"),
+        (_("agency"), _("title"), _("root key"), _("signed")),
         [
-            (agency.name, agency.title, agency.key.hex()[:16], "yes" if agency.name in signed.signatures else "no")
+            (
+                agency.name,
+                agency.title,
+                agency.key.hex()[:16],
+                _("yes") if agency.name in signed.signatures else _("no"),
+            )
             for agency in charter.agencies
         ],
     )
-    say(_("its words, the same for every founder: {words}").format(words=to_words(charter.network_id[:WORDS_BYTES])))
+    say(_("check words, the same for every founder: {words}").format(words=to_words(charter.network_id[:WORDS_BYTES])))
     if text:
         say(f"\n{text}")
     return 0

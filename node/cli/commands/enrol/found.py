@@ -83,16 +83,23 @@ _MISMATCH: Final = b""  # sent by a guest who sees different words
 
 def declare(parser: Parser) -> None:
     runs(parser, found, "hamkor found")
-    list_of(parser, "code", str, "CODE", nargs="*", text=_("address and words that the first agency was shown"))
-    parser.add_argument("--mail", action="store_true", help=_("by texts that you send one another, without a link"))
-    parser.add_argument("--join", action="store_true", help=_("by mail: another agency gathers the texts"))
+    list_of(parser, "code", str, "CODE", nargs="*", text=_("the address and words shown to the first agency"))
+    parser.add_argument("--mail", action="store_true", help=_("exchange texts by mail, without a connection"))
+    parser.add_argument("--join", action="store_true", help=_("with --mail: another agency collects the texts"))
     parser.add_argument("--agency", metavar="NAME", help=_("your agency's short name: a-z, 0-9, '-'"))
-    parser.add_argument("--title", help=_("its full name"))
+    parser.add_argument("--title", help=_("your agency's full name"))
     parser.add_argument("--network", metavar="NAME", help=_("the network's name"))
-    parser.add_argument("--count", metavar="N", help=_("how many agencies found it, yours included"))
-    parser.add_argument("--threshold", type=int, metavar="N", help=_("how many the council needs (default: most)"))
+    parser.add_argument("--count", metavar="N", help=_("the number of founding agencies, including yours"))
+    parser.add_argument(
+        "--threshold",
+        type=int,
+        metavar="N",
+        help=_("how many agencies must agree in the council (default: a majority)"),
+    )
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("your root key file; it is created if missing"))
-    parser.add_argument("--yes", action="store_true", help=_("the words were compared by other means"))
+    parser.add_argument(
+        "--yes", action="store_true", help=_("do not ask to compare the check words; you compared them another way")
+    )
     add_node_options(parser)
     add_clock(parser)
 
@@ -166,7 +173,7 @@ def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: Fo
     if session.json:
         print_json({"home": str(home.path), "key": own_key(home), "network_id": home.charter().network_id.hex()})
     else:
-        say(_("The network is founded, and this node is in it."))
+        say(_("The network is founded, and this node is part of it."))
         say(
             _("Keep {key} safe from theft, and keep a copy of {charter}.").format(
                 key=key_path, charter=home.charter_path
@@ -226,7 +233,7 @@ class _Founder:
         """Take part in the founding as a guest. Return the new home, or None if the words differed."""
         signed = decode_charter_file(host.exchange(card, "charter"))
         if all(agency.key != self._signer.public for agency in signed.charter.agencies):
-            raise LocalError("this charter does not include your agency: it is an old one, or of another network")
+            raise LocalError("this charter does not include your agency: it is an old one, or from another network")
         check_founding_date(signed.charter.founded_ms, wall_ms(), insisted=self._session.clock_is_right)
         warn_if_unanimous(signed.charter.threshold, len(signed.charter.agencies))
         if not self._compare_words(signed):
@@ -235,7 +242,7 @@ class _Founder:
         signed = sign_charter(signed, self._signer)
         invitation = decode_invitation(host.exchange(encode_charter_file(signed), "invitation"))
         if verify_charter(decode_charter_file(invitation.charter_file)).network_id != signed.charter.network_id:
-            raise NetworkMismatchError("this invitation is to another network than the one whose charter was signed")
+            raise NetworkMismatchError("this invitation is for a different network than the signed charter")
         host_addresses = host.visit.addresses() if isinstance(host, _LiveHost) else []
         home = self._create_first_node(invitation.charter_file)
         with _last_exchange(home):
@@ -260,7 +267,7 @@ class _Founder:
         needs = _("the council needs {threshold} of {count} agencies")
         say("  " + needs.format(threshold=charter.threshold, count=len(charter.agencies)))
         say_words(charter)
-        return agreed(_("Read the words to one another. Are they the same for all?"), default=False)
+        return agreed(_("Read the words to one another. Does everyone have the same words?"), default=False)
 
     def _create_first_node(self, charter_file: bytes) -> Home:
         """Create and certify this agency's first node. If that fails, no home remains and the key can found again."""
@@ -302,9 +309,9 @@ def _last_exchange(home: Home) -> Iterator[None]:
 def _say_how_to_finish(home: Home) -> None:
     note(
         _(
-            "The charter is signed and the node in {path} is ready, but the founders may lack one another's "
-            "certificates. Do not found again: each types hamkor invite -o FILE, and the others hamkor join FILE. "
-            "A founder without a node types hamkor setup FILE --key KEY"
+            "The charter is signed and the node in {path} is ready, but the founders may not have one another's "
+            "certificates. Do not found the network again: each founder runs hamkor invite -o FILE, and the others "
+            "run hamkor join FILE. A founder without a node runs hamkor setup FILE --key KEY"
         ).format(path=home.path)
     )
 
@@ -335,7 +342,7 @@ class _LiveGuests:
             if any(delivery.file == _MISMATCH for delivery in deliveries.values()):
                 self._meeting.state = "refused"
                 time.sleep(_FINAL_WAIT_S / 10)
-                raise LocalError("one of the founders sees other words: nothing was founded; start again")
+                raise LocalError("one of the founders sees different words: the network was not founded; start again")
             files = {
                 guest: delivery.file for guest, delivery in deliveries.items() if _is_file_of_kind(delivery.file, kind)
             }
@@ -377,11 +384,16 @@ def _host_meeting(session: Session, *, plan: FoundingPlan) -> Iterator[_LiveGues
         hosts = list(dict.fromkeys(map(as_typed, [*announced, *own])))
         words = to_words(secret)
         if warn_if_unreachable([*announced, *own][:1], is_behind_proxy=bool(plan.proxy) and not announced):
-            note(_("If the others are elsewhere, let one that they can reach begin, or use: hamkor found --mail"))
+            note(
+                _(
+                    "If the others are on another network, start from a machine that they can reach, or use: hamkor "
+                    "found --mail"
+                )
+            )
         if session.json:
             print_json({"code": words, "hosts": hosts})
         else:
-            say(_("The other {count} type on their machines:").format(count=plan.guests))
+            say(_("The other founders ({count}) run this on their machines:").format(count=plan.guests))
             say()
             say(f"  hamkor found {(hosts or ['ADDRESS'])[0]} {words}")
             say()
@@ -402,7 +414,7 @@ class _LiveHost:
         while True:
             answer = self.visit.again(file)
             if answer.state == "refused":
-                raise LocalError("one of the founders sees other words: nothing was founded; start again")
+                raise LocalError("one of the founders sees different words: the network was not founded; start again")
             if answer.file is not None and _is_file_of_kind(answer.file, kind):
                 return answer.file
             time.sleep(_POLL_S)
@@ -423,7 +435,7 @@ class _MailGuests:
         """Read pasted texts until there are `count` different files of this kind."""
         files: dict[bytes, None] = {}
         while len(files) < count:
-            note(_("{count} of {all} are here.").format(count=len(files), all=count))
+            note(_("{count} of {all} received.").format(count=len(files), all=count))
             files |= dict.fromkeys(_read_pasted(kind))
         return list(files)
 
@@ -438,17 +450,17 @@ class _MailHost:
 
     def exchange(self, file: bytes, kind: str) -> bytes:
         """Print a file for sending to the host, and read its pasted answer."""
-        _print_for_sending(file, _("Send this to the agency that gathers, and leave this window open:"))
+        _print_for_sending(file, _("Send this to the agency that collects the texts, and leave this window open:"))
         while len(pasted := _read_pasted(kind)) != 1:
-            note(_("One text is needed here."))
+            note(_("Paste exactly one text."))
         return pasted[0]
 
     def finish(self, file: bytes) -> bytes | None:
         """Print the last file for sending to the host, who does not answer it."""
         if file == _MISMATCH:
-            note(_("Tell the others: nothing is founded; start again."))
+            note(_("Tell the others: the network was not founded; start again."))
         else:
-            _print_for_sending(file, _("Send this to the agency that gathers; it is the last:"))
+            _print_for_sending(file, _("Send this last text to the agency that collects the texts:"))
         return None
 
 
@@ -474,18 +486,18 @@ def _print_for_sending(file: bytes, instruction: str) -> None:
 def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
     """Ask for the parts of the plan that no option gave. The network's details are asked only if `hosts` is true."""
     if plan.agency is None:
-        plan.agency = ask_option("agency", _("Your agency in short, such as scc?"))
+        plan.agency = ask_option("agency", _("Your agency's short name, such as scc?"))
     if plan.title is None and not (plan.key or Path(f"{plan.agency}.key")).exists():  # else the key knows it
         plan.title = ask_option("title", _("Its full name?"))
     if hosts:
         if plan.network is None:
             plan.network = ask_option("network", _("What is the network called?"))
         if plan.count is None:
-            plan.count = ask_option("count", _("How many agencies found it, yours included?"))
+            plan.count = ask_option("count", _("How many founding agencies are there, including yours?"))
         count = str(plan.count)
         if not (count.isascii() and count.isdigit() and 1 <= int(count[:4]) <= AGENCIES_MAX):
             raise UsageError(
-                "a network is founded by 1 to {most} agencies, not {count}", most=AGENCIES_MAX, count=count
+                "a network must have 1 to {most} founding agencies, not {count}", most=AGENCIES_MAX, count=count
             )
     ask_names(plan=plan)
 
@@ -515,7 +527,9 @@ def _check_plan(session: Session, plan: FoundingPlan, *, hosts: bool) -> None:
     path = session.new_home_path.absolute()
     folder = next(ancestor for ancestor in (path, *path.parents) if os.path.lexists(ancestor))
     if not folder.is_dir() or not os.access(folder, os.W_OK | os.X_OK):
-        raise HomeError("{path} cannot be made a home: this account cannot write in {folder}", path=path, folder=folder)
+        raise HomeError(
+            "cannot create the node folder {path}: this account cannot write to {folder}", path=path, folder=folder
+        )
 
 
 def _check_root_key(path: Path, plan: FoundingPlan) -> None:
@@ -528,8 +542,8 @@ def _check_root_key(path: Path, plan: FoundingPlan) -> None:
     mark = Mark.open(mark_path(path), owner.public)
     if mark.seq is not None:
         why = translatable(
-            "{path} has signed in another network, and a key serves only one. Nothing was changed. To found a new "
-            "network, name a file for a new root key: --key {new}",
+            "{path} was already used in another network, and a key can be used in only one. Nothing was changed. To "
+            "found a new network, name a file for a new root key: --key {new}",
             path=path,
             new=path.with_stem(f"{path.stem}-2"),
         )
@@ -549,7 +563,7 @@ def _open_or_create_root_key(session: Session, *, plan: FoundingPlan) -> tuple[S
         encode_card_file(card, signer)
     if not session.json:
         say(
-            _("{path} will be the root key of {agency}: all its certificates rest on it.").format(
+            _("{path} will be the root key of {agency}: all its certificates depend on this key.").format(
                 path=path, agency=plan.agency
             )
         )

@@ -15,14 +15,25 @@ def declare(parser: Parser) -> None:
     runs(parser, init, "hamkor --home /srv/hamkor init --charter charter --name imt-4 --agency scc --unit imt-4")
     parser.add_argument("--charter", type=Path, required=True, metavar="FILE")
     parser.add_argument("--name", required=True, help=_("the node's name"))
-    parser.add_argument("--agency", required=True, help=_("who will certify it"))
-    parser.add_argument("--unit", default="", help=_("where it serves"))
+    parser.add_argument("--agency", required=True, help=_("the agency that will certify the node"))
+    parser.add_argument("--unit", default="", help=_("the unit that the node belongs to"))
     parser.add_argument(
-        "--listen", action="append", metavar="ADDRESS", help=_("such as /ip4/0.0.0.0/tcp/4090 (the default)")
+        "--listen",
+        action="append",
+        metavar="ADDRESS",
+        help=_("the address to listen on (default: /ip4/0.0.0.0/tcp/4090)"),
     )
-    parser.add_argument("--announce", action="append", default=[], metavar="ADDRESS", help=_("what others should dial"))
+    parser.add_argument(
+        "--announce",
+        action="append",
+        default=[],
+        metavar="ADDRESS",
+        help=_("the address that other nodes should connect to"),
+    )
     add_proxy_option(parser)
-    parser.add_argument("--no-passphrase", action="store_true", help=_("for a machine that must start unattended"))
+    parser.add_argument(
+        "--no-passphrase", action="store_true", help=_("use no passphrase, for a machine that must start unattended")
+    )
     add_passphrase(parser, creates=True)
 
 
@@ -36,7 +47,7 @@ def init(session: Session, *, charter: Path, plan: NodePlan) -> int:
     if session.json:
         print_json({"home": str(home.path), "key": own_key(home), "card": str(home.card_path)})
     else:
-        say(_("home of node {name}: {path}").format(name=plan.name, path=home.path))
+        say(_("folder of node {name}: {path}").format(name=plan.name, path=home.path))
         say(_("its card, for {agency} to certify: {path}").format(agency=plan.agency, path=home.card_path))
         say_where_it_listens(home, plan)
     return 0

@@ -49,10 +49,12 @@ _POLL_S: Final = 0.5
 def declare(parser: Parser) -> None:
     runs(parser, invite, "hamkor invite --key scc.key")
     one_of = parser.add_mutually_exclusive_group()
-    one_of.add_argument("-o", "--output", type=Path, metavar="FILE", help=_("write a file instead"))
-    one_of.add_argument("--text", action="store_true", help=_("print a text for a mail instead"))
-    parser.add_argument("--key", metavar="FILE", type=Path, help=_("certify the node that comes with this key"))
-    parser.add_argument("--yes", action="store_true", help=_("certify it without asking whether it is the right one"))
+    one_of.add_argument(
+        "-o", "--output", type=Path, metavar="FILE", help=_("write the invitation to a file, instead of showing a code")
+    )
+    one_of.add_argument("--text", action="store_true", help=_("print the invitation as text to send by mail"))
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("use this key to certify the new node"))
+    parser.add_argument("--yes", action="store_true", help=_("certify the new node without asking for confirmation"))
     add_signing(parser)
 
 
@@ -74,13 +76,14 @@ def invite(session: Session, *, output: Path | None, text: bool, key: Path | Non
             print_json({"text": to_text(content), **about})
         else:
             say(to_text(content).rstrip("\n"))
-            note(_("send this text to the new node's steward, who types: hamkor setup -"))
+            note(_("send this text to the new node's admin, who runs: hamkor setup -"))
         return 0
     if session.json:
         print_json({"file": str(output), **about})
     else:
-        say(f"{output}: {len(content)} bytes, {logs} logs, {len(invitation.addresses)} addresses")
-        say(_("hand it to the new node's steward, who types: hamkor setup FILE"))
+        summary = _("{file}: {size} bytes, {logs} logs, {addresses} addresses")
+        say(summary.format(file=output, size=len(content), logs=logs, addresses=len(invitation.addresses)))
+        say(_("give the file to the new node's admin, who runs: hamkor setup FILE"))
     return 0
 
 
@@ -118,7 +121,9 @@ def invite_by_code(session: Session, home: Home, *, key: Path | None, for_office
         certifier = unlocked[key] = unlocked.get(key) or session.unlock(key, "agency", "admin")
     with open_node(home) as node:
         if not node.running:
-            raise BusyError("a code needs a running node: hamkor run; or make a file: hamkor invite -o FILE")
+            raise BusyError(
+                "to invite by code, start the node first: hamkor run; or write a file instead: hamkor invite -o FILE"
+            )
         meeting = send(node, VisitRequest(state="open", file=encode_invitation(invitation_of(home)[0])))
         try:
             if not for_officer:
@@ -126,7 +131,7 @@ def invite_by_code(session: Session, home: Home, *, key: Path | None, for_office
             _print_code(session, home, meeting, for_officer=for_officer)
             delivery = _wait_for_guest(node, meeting["secret"])
             if delivery is None:
-                note(_("nobody came; the code has expired"))
+                note(_("nobody connected; the code has expired"))
                 return 1
             if delivery["file"].startswith(b"hamkor invitation "):
                 return _take_certificate(session, home, node, meeting["secret"], delivery)
@@ -139,7 +144,7 @@ def invite_by_code(session: Session, home: Home, *, key: Path | None, for_office
     is_new_node = not status and card.rank == "node" and certifier is not None and certifier[1].agency == card.agency
     if is_new_node and can_ask() and not (session.yes or session.json):
         with suppress(EOFError, KeyboardInterrupt):  # the node stays certified
-            if agreed(_("Stay on the telephone: a second code, for the key of its officer?")):
+            if agreed(_("Stay on the telephone. Create a second code, for an officer's key?")):
                 invite_by_code(session, home, key=key, for_officer=True)
     return status
 
@@ -161,7 +166,7 @@ def _print_code(session: Session, home: Home, meeting: VisitAnswer, *, for_offic
         say(_("For an officer's key, type hamkor officer new there, and then this address and these words."))
     if len(hosts) > 1:
         say(_("This machine has other addresses too: {hosts}").format(hosts=", ".join(hosts[1:])))
-    say(_("Waiting for it ..."))
+    say(_("Waiting for the other machine ..."))
 
 
 def _wait_for_guest(node: Node, secret: bytes) -> VisitorFile | None:
@@ -177,7 +182,7 @@ def _wait_for_guest(node: Node, secret: bytes) -> VisitorFile | None:
         if meeting["brought"]:
             return meeting["brought"][0]
         if wrong is not None and meeting["wrong"] > wrong:
-            note(_("somebody typed a wrong code: are the words right?"))
+            note(_("somebody typed a wrong code: check the words with them"))
         wrong = meeting["wrong"]
         time.sleep(_POLL_S)
 
@@ -195,15 +200,15 @@ def _decide_on_guest(
     """Show who came, and certify them if that is wanted and possible here. Return the exit status."""
     card = decode_card_file(delivery["file"])
     if not session.json:
-        say(_("It is here, from {host}: {card}").format(host=delivery["from"], card=card_text(card)))
+        say(_("Connection from {host}: {card}").format(host=delivery["from"], card=card_text(card)))
     if key is None or certifier is None or certifier[1].agency != card.agency:
         return _save_card_for_agency(session, node, secret, card)
     signer, owner = certifier
     if card.rank != "node" and session.yes:
-        raise UsageError("--yes certifies nodes only, and this is the card of a person; repeat it without --yes")
+        raise UsageError("--yes certifies only nodes, and this is a person's card; repeat the command without --yes")
     if not session.yes:
         if not can_ask():
-            raise UsageError("there is no terminal to confirm the new node on: add --yes")
+            raise UsageError("cannot ask to confirm the new node without a terminal: add --yes")
         if not agreed(_("Certify it?"), default=set(card.roles) <= {"officer"} and card.rank in ("node", "officer")):
             send(node, VisitRequest(secret=secret, state="refused"))
             return 1
@@ -220,7 +225,7 @@ def _decide_on_guest(
         say(_("{agency} has certified the key of {name}.").format(agency=card.agency, name=act.name))
     else:
         say(
-            _("{agency} has certified {name}; it is let in as soon as it runs").format(
+            _("{agency} has certified {name}; it can connect as soon as it is started").format(
                 agency=card.agency, name=card.name
             )
         )
@@ -234,7 +239,7 @@ def _take_certificate(session: Session, home: Home, node: Node, secret: bytes, d
     if session.json:
         print_json({"imported": imported})
     else:
-        say(_("It is here, from {host}, with a certificate of its own agency.").format(host=delivery["from"]))
+        say(_("A node connected from {host}, with a certificate from its own agency.").format(host=delivery["from"]))
         print_admitted(imported)
     return 0
 
@@ -247,7 +252,7 @@ def _save_card_for_agency(session: Session, node: Node, secret: bytes, card: Car
     if session.json:
         print_json({"card": str(path), "name": card.name, "agency": card.agency})
     else:
-        say(_("{agency} certifies it, where its key is:").format(agency=card.agency))
+        say(_("{agency} must certify it, on the machine that has the agency's key:").format(agency=card.agency))
         say(f"  hamkor certify '{path}' --key {card.agency}.key")
     return 0
 
@@ -275,8 +280,8 @@ def _warn_if_unreachable(home: Home, addresses: Sequence[str]) -> None:
     are_all_own = all(f"{address}/".startswith(own) for address in dialable)
     if warn_if_unreachable(dialable, is_behind_proxy=bool(home.settings.proxy) and are_all_own):
         text = _(
-            "If the new machine is elsewhere, invite it from a node that it can reach, or forward a port to this one "
-            "and set announce in {path}"
+            "If the new machine is on another network, invite it from a node that it can reach, or forward a port to "
+            "this machine and set announce in {path}"
         )
         note(text.format(path=home.settings_path))
 
@@ -296,8 +301,8 @@ def _warn_of_foreign_address(home: Home) -> None:
         host = host_and_port(address)[0]
         if hosts and address.startswith("/ip") and host not in hosts:
             text = _(
-                "announce in {path} names {host}, but this machine is at {own}. Unless a router forwards from "
-                "there, empty announce and restart the node"
+                "announce in {path} is set to {host}, but this machine's address is {own}. Unless a router forwards "
+                "connections from there, clear announce and restart the node"
             )
             note(text.format(path=home.settings_path, host=host, own=hosts[0]))
 

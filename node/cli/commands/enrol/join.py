@@ -26,7 +26,7 @@ def join(session: Session, *, invitation: Path) -> int:
         print_json({"imported": answer, "peers": list(peers)})
     else:
         print_admitted(answer)
-        say(_("{count} addresses to dial are in {path}").format(count=len(peers), path=home.path / SETTINGS))
+        say(_("{count} peer addresses are saved in {path}").format(count=len(peers), path=home.path / SETTINGS))
         if is_alive(home):
-            say(_("the running node reads them when it is started again"))
+            say(_("restart the running node to use them"))
     return 0

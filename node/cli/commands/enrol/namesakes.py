@@ -22,7 +22,9 @@ def warn_of_node_namesake(authority: Authority, act: Certify) -> None:
     """Say how to revoke the older node if a certificate gives its name to a second one, as it does after `rekey`."""
     older = node_named(authority, act.agency, act.name) if act.rank == "node" else None
     if older is not None and older.key != act.subject:
-        text = _("two nodes will be called {name}; if this one replaces the other, revoke that: hamkor revoke {key}")
+        text = _(
+            "two nodes will be called {name}; if this one replaces the old one, revoke the old one: hamkor revoke {key}"
+        )
         note(text.format(name=act.name, key=older.key.hex()[:12]))
 
 
@@ -45,17 +47,20 @@ def with_own_names(who: People, certifier: PublicKey, acts: Sequence[Certify], *
 def _resolve_name_clash(act: Certify, bearers: Sequence[Certify]) -> Certify:
     """Warn while one of `bearers` has this certificate's name, and return it with the name that the user confirms."""
     while namesakes := [bearer for bearer in bearers if bearer.name == act.name and bearer.subject != act.subject]:
-        text = _("two keys would be called {name}: this one ({unit}) and {others}. Both read what is sealed for it.")
+        text = _(
+            "two keys would be called {name}: this one ({unit}) and {others}. Both can read records sealed for "
+            "that name."
+        )
         others = ", ".join(
             dict.fromkeys(f"{bearer.subject.hex()[:8]} ({bearer.unit or bearer.agency})" for bearer in namesakes)
         )
         note(text.format(name=act.name, unit=act.unit or act.agency, others=others))
         if not can_ask():
-            note(_("If they are two people, certify this card again at once with --name and another name."))
+            note(_("If they are different people, certify this card again now, with --name and a different name."))
             break
         if agreed(_("Is it the same person?"), default=False):
             break
-        renamed = replace(act, name=needed(_("Another name, such as with initials?")))
+        renamed = replace(act, name=needed(_("A different name, for example with initials?")))
         try:
             encode_act(renamed)
         except FormatError as error:

@@ -17,19 +17,32 @@ from node.text.i18n import _
 def add_node_options(parser: argparse.ArgumentParser) -> None:
     """Add the options that describe a new node."""
     parser.add_argument("--name", help=_("the node's name"))
-    parser.add_argument("--unit", help=_("where it serves"))
+    parser.add_argument("--unit", help=_("the unit that the node belongs to"))
     parser.add_argument(
-        "--listen", action="append", metavar="ADDRESS", help=_("such as /ip4/0.0.0.0/tcp/4090 (the default)")
+        "--listen",
+        action="append",
+        metavar="ADDRESS",
+        help=_("the address to listen on (default: /ip4/0.0.0.0/tcp/4090)"),
     )
-    parser.add_argument("--announce", action="append", default=[], metavar="ADDRESS", help=_("what others should dial"))
+    parser.add_argument(
+        "--announce",
+        action="append",
+        default=[],
+        metavar="ADDRESS",
+        help=_("the address that other nodes should connect to"),
+    )
     add_proxy_option(parser)
-    parser.add_argument("--no-passphrase", action="store_true", help=_("for a machine that must start unattended"))
+    parser.add_argument(
+        "--no-passphrase", action="store_true", help=_("use no passphrase, for a machine that must start unattended")
+    )
     add_passphrase(parser, creates=True)
 
 
 def add_proxy_option(parser: argparse.ArgumentParser) -> None:
     """Add --proxy, which the command uses and saves in the node's settings."""
-    parser.add_argument("--proxy", metavar="URL", help=_("dial through http://HOST:PORT or socks5://HOST:PORT"))
+    parser.add_argument(
+        "--proxy", metavar="URL", help=_("connect through a proxy: http://HOST:PORT or socks5://HOST:PORT")
+    )
 
 
 def confirm_own_node(session: Session) -> None:
@@ -39,10 +52,12 @@ def confirm_own_node(session: Session) -> None:
     """
     if session.new_home_path == session.home_path:
         return
-    text = _("Without sudo this makes a node for your account alone, in {path}, which does not start with the machine.")
+    text = _(
+        "Without sudo, the node is created in {path} for your account only, and does not start when the machine boots."
+    )
     note(text.format(path=session.new_home_path))
     if can_ask() and not session.yes and not agreed(_("Do you want that?"), default=False):
-        raise UsageError("nothing was made; type the command again with sudo")
+        raise UsageError("nothing was created; run the command again with sudo")
 
 
 def say_where_it_listens(home: Home, plan: NodePlan) -> None:
@@ -50,8 +65,8 @@ def say_where_it_listens(home: Home, plan: NodePlan) -> None:
     if not plan.listen:
         places = ", ".join("IPv6" if ":" in host_and_port(address)[0] else "IPv4" for address in home.settings.listen)
         text = _(
-            "The node will listen at port {port} on every network of this machine ({kinds}). To change that, edit "
-            "listen in {path}"
+            "The node will listen on port {port} on all network interfaces ({kinds}). To change that, edit listen in "
+            "{path}"
         )
         say(text.format(port=PORT, kinds=places, path=home.settings_path))
 
@@ -61,7 +76,17 @@ def ask_unattended(session: Session, plan: NodePlan) -> None:
     if plan.no_passphrase or session.passphrase_fd is not None or session.yes or session.json or not can_ask():
         return
     if is_service_home(session.new_home_path):
-        note(_("A passphrase protects the node's sealed records if its disk is stolen. systemd can keep it for you."))
+        note(
+            _(
+                "A passphrase protects the node's sealed records if its disk is stolen. systemd can store the "
+                "passphrase for you."
+            )
+        )
     else:
-        note(_("A passphrase protects the node's sealed records if its disk is stolen, but is typed at every start."))
+        note(
+            _(
+                "A passphrase protects the node's sealed records if its disk is stolen, but you must type it at every "
+                "start."
+            )
+        )
     plan.no_passphrase = agreed("  " + _("Must this node start unattended, without a passphrase?"), default=False)

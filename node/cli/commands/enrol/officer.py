@@ -19,18 +19,20 @@ def declare(parser: Parser) -> None:
         commands,
         "new",
         new_officer,
-        _("make an officer's key, and the card to be certified beside it"),
+        _("create an officer's key, and its card for certification"),
         "hamkor officer new --name 'Z. Tosheva' --agency scc --unit imt-4 -o tosheva.key",
     )
-    sub.add_argument("--name", required=not can_ask(), help=_("without it, it is asked for"))
-    sub.add_argument("--agency", required=not can_ask(), help=_("at a terminal without -o: that of this node"))
-    sub.add_argument("--unit", help=_("at a terminal without -o: that of this node"))
+    sub.add_argument("--name", required=not can_ask(), help=_("if omitted, you are asked for it"))
+    sub.add_argument(
+        "--agency", required=not can_ask(), help=_("default at a terminal without -o: the same as this node's")
+    )
+    sub.add_argument("--unit", help=_("default at a terminal without -o: the same as this node's"))
     sub.add_argument(
         "--role",
         action="append",
         choices=("coordinator", "auditor", "admin"),
         default=[],
-        help=_("beside writing records"),
+        help=_("an extra role, in addition to writing records"),
     )
     sub.add_argument("-o", "--output", type=Path, required=not can_ask(), metavar="FILE")
     add_passphrase(sub, creates=True)
@@ -52,7 +54,7 @@ def new_officer(
         return send_card(session, waiting)
     if agency is None or output is None:
         own_agency, own_unit = node_place(session)
-        agency = agency or own_agency or text_of([], _("Your agency in short, such as scc?"))
+        agency = agency or own_agency or text_of([], _("Your agency's short name, such as scc?"))
         unit = own_unit if unit is None else unit
     if output is None and not session.json:
         return ask_for_key(session, agency, unit or "", kdf=kdf, name=name, roles=tuple(role))

@@ -31,7 +31,7 @@ def ask_for_key(
     in_call: bool = False,
 ) -> int:
     """Ask for the officer's name, create their key, and get it certified with `send_card`. Return the exit status."""
-    note(_("The key will be of {agency}, unit {unit}.").format(agency=agency, unit=unit or "-"))
+    note(_("The key will belong to {agency}, unit {unit}.").format(agency=agency, unit=unit or "-"))
     name = text_of([] if name is None else [name], _("Your name?"))
     path, rank = new_key_path(name), "admin" if "admin" in roles else "officer"
     make_key(session, path, rank, name, agency, unit, roles_of(rank, roles), kdf=kdf)
@@ -46,7 +46,7 @@ def waiting_key(session: Session) -> Path | None:
     except HamkorError:  # no node here
         return None
     for path, owner in session.found_keys().items():
-        question = _("The key of {name} is here already, and is not certified yet. Send its card now?")
+        question = _("The key of {name} already exists, but is not certified yet. Send its card now?")
         is_waiting = authority.of(owner.public) is None and card_path(path).exists()
         if is_waiting and agreed(question.format(name=owner.name)):
             return path
@@ -60,21 +60,21 @@ def send_card(session: Session, key_path: Path, *, in_call: bool = False) -> int
     """
     card = read_card(card_path(key_path))
     if in_call:
-        text = _("Now {agency} must certify the key. Ask them for the second code. If they have none, they type:")
+        text = _("Now {agency} must certify the key. Ask them for the second code. If they have none, they run:")
     else:
-        text = _("Now {agency} must certify the key. Telephone them; there they type:")
+        text = _("Now {agency} must certify the key. Call them, and ask them to run:")
     note(text.format(agency=card.agency))
     note(f"  hamkor invite --key {card.agency}.key")
-    note(_("Type the address and the five words that they tell you. Enter alone: send a text instead."))
+    note(_("Type the address and the five words that they tell you, or just press Enter to send a text instead."))
     state = _send_card_by_code(session, card_path(key_path).read_bytes())
     if state == "done":
         say(
-            _("{agency} has certified the key of {name}. Commands in any window of this account find it.").format(
+            _("{agency} has certified the key of {name}. You can use it in any window of this account.").format(
                 agency=card.agency, name=card.name
             )
         )
     elif state == "refused":
-        alarm(_("The other side said no: the key is NOT certified. To try again: hamkor officer new"))
+        alarm(_("The other side refused: the key is NOT certified. To try again: hamkor officer new"))
     else:
         say_card(key_path)
     return int(state == "refused")
@@ -102,7 +102,7 @@ def _deliver_card(session: Session, visit: Visit, card_file: bytes) -> str:
         raise LocalError("this code is for founding a network: hamkor found")
     network_id = verify_charter(decode_charter_file(decode_invitation(offered).charter_file)).network_id
     if node_place(session)[0] and network_id != session.home.charter().network_id:
-        raise LocalError("this code is of another network than this machine's node")
+        raise LocalError("this code is for a different network than the node on this computer")
     say(_("Waiting for {host} to confirm ...").format(host=visit.host))
     answer = visit.wait(card_file)
     if answer.state == "done" and answer.file is not None:

@@ -20,7 +20,8 @@ def warn_if_unreachable(addresses: Sequence[str], *, is_behind_proxy: bool = Fal
         return True
     if "public" in by_scope:
         text = _(
-            "WARNING: this machine needs a proxy to get out, so a firewall probably blocks {address} from outside."
+            "WARNING: this machine connects through a proxy, so a firewall probably blocks incoming connections to "
+            "{address}."
         )
     elif "private" in by_scope:
         text = _("WARNING: {address} is a private address. Only machines on the same network or VPN can reach it.")

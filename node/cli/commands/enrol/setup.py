@@ -40,11 +40,17 @@ from protocol.visit import Answer
 
 def declare(parser: Parser) -> None:
     runs(parser, setup, "hamkor setup 192.0.2.7 lusab-gutuh-tobog-dufah-hapid")
-    list_of(parser, "invitation", str, "CODE_OR_FILE", text=_("address and words; or a file, - for a paste"))
-    parser.add_argument("--agency", help=_("who will certify it"))
-    parser.add_argument("--yes", action="store_true", help=_("do not ask whether it is the right network"))
-    parser.add_argument("--key", metavar="FILE", type=Path, help=_("certify it here, with your agency's key"))
-    parser.add_argument("--metered", action="store_true", help=_("each megabyte is paid for here: keep one link only"))
+    list_of(
+        parser, "invitation", str, "CODE_OR_FILE", text=_("an address and five words, a file, or - to paste a text")
+    )
+    parser.add_argument("--agency", help=_("the agency that will certify the node"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the network"))
+    parser.add_argument(
+        "--key", metavar="FILE", type=Path, help=_("certify the node now, with this key of your agency")
+    )
+    parser.add_argument(
+        "--metered", action="store_true", help=_("for a connection paid per megabyte: connect to only one peer")
+    )
     add_node_options(parser)
     add_clock(parser)
 
@@ -58,7 +64,7 @@ def setup(session: Session, *, invitation: list[str], plan: NodePlan) -> int:
         return _set_up_by_code(session, Visit(words, plan.proxy), plan=plan)
     path = Path(words[0])
     if path != Path("-") and not path.exists():
-        raise UsageError("{word} is not a file here; a code is an address and five words", word=words[0])
+        raise UsageError("there is no file {word}; to use a code, give an address and five words", word=words[0])
     received = decode_invitation(handed(path, "invitation"))
     charter = verify_charter(decode_charter_file(received.charter_file))
     if not session.yes and can_ask() and not is_theirs(charter):
@@ -79,7 +85,7 @@ def _set_up_by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
     invitation = decode_invitation(answer.file)
     charter = verify_charter(decode_charter_file(invitation.charter_file))
     if not session.json:
-        say(_("Network {name}, of {agencies}").format(name=charter.network, agencies=_agency_names(charter)))
+        say(_("Network {name}, agencies: {agencies}").format(name=charter.network, agencies=_agency_names(charter)))
     home, file = _create_node(session, invitation, visit.addresses(), plan=plan, inviter=answer.node)
     if not session.json:
         say(_("Waiting for {host} to confirm ...").format(host=visit.host))
@@ -91,7 +97,7 @@ def _set_up_by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
     elif answer.state == "done":
         _offer_key(session, plan)
     elif answer.state == "refused" and session.key_option is None:
-        note(_("the other side said no; the node in {path} is not certified").format(path=home.path))
+        note(_("the other side refused; the node in {path} is not certified").format(path=home.path))
     else:
         _say_what_to_send(session, file, plan=plan)
     return int(answer.state == "refused")
@@ -101,20 +107,20 @@ def _offer_key(session: Session, plan: NodePlan) -> None:
     """Offer to make an officer's key while the agency is on the telephone, and say how to run the node."""
     is_own = not is_service_home(session.home_path)  # otherwise root is typing, and the key would belong to root
     if not can_ask() or session.yes or session.passphrase_fd is not None or session.key_option or not is_own:
-        say(_("{agency} has certified it. Run it:").format(agency=plan.agency))
+        say(_("{agency} has certified the node. Run it:").format(agency=plan.agency))
         say_how_to_run(session, plan)
         return
-    say(_("{agency} has certified it.").format(agency=plan.agency))
+    say(_("{agency} has certified the node.").format(agency=plan.agency))
     has_key = False
     try:
-        if agreed(_("To write, an officer needs a key of their own. Make yours now?")):
+        if agreed(_("To write records, an officer needs a personal key. Create yours now?")):
             has_key = not ask_for_key(session, plan.agency or "", plan.unit or "", kdf=plan.kdf, in_call=True)
     except (EOFError, KeyboardInterrupt):
         note("")
     except HamkorError as error:  # the node exists regardless
         alarm(translate(error.told))
     if not has_key:
-        say(_("An officer's key, at any time: hamkor officer new"))
+        say(_("To create an officer's key later: hamkor officer new"))
     say(_("Now run the node:"))
     say_how_to_run(session, plan)
 
@@ -124,7 +130,7 @@ def _wait_for_decision(visit: Visit, file: bytes) -> Answer:
     try:
         return visit.wait(file)
     except LocalError:
-        note(_("The node is made, but the call broke off. Send this text to whoever invited you:"))
+        note(_("The node is created, but the connection was lost. Send this text to the person who invited you:"))
         note(to_text(file))
         raise
 
@@ -154,7 +160,7 @@ def _create_node(
         ask_free_name(authority, plan=plan)
     ask_names(plan=plan)
     if not plan.metered and not session.yes and not session.json and can_ask():
-        plan.metered = agreed("  " + _("Is each megabyte paid for here?"), default=False)
+        plan.metered = agreed("  " + _("Do you pay per megabyte for this connection?"), default=False)
     ask_unattended(session, plan)
     with new_home(session, invitation.charter_file, plan, keeps_files=key_path is not None, members=names) as home:
         take_in(home, invitation, also or ())
@@ -173,11 +179,11 @@ def _ask_agency(names: list[str], inviting: str) -> str:
             return agency
         alarm(
             _(
-                "The code is from {inviting}, and only {agency} can certify a machine of {agency}. If you go on, "
+                "The code is from {inviting}, but only {agency} can certify a machine of {agency}. If you continue, "
                 "the code is used up, and the machine cannot work until {agency} has certified it."
             ).format(inviting=inviting, agency=agency)
         )
-        if agreed("  " + _("Is it really a machine of {agency}?").format(agency=agency), default=False):
+        if agreed("  " + _("Does this machine really belong to {agency}?").format(agency=agency), default=False):
             return agency
 
 
@@ -238,7 +244,7 @@ def _ask_unit(node_name: str) -> str:
             return ""
         if _is_code(unit):
             return unit
-        note("  " + _("write it in Latin letters and digits, such as imt-4; for no unit type -"))
+        note("  " + _("use Latin letters and digits, such as imt-4; for no unit, type -"))
 
 
 def _is_code(text: str) -> bool:
@@ -252,23 +258,26 @@ def _is_code(text: str) -> bool:
 def ask_option(name: str, question: str, *, may_be_empty: bool = False) -> str:
     """Ask for the value of the missing option `name`. Raises UsageError if nobody can be asked."""
     if not can_ask():
-        raise UsageError("{question} Say it with --{name}", question=question, name=name)
+        raise UsageError("{question} Answer with --{name}", question=question, name=name)
     return line(f"  {question} > ") if may_be_empty else needed(question)
 
 
 def _say_what_to_send(session: Session, file: bytes, *, plan: NodePlan) -> None:
     if session.key_option is None:
         say(
-            _("The node {name} is made. Now send this to {agency}, where they type: {command}").format(
+            _("The node {name} is created. Now send this text to {agency}, where they run: {command}").format(
                 name=plan.name, agency=plan.agency, command=f"hamkor certify - --key {plan.agency}.key"
             )
         )
     else:
-        text = _("The node {name} is made and certified. Now send this to whoever invited you, who types: {command}")
+        text = _(
+            "The node {name} is created and certified. Now send this text to the person who invited you, who "
+            "runs: {command}"
+        )
         say(text.format(name=plan.name, command="hamkor join -"))
     say()
     say(to_text(file))
-    say(_("and run the node here; it is let in as soon as that is done:"))
+    say(_("Then run the node on this machine; it can connect as soon as they have done that:"))
     say_how_to_run(session, plan)
 
 
@@ -278,7 +287,7 @@ def say_how_to_run(session: Session, plan: NodePlan) -> None:
     for text in (*(passphrase_lines() if needs_passphrase else ()), run_command(session)):
         say(f"  {text}")
     if needs_passphrase:
-        say(_("The first command asks for the node's passphrase, and hands it to systemd."))
+        say(_("The first command asks for the node's passphrase, and stores it in systemd."))
 
 
 def run_command(session: Session) -> str:
@@ -296,7 +305,11 @@ def is_theirs(charter: Charter) -> bool:
 
 def say_words(charter: Charter) -> None:
     """Print the words by which people confirm that they have the same network."""
-    say(_("Network {name}, of {agencies}. Its words:").format(name=charter.network, agencies=_agency_names(charter)))
+    say(
+        _("Network {name}, agencies: {agencies}. Check words:").format(
+            name=charter.network, agencies=_agency_names(charter)
+        )
+    )
     say(f"  {to_words(charter.network_id[:WORDS_BYTES])}")
 
 

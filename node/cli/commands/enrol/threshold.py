@@ -19,7 +19,8 @@ def warn_if_unanimous(threshold: int, count: int) -> None:
     note(_("Keep a second copy of each root key file in another safe, or admit one more agency."))
     if count > 1:
         text = _(
-            "Or set the threshold to {lower}: any {lower} of the {count} can then replace a key or remove another."
+            "Or set the threshold to {lower}: any {lower} of the {count} can then replace a key or remove another "
+            "agency."
         )
         note(text.format(lower=count - 1, count=count))
 
@@ -33,17 +34,17 @@ def ask_threshold(count: int) -> int:
     options = (
         _("all must agree; each keeps a second copy of its root key"),
         _("{lower} of {count} is enough, even to remove another agency").format(lower=count - 1, count=count),
-        _("stop, and found it with one more agency"),
+        _("stop, and found the network with one more agency"),
     )
     answer = choose(_("How should the council decide?"), options)
     if answer == len(options) - 1:
-        raise UsageError("nothing was made; run the command again when one more agency is ready")
+        raise UsageError("nothing was created; run the command again when one more agency is ready")
     return count - answer
 
 
 def _print_danger(count: int) -> None:
     text = _(
         "WARNING: the council needs {count} of {count} agencies, so a lost or stolen root key can never be replaced, "
-        "and one lost key blocks the council for good."
+        "and one lost key blocks the council permanently."
     )
     alarm(text.format(count=count))

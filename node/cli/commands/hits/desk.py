@@ -35,17 +35,19 @@ _HOUR_MS: Final = 3_600_000
 def declare(parser: Parser) -> None:
     """Declare the arguments of `desk`."""
     runs(parser, desk, "hamkor desk --phone '+998 71 120 76 00' --key scc.key")
-    parser.add_argument("--phone", metavar="NUMBER", help=_("which others call on a hit, by day and night"))
-    parser.add_argument("--unit", help=_("one of your agency's own; by default that of this node"))
+    parser.add_argument("--phone", metavar="NUMBER", help=_("the number that others call about a hit, day or night"))
+    parser.add_argument("--unit", help=_("a unit of your own agency (default: this node's unit)"))
     parser.add_argument(
         "--round",
         type=int,
         choices=(1, 2, 3, 4, 6, 8, 12, 24),
         metavar="HOURS",
-        help=_("how often units hear who has asked (default: 24); less if nobody is at the desk at night"),
+        help=_(
+            "hours between reports to units on who has asked (default: 24); use fewer if nobody is at the desk at night"
+        ),
     )
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("the agency's root key, or an admin's"))
-    parser.add_argument("--yes", action="store_true", help=_("do not ask whether to sign"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask before signing"))
     add_signing(parser)
 
 
@@ -58,7 +60,7 @@ def desk(session: Session, *, phone: str | None, unit: str | None, round_: int |
             _print_desks(session, people, desks)
             return 0 if desks else 1
         if key is None:
-            raise UsageError("a desk is set up with the agency's root key, or an admin's: --key FILE")
+            raise UsageError("setting up a desk needs the agency's root key, or an admin's: --key FILE")
         signer, owner = session.unlock(key, "agency", "admin")
         old_desk = desks.get(owner.agency)
         body, certificate = _plan_desk(node, people, owner, old_desk, unit)
@@ -75,7 +77,7 @@ def desk(session: Session, *, phone: str | None, unit: str | None, round_: int |
             session.sign(node, signer, key, "act", [("act", encode_act(certificate), ())])
             people = fetch_people(sealed.charter, node)
             if certificate.subject not in build_desk(people, owner.agency, body).members:
-                raise LocalError("another key's certificate for this node comes first; sign with that key")
+                raise LocalError("this node's certificate from another key takes priority; sign with that key")
         ids = session.sign(node, signer, key, DESK, [draft])
     _print_desks(session, people, desks | {owner.agency: build_desk(people, owner.agency, body)})
     print_delivery(session, WriteResult(tuple(ids)))
@@ -97,7 +99,7 @@ def _plan_desk(
         else None
     )
     if people.member(owner.agency) != people.agency(owner.public):
-        raise LocalError("{name} is no key of a member of the council here", name=owner.name)
+        raise LocalError("the key of {name} does not belong to a council member of this network", name=owner.name)
     unit = (
         unit
         or (old_desk.said.unit if old_desk else "")
@@ -112,7 +114,8 @@ def _plan_desk(
         unit = f"{owner.agency}-desk"
     if owner_of(unit, people.authority.agencies) != owner.agency:
         raise UsageError(
-            "a desk is a unit of your agency's own, such as {agency}-hq: type this at its node, or give --unit",
+            "a desk must be a unit of your own agency, such as {agency}-hq: run this at that unit's node, or give "
+            "--unit",
             agency=owner.agency,
         )
     body = replace(old_desk.said, unit=unit, number=old_desk.said.number + 1) if old_desk else DeskBody(unit, "")
@@ -120,9 +123,7 @@ def _plan_desk(
     if new_desk.nodes & new_desk.members:
         return body, None
     if local_node is None or local_node.unit:
-        raise UsageError(
-            "no node serves in {unit}; certify one for it first: hamkor certify CARD --unit {unit}", unit=unit
-        )
+        raise UsageError("{unit} has no node; certify one for it first: hamkor certify CARD --unit {unit}", unit=unit)
     acts = (act for _signer, act in people.leaving.certified() if act.subject == local_node.key)
     consent = next((act.consent for act in acts if act.consent is not None and act.agency == local_node.agency), None)
     return body, Certify(local_node.key, "node", local_node.name, local_node.agency, unit, local_node.roles, consent)
@@ -135,17 +136,23 @@ def _confirm_desk(
     if old_desk is not None and old_desk.circle == new_desk.circle and certificate is None:
         return True
     if certificate is not None:
-        note(_("node {name} serves in {unit} from now on").format(name=certificate.name, unit=certificate.unit))
+        note(_("node {name} now belongs to {unit}").format(name=certificate.name, unit=certificate.unit))
     note(
-        _("all who serve in {unit} will read what your agency's officers ask and keep").format(unit=new_desk.said.unit)
+        _("everyone in {unit} will be able to read what your agency's officers ask about and watch").format(
+            unit=new_desk.said.unit
+        )
     )
     if old_desk is not None and old_desk.circle != new_desk.circle:
-        note(_("the targets that {unit} keeps end with this, and must be asked again").format(unit=old_desk.said.unit))
+        note(
+            _("this removes all targets from the watch list of {unit}; they must be added again").format(
+                unit=old_desk.said.unit
+            )
+        )
     if not _member_names(people, new_desk, "officer"):
         note(
-            _("no officer serves there yet: to take calls and to agree, certify some with --unit {unit}").format(
-                unit=new_desk.said.unit
-            )
+            _(
+                "the desk has no officers yet: to take calls and approve requests, certify some with --unit {unit}"
+            ).format(unit=new_desk.said.unit)
         )
     return confirmed(yes=session.yes)
 
@@ -175,7 +182,7 @@ def _print_desks(session: Session, people: People, desks: Mapping[str, AgencyDes
     for code in codes:
         text = _("has no desk")
         if (agency_desk := desks.get(code)) is not None:
-            text = _("{unit}, {phone}; a round every {hours} h; nodes: {nodes}; officers: {officers}").format(
+            text = _("{unit}, {phone}; reports every {hours} h; nodes: {nodes}; officers: {officers}").format(
                 unit=agency_desk.said.unit,
                 phone=agency_desk.said.phone,
                 hours=f"{agency_desk.said.round_ms / _HOUR_MS:.2g}",

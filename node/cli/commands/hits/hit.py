@@ -36,18 +36,26 @@ class HitOptions:
 def declare(parser: Parser) -> None:
     """Declare the arguments of `hit`."""
     runs(parser, hit, "hamkor hit 01A777BC --why 'stop at Sariosiyo, papers do not fit'")
-    what = _("a plate, phone, paper or device, or a name with the year of birth")
+    what = _("a plate, phone, document or device, or a name with the year of birth")
     list_of(parser, "what", str, "WHAT", nargs="*", text=what)
-    parser.add_argument("--why", metavar="TEXT", help=_("your desk reads it, and whoever keeps the same target"))
-    parser.add_argument("--file", type=Path, help=_("a list or table, one in each row; - is standard input"))
-    parser.add_argument("--column", metavar="NAME", help=_("of a table with several: its heading or number"))
+    parser.add_argument(
+        "--why",
+        metavar="TEXT",
+        help=_("your purpose; your desk can read it, and so can anyone who watches the same target"),
+    )
+    parser.add_argument("--file", type=Path, help=_("a list or table with one target per row; - is standard input"))
+    parser.add_argument("--column", metavar="NAME", help=_("the column to use, by its heading or number"))
     modes = parser.add_mutually_exclusive_group()
     for flag, mode, text in (
-        ("--keep", KEEP, _("for 180 days: who asks is told to call you, and you are told of them")),
-        ("--silent", SILENT, _("the same, but who asks about them is told nothing")),
+        (
+            "--keep",
+            KEEP,
+            _("watch the target for 180 days: anyone who asks about it is told to call you, and you are notified"),
+        ),
+        ("--silent", SILENT, _("the same, but anyone who asks about them is told nothing")),
     ):
         modes.add_argument(flag, dest="mode", action="store_const", const=mode, default=ONCE, help=text)
-    parser.add_argument("--phone", metavar="NUMBER", help=_("where they can call you; it is remembered"))
+    parser.add_argument("--phone", metavar="NUMBER", help=_("your phone number; it is saved for next time"))
     parser.add_argument("--wait", type=int, default=5, metavar="S", help=_("seconds to wait for answers (default: 5)"))
     add_key(parser)
 
@@ -60,7 +68,7 @@ def hit(session: Session, *, options: HitOptions) -> int:
     """
     selectors = _read_selectors(options)
     if not 0 <= options.wait <= _WAIT_S_MAX:
-        raise UsageError("--wait takes 0 to {most} seconds", most=_WAIT_S_MAX)
+        raise UsageError("--wait must be 0 to {most} seconds", most=_WAIT_S_MAX)
     compared = describe_compared(selectors)
     if not session.json:
         say(abbreviate_list([selector.text for selector in selectors]))
@@ -68,8 +76,8 @@ def hit(session: Session, *, options: HitOptions) -> int:
     mode, phone, wait_s = options.mode, options.phone, options.wait
     report = ask_agencies(session, selectors, mode=mode, phone=phone, wait_s=wait_s, searches=True)
     if session.json:
-        found = {"compared": compared, "on_record": report.on_record.matches}
-        print_json({"ids": report.ids, "rows": report.rows, "no_desk": report.no_desk, **found})
+        extra_keys = {"compared": compared, "on_record": report.on_record.matches}
+        print_json({"ids": report.ids, "rows": report.rows, "no_desk": report.no_desk, **extra_keys})
     else:
         say_lines(on_record_lines(report.on_record.matches))
         say_lines(answer_lines(report.rows[0], report.answers) if report.rows else [])

@@ -21,15 +21,17 @@ from node.text.i18n import _
 def declare(parser: Parser) -> None:
     """Declare the arguments of `hits`."""
     runs(parser, hits, "hamkor hits lofah-hipur")
-    what = _("an id, a plate or the like, or the two words that a caller says")
+    what = _("an id, a plate or other target, or the two words that a caller says")
     list_of(parser, "words", str, "WORD", nargs="*", text=what)
     acts = parser.add_mutually_exclusive_group()
     acts.add_argument(
-        "--agree", action="store_true", help=_("at the desk: let through what waits; all, or these ids and agencies")
+        "--agree",
+        action="store_true",
+        help=_("at the desk: approve pending requests, either all or those with these ids and agencies"),
     )
-    acts.add_argument("--drop", action="store_true", help=_("stop keeping the targets that the words name"))
+    acts.add_argument("--drop", action="store_true", help=_("remove the matching targets from the watch list"))
     parser.add_argument("--limit", type=int, default=20)
-    parser.add_argument("--yes", action="store_true", help=_("do not ask"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
     add_why(parser)
     add_key(parser)
 
@@ -55,9 +57,15 @@ def hits(session: Session, *, words: list[str], agree: bool, drop: bool, limit: 
     mark_seen(session, rows)
     print_notices([*masked_notices(rows), *left_out_notices(answer.get("marked_left_out", 0)), *review_notices(answer)])
     if not rows:
-        note(_("no target that you read fits these words") if words else _("no targets yet; to ask: hamkor hit PLATE"))
+        note(
+            _("no target that you can read matches these words")
+            if words
+            else _("no targets yet; to ask: hamkor hit PLATE")
+        )
     if overflow_count := answer.get("more"):
-        alarm(_("more has come than the last round had room for: {count}; ask your desk").format(count=overflow_count))
+        alarm(
+            _("items that did not fit into the desk's last report: {count}; ask your desk").format(count=overflow_count)
+        )
     waiting = [] if words else answer.get("waiting", [])
     if waiting:
         say(bold(approval_notice().with_advice()))
@@ -68,21 +76,23 @@ def hits(session: Session, *, words: list[str], agree: bool, drop: bool, limit: 
 def _approve_waiting(session: Session, node: Node, words: list[str]) -> int:
     groups = find_approvable(session, node, words)
     if not groups:
-        note(_("nothing waits for you"))
+        note(_("nothing is waiting for your approval"))
         return 1
     if not session.json:
         say_lines(line for group in groups for line in waiting_lines(group))
-    return _print_decision(session, node, approve(session, node, groups), _("agreed"))
+    return _print_decision(session, node, approve(session, node, groups), _("approved"))
 
 
 def _drop_kept(session: Session, node: Node, words: list[str]) -> int:
-    kept = find_kept_targets(session, node, words)
-    if not kept.rows:
-        note(_("no target that is kept fits these words"))
+    watched_targets = find_kept_targets(session, node, words)
+    if not watched_targets.rows:
+        note(_("no watched target matches these words"))
         return 1
     if not session.json:
-        say_lines(line for row in kept.rows for line in target_lines(row, kept.now_ms))
-    return _print_decision(session, node, drop_targets(session, node, kept), _("kept no longer"))
+        say_lines(line for row in watched_targets.rows for line in target_lines(row, watched_targets.now_ms))
+    return _print_decision(
+        session, node, drop_targets(session, node, watched_targets), _("removed from the watch list")
+    )
 
 
 def _print_decision(session: Session, node: Node, written: WriteResult, outcome: str) -> int:

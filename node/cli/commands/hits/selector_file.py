@@ -25,15 +25,13 @@ def read_selector_file(path: Path, column: str | None) -> list[Selector]:
     """Return the selectors in the rows below the headings. Raises UsageError naming the first row that has none."""
     with _copy_to_memory(path) as copy:
         if not is_workbook(copy) and encoding_of(iter([copy.read_bytes()])) is None:
-            raise UsageError("{file} is no text or table that can be read; save it as UTF-8", file=path)
+            raise UsageError("{file} cannot be read as text or as a table; save it as UTF-8", file=path)
         rows = list(islice(sheet_of(copy, str(path)).rows(), _ROWS_MAX + 1))
     if len(rows) > _ROWS_MAX:
         raise UsageError("{file} has more than {most} rows; nothing was asked", file=path, most=_ROWS_MAX)
     index, start = _locate_column(path, rows, column)
     if start and column is None:
-        note(
-            _("taken for a heading, and left out: {text}").format(text=" / ".join(map(_join_cells, rows[:start]))[:200])
-        )
+        note(_("skipped as a heading: {text}").format(text=" / ".join(map(_join_cells, rows[:start]))[:200]))
     selectors = []
     for row in rows[start:]:
         try:
@@ -43,7 +41,7 @@ def read_selector_file(path: Path, column: str | None) -> list[Selector]:
                 "{file}, line {line}: {why}; nothing was asked", file=path, line=row.line, why=error.told
             ) from None
     if not selectors:
-        raise UsageError("{file} names nothing to ask about", file=path)
+        raise UsageError("{file} contains nothing to ask about", file=path)
     return selectors
 
 
@@ -73,7 +71,7 @@ def _locate_column(path: Path, rows: list[Row], column: str | None) -> tuple[int
     if column is not None and column.isdecimal() and len(column) < 6 and int(column) - 1 in filled_columns:
         return int(column) - 1, start
     raise UsageError(
-        "say which column of {file} to ask about, by its heading or number: --column. Its first row: {row}",
+        "choose a column of {file} with --column, by its heading or number. The first row is: {row}",
         file=path,
         row=_join_cells(rows[max(0, start - 1)])[:200],
     )

@@ -16,28 +16,32 @@ from node.text.i18n import _
 def declare(parser: Parser) -> None:
     runs(parser, export, "hamkor export ledger.bundle")
     parser.add_argument("file", type=Path)
-    list_of(parser, "words", str, "QUERY", nargs="*", text=_("with --format: which records; see hamkor find"))
+    list_of(parser, "words", str, "QUERY", nargs="*", text=_("with --format: the records to export; see hamkor find"))
     parser.add_argument(
         "--format",
         choices=("bundle", *FORMATS),
         default="bundle",
         help=_(
-            "records as a table, or a map; excel: CSV for Excel in your language; i2: entity, link, entity;"
-            " unodc: seizures in the columns that UNODC publishes"
+            "export records as a table or a map; excel: CSV for Excel in your language; i2: entity, link, entity; "
+            "unodc: seizures in the columns that UNODC publishes"
         ),
     )
     parser.add_argument(
         "--sealed", action="store_true", help=_("with --format: include the sealed records you can read")
     )
     parser.add_argument(
-        "--for", dest="peer", type=Path, metavar="HEADS", help=_("only what the node of these heads lacks")
+        "--for",
+        dest="peer",
+        type=Path,
+        metavar="HEADS",
+        help=_("export only the entries missing on the node that wrote this file with hamkor heads"),
     )
     parser.add_argument(
         "--released",
         action="store_true",
         help=_(
-            "for an older node: a table has no columns for the state; in a bundle for version 0.1, each log ends before"
-            " the first text that is missing here"
+            "export for an older node: a table has no state columns; in a bundle for version 0.1, each log ends "
+            "before the first text that this node does not have"
         ),
     )
     add_why(parser)
@@ -58,9 +62,9 @@ def export(
     if format_ != "bundle":
         return export_table(session, file=file, words=words, format_=format_, released=released, sealed=sealed)
     if sealed:
-        raise UsageError("--sealed goes with --format; a bundle always holds the sealed records, still encrypted")
+        raise UsageError("--sealed requires --format; a bundle always contains the sealed records, still encrypted")
     if words:
-        raise UsageError("a query goes with --format csv, xlsx or another table; a bundle holds whole logs")
+        raise UsageError("a query requires --format csv, xlsx or another table format; a bundle contains whole logs")
     bundle = export_bundle(session, file, heads_file=peer, is_for_0_1=released)
     if session.json:
         print_json(

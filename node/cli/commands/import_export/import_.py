@@ -23,11 +23,15 @@ from protocol.codec import Value
 
 def declare(parser: Parser) -> None:
     runs(parser, import_file, "hamkor import seizures.xlsx")
-    parser.add_argument("file", type=Path, nargs="?", metavar="FILE", help=_("- reads standard input"))
-    parser.add_argument("--type", help=_("such as seizure (default: detected from the columns)"))
-    parser.add_argument("--map", type=Path, metavar="MAPFILE", help=_("which column is which field (TOML)"))
+    parser.add_argument(
+        "file", type=Path, nargs="?", metavar="FILE", help=_("a table or a bundle; - reads standard input")
+    )
+    parser.add_argument("--type", help=_("the record type, such as seizure (default: detected from the columns)"))
+    parser.add_argument(
+        "--map", type=Path, metavar="MAPFILE", help=_("a column map (TOML), which matches columns to fields")
+    )
     add_import_options(parser)
-    parser.add_argument("--undo", metavar="NAME", help=_("retract all records that came from the file of this name"))
+    parser.add_argument("--undo", metavar="NAME", help=_("retract all records imported from the file with this name"))
 
 
 def import_file(session: Session, *, file: Path | None, undo: str | None, options: ImportOptions) -> int:
@@ -60,14 +64,14 @@ def undo_import(session: Session, name: str, *, options: ImportOptions) -> int:
     if session.json:
         print_json({"file": name, "retracted": count})
     else:
-        say(_("{count} records from {file} are taken back").format(count=count, file=name))
+        say(_("{count} records from {file} were retracted").format(count=count, file=name))
     return 0 if count else 1
 
 
 def print_import(session: Session, result: ImportResult, options: ImportOptions) -> int:
     """Print the outcome of an import. Return 1 if rows were refused or have changed, or the person stopped."""
     if result.declined_map is not None:
-        note(_("nothing was written; change the map, and give it with --map:"))
+        note(_("nothing was written; edit this column map, and give it with --map:"))
         say(written_map(result.declined_map).rstrip())
         return 1
     if session.json:

@@ -16,7 +16,11 @@ def declare(parser: Parser) -> None:
     parser.add_argument("file", type=Path, metavar="FILE")
     parser.add_argument("--type", required=True)
     parser.add_argument(
-        "--map", type=Path, required=True, metavar="MAPFILE", help=_("which column is which field (TOML)")
+        "--map",
+        type=Path,
+        required=True,
+        metavar="MAPFILE",
+        help=_("a column map (TOML), which matches columns to fields"),
     )
     add_import_options(parser)
 

@@ -25,13 +25,21 @@ from node.text.i18n import _, language
 
 def declare(parser: Parser) -> None:
     runs(parser, report, _("hamkor report last month"))
-    text = _("a period, and words as for find; the annex lists seizures, or what type: names")
+    text = _("a period, and search words as for find; the annex lists seizures, or the type given with type:")
     list_of(parser, "words", str, "QUERY", nargs="*", text=text)
     parser.add_argument(
-        "-o", "--output", type=Path, metavar="FILE", help=_("the page (default: one named after the day and hour)")
+        "-o",
+        "--output",
+        type=Path,
+        metavar="FILE",
+        help=_("the file to write (default: named after the date and time)"),
     )
-    parser.add_argument("--sealed", action="store_true", help=_("include what is sealed; each sheet says for whom"))
-    parser.add_argument("--full", action="store_true", help=_("the working page, with ids, conflicts and requests"))
+    parser.add_argument(
+        "--sealed", action="store_true", help=_("include sealed records; each sheet names their readers")
+    )
+    parser.add_argument(
+        "--full", action="store_true", help=_("write the detailed version, with ids, conflicts and requests")
+    )
     add_why(parser)
     add_own_key(parser)
 
@@ -79,7 +87,7 @@ def _unused_file_name() -> Path:
 def _ask_period() -> str:
     """Ask for a period, and return it as the words of a query; "" for all time."""
     offered = (_("this month"), _("last month"), _("last week"), _("this year"), _("all time"))
-    note(_("For which period? Type a number, or say it: December, 2025, from 1 to 15 March"))
+    note(_("For which period? Type a number, or a period: December, 2025, from 1 to 15 March"))
     note("  " + "  ".join(f"{number} {words}" for number, words in enumerate(offered, 1)))
     numbered = {str(number): words for number, words in enumerate(offered, 1)}
     while True:
@@ -92,4 +100,4 @@ def _ask_period() -> str:
             return ""
         if days := parse_period(typed, wall_ms()):
             return f"since:{days[0]} until:{days[1]}"
-        note("  " + _("{text} is no period that is known here; try: 01.03.2026 - 15.03.2026").format(text=repr(typed)))
+        note("  " + _("{text} is not recognised as a period; try: 01.03.2026 - 15.03.2026").format(text=repr(typed)))

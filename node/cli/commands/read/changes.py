@@ -13,7 +13,7 @@ def declare(parser: Parser) -> None:
     runs(parser, changes, "hamkor changes --since CURSOR --type alert --follow")
     parser.add_argument("--since", metavar="CURSOR", default="", help=_("the cursor of the last page that you stored"))
     parser.add_argument("--type", metavar="TYPE,...", default="", help=_("only records of these types"))
-    parser.add_argument("--follow", action="store_true", help=_("go on as new ones come"))
+    parser.add_argument("--follow", action="store_true", help=_("keep running, and print new ones as they arrive"))
     add_why(parser)
     add_own_key(parser)
 

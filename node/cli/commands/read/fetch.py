@@ -16,9 +16,13 @@ def declare(parser: Parser) -> None:
     runs(parser, fetch, "hamkor fetch 3fa9c1d -o .")
     add_id(parser)
     parser.add_argument(
-        "-o", "--output", type=Path, metavar="DIR", help=_("write them there (default: only fetch them)")
+        "-o",
+        "--output",
+        type=Path,
+        metavar="DIR",
+        help=_("save the files in this folder (default: only fetch them to the node)"),
     )
-    parser.add_argument("--name", help=_("only the file of this name"))
+    parser.add_argument("--name", help=_("only the file with this name"))
     parser.add_argument("--wait", type=int, default=60, metavar="SECONDS", help=_("how long to wait (default: 60)"))
     add_why(parser)
     add_own_key(parser)
@@ -64,9 +68,9 @@ def _print_files(files: Sequence[AttachedFile], requested_name: str | None) -> N
     for file in files:
         if file.here != file.name:
             if safe_name(file.name) == file.here:
-                template = _("{name} is not a safe file name; here it is called {here}")
+                template = _("{name} is not a safe file name; it is renamed to {here}")
             else:
-                template = _("several files are called {name}; this one, of {agency}, is called {here}")
+                template = _("several files are called {name}; the one from {agency} is renamed to {here}")
             note(template.format(name=_join_lines(file.name), agency=file.agency, here=file.here))
         if failure := failure_notice(file):
             note(failure.with_advice())
@@ -76,7 +80,7 @@ def _print_files(files: Sequence[AttachedFile], requested_name: str | None) -> N
             note(_("{path} exists already, with the same content").format(path=file.path))
     done_count = sum(not _exit_status(file) for file in files)
     if len(files) > 1 and done_count < len(files):
-        note(_("{done} of {count} files are done, the others are not").format(done=done_count, count=len(files)))
+        note(_("only {done} of {count} files were fetched").format(done=done_count, count=len(files)))
 
 
 def _join_lines(name: str) -> str:

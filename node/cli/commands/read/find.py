@@ -56,9 +56,11 @@ def declare(parser: Parser) -> None:
     )
     parser.add_argument("--limit", type=int, default=20)
     parser.add_argument("--format", choices=("text", "json", "ids"), default="text")
-    parser.add_argument("--save", metavar="NAME", help=_("keep the query, to be used as @NAME"))
+    parser.add_argument("--save", metavar="NAME", help=_("save the query, to use it later as @NAME"))
     parser.add_argument(
-        "--partly", action="store_true", help=_("also list what fits only some words, with --json or --format ids")
+        "--partly",
+        action="store_true",
+        help=_("with --json or --format ids: also list records that match only some words"),
     )
     add_why(parser)
     add_own_key(parser)
@@ -114,7 +116,7 @@ def _print_matches(outcome: SearchResult, query: str) -> None:
             alarm(text.format(count=len(outcome.older_alerts), command=f"hamkor find type:alert {query}"))
     elif outcome.partial_matches:
         print_unheard_nodes(outcome.answer["not_heard"])
-        alarm(_("NO EXACT MATCH. The nearest, best first:"))
+        alarm(_("NO EXACT MATCH. The closest, best first:"))
     else:
         print_notices([outcome.empty_notice])
         print_unheard_nodes(outcome.answer["not_heard"])
@@ -128,7 +130,7 @@ def _print_partial_matches(outcome: SearchResult, limit: int, *, to_stdout: bool
             for match in group:
                 hit_line(match, " ".join(match["fits"]))
     if outcome.partial_matches and len(outcome.answer["hits"]) >= limit:
-        note(_("more may match in part: --limit {more}").format(more=min(limit * 5, LIMIT_MAX)))
+        note(_("there may be more partial matches: --limit {more}").format(more=min(limit * 5, LIMIT_MAX)))
 
 
 def _print_caveats(outcome: SearchResult, *, is_for_person: bool) -> None:
@@ -145,7 +147,7 @@ def _print_caveats(outcome: SearchResult, *, is_for_person: bool) -> None:
     print_left_out_notice(answer)
     print_notices(outcome.skipped_notices)
     if rows and is_for_person:
-        say(_("to read all of it: {command}").format(command=f"hamkor show {rows[0]['short']}"))
+        say(_("to read the whole record: {command}").format(command=f"hamkor show {rows[0]['short']}"))
 
 
 def _format_heading(matches: Sequence[SearchMatch], total: int) -> str:

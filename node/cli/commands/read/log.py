@@ -21,9 +21,9 @@ def declare(parser: Parser) -> None:
         "--since-cursor",
         type=int,
         metavar="CURSOR",
-        help=_("from this arrival on (with --key: from this seq)"),
+        help=_("start at this cursor (with --key: at this seq)"),
     )
-    parser.add_argument("--follow", action="store_true", help=_("go on as new ones come"))
+    parser.add_argument("--follow", action="store_true", help=_("keep running, and print new ones as they arrive"))
     add_why(parser)
     add_passphrase(parser)
 
@@ -46,7 +46,7 @@ def log(session: Session, *, key: str | None, limit: int, since: int | None, fol
             if len(entries) == limit and not follow and newest:
                 print_truncation_notice(limit, answer["cursor"], counted=True)
             elif len(entries) == limit and not follow:
-                note(_("there may be more; go on with: --since {cursor}").format(cursor=answer["cursor"]))
+                note(_("there may be more; continue with: --since {cursor}").format(cursor=answer["cursor"]))
         if follow:
             stream = FollowLogRequest(limit=limit, key=key or None, cursor=answer["cursor"], **purpose)
             for entry in request.follow(node, stream):

@@ -36,7 +36,7 @@ def stats(session: Session, *, words: list[str], by: str) -> int:
             print_nothing_found(node, missing=answer.get("not_heard"))
             return 1
     if rows:
-        table((_(by), _("seizures"), _("grams"), _("beside")), [_format_row(row, by) for row in rows])
+        table((_(by), _("seizures"), _("grams"), _("other amounts")), [_format_row(row, by) for row in rows])
     print_notices(outcome.double_count_notices)
     print_unheard_nodes(answer.get("not_heard"))
     return 0 if rows else 1

@@ -25,7 +25,7 @@ def types(session: Session, *, type_: str | None) -> int:
             print_json({name: {"title": s["title"], "description": s["description"]} for name, s in schemas.items()})
         else:
             table(
-                (_("type"), _("what it is"), _("fields that it needs")),
+                (_("type"), _("what it is"), _("required fields")),
                 [(name, _(s["description"]), ", ".join(s["required"])) for name, s in schemas.items()],
             )
         return 0
@@ -43,7 +43,7 @@ def types(session: Session, *, type_: str | None) -> int:
             fields = ", ".join(f"{field}*" if field in step["required"] else field for field in step["properties"])
             say(f"  hamkor step ID {name}: {_(step['description'])} ({fields})")
     say()
-    say(_("* is needed. An example:"))
+    say(_("* means required. An example:"))
     say("  " + example_command(type_))
     return 0
 

@@ -42,7 +42,7 @@ def _print_list(listed: Wanted, *, has_time: bool) -> None:
     for _alert, targets in groupby(listed["targets"], key=itemgetter("alert")):
         _print_alert(list(targets))
     if not listed["targets"]:
-        note(_("no alert in force that can be read here has a target"))
+        note(_("no alert in force that this node can read has a target"))
     if count := listed["marked_left_out"]:
         note(
             _("marked alerts that may be in force are left out: {count}; --why TEXT includes them").format(count=count)
@@ -59,5 +59,5 @@ def _print_alert(targets: Sequence[WantedTarget]) -> None:
     say_lines(hanging_lines(f"{alert['alert'][:7]}  ", f"{mark}{alert['instruction']}{until}", 9))
     kinds = {"plate": _("plate"), "phone": _("phone"), "name": _("person"), "other": _("other")}
     for target in targets:
-        shown = target["written"] if target["kind"] == "name" else target["value"]
-        say_lines(hanging_lines(" " * 4, f"{kinds[target['kind']]}: {shown}", 9, bold))
+        target_text = target["written"] if target["kind"] == "name" else target["value"]
+        say_lines(hanging_lines(" " * 4, f"{kinds[target['kind']]}: {target_text}", 9, bold))

@@ -33,7 +33,7 @@ _POLL_S: Final = 1
 
 def declare(parser: Parser) -> None:
     runs(parser, watch, "hamkor watch plate:01A777BC")
-    text = _("without it, at a terminal: alerts, questions and answers for you")
+    text = _("a search; if omitted at a terminal, watch for alerts, questions and answers for you")
     list_of(parser, "words", str, "QUERY", nargs="*" if can_ask() else "+", text=text)
     add_why(parser)
 
@@ -70,10 +70,10 @@ def _watch_inbox(session: Session) -> int:
     with open_reading(session) as node:
         if not node.running:
             raise LocalError(
-                "the node is stopped, so nothing can come; start it: {command}",
+                "the node is stopped, so nothing can arrive; start it: {command}",
                 command=start_command(session.home_path),
             )
-        note(_("Leave this window open: it rings when something comes for you. Ctrl-C stops."))
+        note(_("Leave this window open: it beeps when something arrives for you. Ctrl-C stops."))
         if warning := check_freshness(session, node).warning:
             alarm(warning)
         status = send(node, StatusRequest())

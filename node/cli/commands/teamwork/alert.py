@@ -57,7 +57,7 @@ def declare(parser: Parser) -> None:
         commands,
         "send",
         alert_send,
-        _("alert units"),
+        _("send an alert to units"),
         "hamkor alert send --to imt-1 --to imt-3 --target 01B204CA 'Stop and search; fuel tanks.'",
     )
     add_text(sub, "instruction")
@@ -65,25 +65,29 @@ def declare(parser: Parser) -> None:
     sub.add_argument("--headline")
     sub.add_argument("--status", choices=("actual", "exercise", "test"))
     sub.add_argument("--target", action="append", default=[], metavar="TEXT", help=_("a plate, phone or name"))
-    sub.add_argument("--until", metavar="TIME", help=_("valid until then; a time, or +2d, +8h from now"))
+    sub.add_argument("--until", metavar="TIME", help=_("when the alert expires: a time, or +2d, +8h from now"))
     one_of = sub.add_mutually_exclusive_group()
-    one_of.add_argument("--update", metavar="ID", help=_("in place of this alert"))
-    one_of.add_argument("--cancel", metavar="ID", help=_("to end this alert"))
+    one_of.add_argument("--update", metavar="ID", help=_("replace this alert"))
+    one_of.add_argument("--cancel", metavar="ID", help=_("cancel this alert"))
     sub.set_defaults(fields=[])
     add_sealed(sub)
     add_key(sub)
 
-    sub = command(commands, "cancel", alert_cancel, _("end an alert"), "hamkor alert cancel 3fa9c1d 'The car is found'")
+    sub = command(
+        commands, "cancel", alert_cancel, _("cancel an alert"), "hamkor alert cancel 3fa9c1d 'The car is found'"
+    )
     add_id_or_choice(sub)
     add_text(sub, "reason")
     add_sealed(sub)
     add_key(sub)
 
-    sub = command(commands, "ack", alert_ack, _("say that your unit has understood"), "hamkor alert ack 3fa9c1d")
+    sub = command(commands, "ack", alert_ack, _("acknowledge an alert for your unit"), "hamkor alert ack 3fa9c1d")
     add_id_or_choice(sub)
     add_more_fields(sub)
 
-    sub = command(commands, "list", alert_list, _("by unit: delivered, read, acknowledged"), "hamkor alert list")
+    sub = command(
+        commands, "list", alert_list, _("list alerts by unit: delivered, read, acknowledged"), "hamkor alert list"
+    )
     add_all(sub)
     add_why(sub)
 
@@ -130,7 +134,9 @@ def alert_cancel(session: Session, *, id_: str | None, reason: list[str], sealed
 def alert_ack(session: Session, *, id_: str | None, fields: list[str]) -> WriteResult:
     """Acknowledge an alert. Without an id, offer those that wait for the officer's unit."""
     if id_ is None:
-        id_ = choose_id(_("Which alert?"), waiting_rows(session, "alert"), UsageError("no alert waits for your unit"))
+        id_ = choose_id(
+            _("Which alert?"), waiting_rows(session, "alert"), UsageError("no alert is waiting for your unit")
+        )
     return acknowledge(session, id_, "alert", fields=parse_fields(fields))
 
 

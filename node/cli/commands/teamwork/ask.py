@@ -10,9 +10,11 @@ from node.text.i18n import _
 
 def declare(parser: Parser) -> None:
     runs(parser, ask, "hamkor ask scc-hq 'Owner of 01A777BC?' --urgent")
-    parser.add_argument("unit", nargs="?" if can_ask() else None, metavar="UNIT", help=_("several with commas between"))
+    parser.add_argument(
+        "unit", nargs="?" if can_ask() else None, metavar="UNIT", help=_("one or more units, separated by commas")
+    )
     add_text(parser, "question")
-    parser.add_argument("--urgent", action="store_true", help=_("within 8 hours, not 3 days"))
+    parser.add_argument("--urgent", action="store_true", help=_("ask for an answer within 8 hours instead of 3 days"))
     add_sealed(parser)
     add_key(parser)
 

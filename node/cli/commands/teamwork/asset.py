@@ -11,15 +11,17 @@ from node.text.i18n import _
 def declare(parser: Parser) -> None:
     commands = subcommands(parser)
 
-    sub = command(commands, "add", add_typed, _("write one"), "hamkor asset add FIELD=VALUE")
+    sub = command(commands, "add", add_typed, _("add a record"), "hamkor asset add FIELD=VALUE")
     sub.set_defaults(type="asset")
     add_more_fields(sub)
 
-    sub = command(commands, "list", listing, _("list them"), "hamkor asset list")
+    sub = command(commands, "list", listing, _("show the list"), "hamkor asset list")
     sub.set_defaults(type="asset", columns=("serial", "kind", "holder_unit", "condition", "next_service"))
     add_why(sub)
 
-    sub = command(commands, "move", asset_move, _("hand it to another unit"), "hamkor asset move 3fa9c1d --unit imt-2")
+    sub = command(
+        commands, "move", asset_move, _("transfer an asset to another unit"), "hamkor asset move 3fa9c1d --unit imt-2"
+    )
     add_id(sub)
     sub.add_argument("--unit", required=True)
     sub.add_argument("--reason")
@@ -30,7 +32,7 @@ def declare(parser: Parser) -> None:
         commands,
         "service",
         asset_service,
-        _("say that it was serviced or checked"),
+        _("record a service or a check"),
         "hamkor asset service 3fa9c1d --condition good --next 2026-09-01",
     )
     add_id(sub)

@@ -56,7 +56,7 @@ def declare(parser: Parser) -> None:
         commands,
         "give",
         evidence_give,
-        _("hand an exhibit over; pending until it is taken"),
+        _("hand over an exhibit; pending until the receiver takes it"),
         "hamkor evidence give 3fa9c1d --to lab --seal 'A 004411' --mass 24350",
     )
     sub.add_argument("--to", required=not can_ask(), help=_("the unit or officer that takes it"))
@@ -67,13 +67,13 @@ def declare(parser: Parser) -> None:
         commands,
         "take",
         evidence_take,
-        _("take over what was given"),
+        _("accept an exhibit that was handed over"),
         "hamkor evidence take 3fa9c1d --seal 'A 004411' --mass 24348",
     )
     sub.add_argument("--remark")
     _add_condition(sub)
 
-    sub = command(commands, "list", evidence_list, _("exhibits and every move"), "hamkor evidence list")
+    sub = command(commands, "list", evidence_list, _("list exhibits and their handovers"), "hamkor evidence list")
     add_all(sub)
     add_why(sub)
 
@@ -83,8 +83,8 @@ def _add_condition(parser: argparse.ArgumentParser) -> None:
     is_interactive = can_ask()
     options: dict[str, Any] = {"nargs": "+", "action": Words} if is_interactive else {"required": True}
     add_id_or_choice(parser)
-    parser.add_argument("--seal", help=_("the seal's number, as you see it"), **options)
-    parser.add_argument("--mass", metavar="GRAMS", help=_("net, as you weighed it"), **options)
+    parser.add_argument("--seal", help=_("the seal number, as you see it"), **options)
+    parser.add_argument("--mass", metavar="GRAMS", help=_("the net mass, as you weighed it"), **options)
     parser.set_defaults(fields=[])
     key = argparse.SUPPRESS if is_interactive else None  # None would undo `evidence --key FILE give`
     parser.add_argument("--key", metavar="FILE", type=Path, default=key, help=_("your key file (default: HAMKOR_KEY)"))
@@ -93,7 +93,7 @@ def _add_condition(parser: argparse.ArgumentParser) -> None:
 
 def evidence_menu(session: Session) -> int | WriteResult:
     """Ask what the officer wants to do. This is `evidence` alone at a terminal."""
-    options = (_("register an exhibit"), _("hand one over"), _("take one over"), _("list them"))
+    options = (_("register an exhibit"), _("hand over an exhibit"), _("accept an exhibit"), _("show the list"))
     match choose(_("What do you want to do?"), Unranked(options)):
         case 0:
             return register_exhibit(session)
@@ -133,7 +133,7 @@ def evidence_take(
     id_, seal, mass = split_trailing_id(session, id_, seal, mass)
     handover = begin_taking(session, choose_exhibit(session, id_, giving=False))
     if seal is None or mass is None:
-        message = _("{who} hands it to {unit}. Read the seal and weigh it yourself.")
+        message = _("{who} is handing the exhibit to {unit}. Check the seal number and weigh the exhibit yourself.")
         note(message.format(who=who_of(handover.give), unit=handover.give.get("to", "-")))
     return take_exhibit(session, handover, ask_condition(seal, mass), option_fields(fields, remark=remark))
 

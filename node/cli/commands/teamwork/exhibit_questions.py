@@ -75,9 +75,9 @@ def choose_exhibit(session: Session, id_: str | None, *, giving: bool) -> str:
         if index < len(offered):
             return offered[index]["id"]
     elif giving:
-        note(_("Your unit holds no exhibit of this seizure.") if seizure else _("Your unit holds no exhibit."))
+        note(_("Your unit holds no exhibit from this seizure.") if seizure else _("Your unit holds no exhibit."))
     else:
-        raise UsageError("no exhibit waits for your unit here; all of them: hamkor evidence list")
+        raise UsageError("no exhibit is waiting for your unit; to see all exhibits: hamkor evidence list")
     registered = register_exhibit(session, seizure) if offered or agreed(_("Register one now?")) else None
     if not isinstance(registered, WriteResult) or not registered.ids:
         raise UsageError("nothing was handed over")
@@ -99,7 +99,7 @@ def ask_condition(seal: str | None, mass: str | None, defaults: ExhibitCondition
     A person is also asked what an ambiguous mass such as "2.410" means. A script's mass stays as it is.
     """
     if seal is None:
-        seal = _ask_line(_("Number of the seal?"), defaults.seal_no)
+        seal = _ask_line(_("Seal number?"), defaults.seal_no)
     if mass is None:
         return ExhibitCondition(seal, _ask_mass(defaults.mass_g))
     return ExhibitCondition(seal, parse_grams(mass) if can_ask() else mass)

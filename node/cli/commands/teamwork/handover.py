@@ -143,7 +143,7 @@ def _build_sections(
         (_("open questions"), questions),
         *([(_("exhibits to take"), to_take)] if to_take else []),
         (_("operations now"), [operation_lines(row, now_ms, 2) for row in summary.operations]),
-        (_("exhibits in hand"), exhibits),
+        (_("exhibits held"), exhibits),
         (_("what changed since {time}").format(time=when(summary.since_ms)), changes),
     ]
 
@@ -160,5 +160,5 @@ def _offer_lock(session: Session) -> None:
     """Offer to lock an unlocked key, with which the next shift could sign in this officer's name."""
     if sys.stdout.isatty() and can_ask() and (key := find_unlocked_key()) is not None:
         with suppress(EOFError):
-            if agreed(_("The key of {name} is open. Lock it?").format(name=key.owner.name)):
+            if agreed(_("The key of {name} is unlocked. Lock it?").format(name=key.owner.name)):
                 lock(session)

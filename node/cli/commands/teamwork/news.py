@@ -36,7 +36,7 @@ def declare(parser: Parser) -> None:
     runs(parser, news, "hamkor news --since yesterday")
     if can_ask():
         list_of(parser, "period", str, "TIME", nargs="*", text=_("the same as --since"))
-    parser.add_argument("--since", metavar="TIME", help=_("from then on: yesterday, 22:00, 12h, 3d, 2026-03-14"))
+    parser.add_argument("--since", metavar="TIME", help=_("start time: yesterday, 22:00, 12h, 3d, 2026-03-14"))
     parser.add_argument("--limit", type=int, default=40)
     add_why(parser)
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
@@ -46,7 +46,7 @@ def declare(parser: Parser) -> None:
 def news(session: Session, *, since: str | None, limit: int, period: Sequence[str] = ()) -> int:
     """Show the news, and exit with 1 if there is none. A row is shown once, unless it waits or --since asks for it."""
     if period and since:
-        raise UsageError("give the time once: in words, or with --since")
+        raise UsageError("give the time only once: as an argument, or with --since")
     since = _SINCE.sub("", " ".join(period)) or since
     limit, is_for_person = max(0, limit), sys.stdout.isatty() and not session.json
     limits = ScreenLimits(news=limit, owed=max(limit, _OWED_MAX), own=_AWAITED_MAX) if is_for_person else None
@@ -106,5 +106,5 @@ def news(session: Session, *, since: str | None, limit: int, period: Sequence[st
 
 def _heading(start_ms: int | None, *, has_news: bool) -> str:
     if has_news:
-        return _("since {time}:").format(time=when(start_ms)) if start_ms else _("all so far:")
+        return _("since {time}:").format(time=when(start_ms)) if start_ms else _("everything so far:")
     return _("nothing new since {time}").format(time=when(start_ms)) if start_ms else _("nothing new")

@@ -22,7 +22,7 @@ def declare(parser: Parser) -> None:
         commands,
         "add",
         op_add,
-        _("announce an operation; says at once whether another overlaps it"),
+        _("announce an operation, and check whether others overlap it"),
         "hamkor op add --kind search --from '2026-03-14 22:00' --to '2026-03-15 06:00' --at 38.41,67.96 --radius 2000",
     )
     sub.add_argument("--kind", required=True, choices=("controlled_delivery", "surveillance", "search", "checkpoint"))
@@ -30,14 +30,14 @@ def declare(parser: Parser) -> None:
     sub.add_argument("--to", dest="to_time", required=True, metavar="TIME")
     sub.add_argument("--at", required=True, metavar="LATITUDE,LONGITUDE")
     sub.add_argument("--radius", required=True, type=int, metavar="METRES")
-    sub.add_argument("--unit", help=_("the unit that leads (default: yours)"))
+    sub.add_argument("--unit", help=_("the lead unit (default: yours)"))
     sub.add_argument("--participant", action=Each, default=[], metavar="UNIT,...")
     add_more_fields(sub)
 
     sub = command(
-        commands, "list", op_list, _("operations, which of them overlap, and how sure that is"), "hamkor op list"
+        commands, "list", op_list, _("list operations, their overlaps, and how certain these are"), "hamkor op list"
     )
-    sub.add_argument("--all", action="store_true", help=_("those that have ended too"))
+    sub.add_argument("--all", action="store_true", help=_("include operations that have ended"))
     add_why(sub)
 
 

@@ -14,15 +14,15 @@ def declare(parser: Parser) -> None:
     add_id_or_choice(parser)
     add_text(parser, "answer")
     parser.add_argument(
-        "--sealed", action="store_true", help=_("only your unit and the one that asked read the answer")
+        "--sealed", action="store_true", help=_("only your unit and the asking unit can read the answer")
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
     add_key(parser)
 
 
 def reply(session: Session, *, id_: str | None, answer: list[str], sealed: bool = False) -> WriteResult:
     """Answer a question. Without an id, offer those that wait for the officer's unit."""
     if id_ is None:
-        if_none = UsageError("no question waits for your unit; to add to an earlier one: hamkor reply ID")
+        if_none = UsageError("no question is waiting for your unit; to add to an earlier answer: hamkor reply ID")
         id_ = choose_id(_("Which question?"), waiting_rows(session, "rfi"), if_none)
     return rfi_reply(session, fields=[], id_=id_, answer=answer, sealed=sealed)

@@ -19,14 +19,16 @@ from node.text.record_state import state_word
 
 def declare(parser: Parser) -> None:
     runs(parser, due, "hamkor review")
-    parser.add_argument("--all", action="store_true", help=_("those of all agencies"))
+    parser.add_argument("--all", action="store_true", help=_("include the records of all agencies"))
     parser.add_argument("--limit", type=int, default=40)
     add_why(parser)
     add_own_key(parser)
     commands = parser.add_subparsers(metavar="COMMAND", required=False)
 
-    sub = command(commands, "due", due, _("the records due now, the longest overdue first"), "hamkor review due")
-    sub.add_argument("--all", action="store_true", help=_("those of all agencies"))
+    sub = command(
+        commands, "due", due, _("list the records due for review, the longest overdue first"), "hamkor review due"
+    )
+    sub.add_argument("--all", action="store_true", help=_("include the records of all agencies"))
     sub.add_argument("--limit", type=int, default=40)
     add_why(sub)
     add_own_key(sub)
@@ -35,10 +37,12 @@ def declare(parser: Parser) -> None:
         commands,
         "keep",
         keep,
-        _("keep records until they are due again"),
+        _("keep records until their next review"),
         "hamkor review keep 3fa9c1d --reason 'the case is open'",
     )
-    sub.add_argument("--until", metavar="DAY", help=_("such as 2031-05 (default: as the type has it)"))
+    sub.add_argument(
+        "--until", metavar="DAY", help=_("the next review, such as 2031-05 (default: the type's review period)")
+    )
     list_of(sub, "ids", str, "ID")
     sub.add_argument("--reason", required=True, metavar="TEXT", help=_("why"))
     add_key(sub)
@@ -47,10 +51,10 @@ def declare(parser: Parser) -> None:
         commands,
         "erase",
         erase,
-        _("erase records, as hamkor erase does; a second key of the agency confirms"),
+        _("erase records, like hamkor erase; a second key of the agency must confirm"),
         "hamkor review erase 3fa9c1d --reason 'no ground is left'",
     )
-    sub.add_argument("--yes", action="store_true", help=_("do not ask"))
+    sub.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
     list_of(sub, "ids", str, "ID")
     sub.add_argument("--reason", required=True, metavar="TEXT", help=_("why"))
     add_key(sub)
@@ -59,13 +63,16 @@ def declare(parser: Parser) -> None:
         commands,
         "terms",
         terms,
-        _("show when records of each type are due, or set that for your agency"),
+        _("show the review period of each record type, or set it for your agency"),
         "hamkor review terms person --months 36 --reason 'order 114'",
     )
-    sub.add_argument("type", nargs="?", help=_("such as person; see: hamkor types"))
-    sub.add_argument("--months", type=int, metavar="N", help=_("the time until a record must be reviewed"))
+    sub.add_argument("type", nargs="?", help=_("a record type, such as person; see: hamkor types"))
+    sub.add_argument("--months", type=int, metavar="N", help=_("the review period, in months"))
     sub.add_argument(
-        "--closed-days", type=int, metavar="N", help=_("days after which searches leave it out (default: 90)")
+        "--closed-days",
+        type=int,
+        metavar="N",
+        help=_("days until an overdue record is left out of searches (default: 90)"),
     )
     sub.add_argument("--reason", metavar="TEXT")
     add_key(sub)
@@ -80,14 +87,14 @@ def due(session: Session, *, all_: bool, limit: int) -> int:
         return 0 if answer["rows"] else 1
     print_unread_notices(answer)
     if not answer["rows"]:
-        note(_("no record is to be reviewed now"))
+        note(_("no record is due for review"))
         return 1
     rows = answer["rows"][:limit]
     table((_("id"), _("due since"), _("type"), _("who"), _("what")), [_table_cells(row) for row in rows])
     print_masked_notice(rows)
     print_truncation_notice(len(rows), answer["count"], counted=True)
-    note(_("keep one: {command}").format(command="hamkor review keep ID --reason TEXT"))
-    note(_("let it go: {command}").format(command="hamkor review erase ID --reason TEXT"))
+    note(_("to keep a record: {command}").format(command="hamkor review keep ID --reason TEXT"))
+    note(_("to erase a record: {command}").format(command="hamkor review erase ID --reason TEXT"))
     return 0
 
 
@@ -127,5 +134,5 @@ def _print_terms(session: Session) -> int:
     default_terms = sorted(answer["months"].items(), reverse=True)  # the last is "", for all other types
     rows = [(_("every agency"), name or _("all others"), months, CLOSED_DAYS) for name, months in default_terms]
     rows += [(row["agency"], row["type"], row["months"], row["closed_days"]) for row in answer["said"]]
-    table((_("agency"), _("type"), _("reviewed after months"), _("closed after days")), rows)
+    table((_("agency"), _("type"), _("months to review"), _("days to closing")), rows)
     return 0

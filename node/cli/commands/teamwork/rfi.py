@@ -51,30 +51,32 @@ def declare(parser: Parser) -> None:
         commands,
         "new",
         rfi_new,
-        _("ask units"),
+        _("send a request for information"),
         "hamkor rfi new --to imt-1 --urgency urgent 'Owner and crossings of 01B204CA since January?'",
     )
     add_text(sub, "question")
     sub.add_argument("--to", action=Each, required=True, metavar="UNIT,...")
     sub.add_argument("--urgency", choices=("urgent", "normal", "routine"), default="normal")
     sub.add_argument("--purpose")
-    sub.add_argument("--due", metavar="TIME", help=_("instead of the time that the urgency gives"))
+    sub.add_argument("--due", metavar="TIME", help=_("the deadline, instead of the one set by the urgency"))
     sub.set_defaults(fields=[])
     add_sealed(sub)
     add_key(sub)
 
-    sub = command(commands, "ack", rfi_ack, _("say that your unit has it"), "hamkor rfi ack 3fa9c1d ...")
+    sub = command(
+        commands, "ack", rfi_ack, _("confirm that your unit has received a request"), "hamkor rfi ack 3fa9c1d ..."
+    )
     add_id(sub)
     add_more_fields(sub)
 
-    sub = command(commands, "reply", rfi_reply, _("answer it"), "hamkor rfi reply 3fa9c1d ...")
+    sub = command(commands, "reply", rfi_reply, _("answer a request"), "hamkor rfi reply 3fa9c1d ...")
     add_id(sub)
     add_text(sub, "answer")
     sub.set_defaults(fields=[])
     add_key(sub)
 
     sub = command(
-        commands, "refuse", rfi_refuse, _("say that it will not be answered, and why"), "hamkor rfi refuse 3fa9c1d ..."
+        commands, "refuse", rfi_refuse, _("refuse a request, and give the reason"), "hamkor rfi refuse 3fa9c1d ..."
     )
     add_id(sub)
     add_text(sub, "reason")
@@ -94,12 +96,12 @@ def declare(parser: Parser) -> None:
     sub.set_defaults(fields=[])
     add_key(sub)
 
-    sub = command(commands, "list", rfi_list, _("all requests"), "hamkor rfi list")
+    sub = command(commands, "list", rfi_list, _("list all requests"), "hamkor rfi list")
     sub.set_defaults(due_only=False)
     add_all(sub)
     add_why(sub)
 
-    sub = command(commands, "due", rfi_list, _("what is unanswered, the most urgent first"), "hamkor rfi due")
+    sub = command(commands, "due", rfi_list, _("list unanswered requests, the most urgent first"), "hamkor rfi due")
     sub.set_defaults(due_only=True)
     add_all(sub)
     add_why(sub)

@@ -29,11 +29,13 @@ def declare(parser: Parser) -> None:
     sub.add_argument("--to", action=Each, default=[], metavar="UNIT,...")
     add_more_fields(sub)
 
-    sub = command(commands, "ack", sop_ack, _("say that you have read it"), "hamkor sop ack 3fa9c1d")
+    sub = command(commands, "ack", sop_ack, _("confirm that you have read a procedure"), "hamkor sop ack 3fa9c1d")
     add_id(sub)
     add_more_fields(sub)
 
-    sub = command(commands, "list", sop_list, _("procedures, and who is missing"), "hamkor sop list")
+    sub = command(
+        commands, "list", sop_list, _("list procedures, and who has not acknowledged them"), "hamkor sop list"
+    )
     add_why(sub)
 
 

@@ -50,10 +50,10 @@ def declare(parser: Parser) -> None:
     """Declare the subcommands of `council`."""
     commands = subcommands(parser)
 
-    changes = group(commands, "propose", _("put a change to the council"))
+    changes = group(commands, "propose", _("propose a change to the council"))
 
     sub = command(
-        changes, "admit", propose, _("take in an agency"), "hamkor council propose admit ncdc.card --key scc.key"
+        changes, "admit", propose, _("admit an agency"), "hamkor council propose admit ncdc.card --key scc.key"
     )
     sub.add_argument("card", type=Path, help=_("the agency's card"))
     sub.set_defaults(what="admit")
@@ -63,7 +63,7 @@ def declare(parser: Parser) -> None:
         changes,
         "remove",
         propose,
-        _("remove an agency; its entries that are held here still count"),
+        _("remove an agency; its entries that this node has stay valid"),
         "hamkor council propose remove sss --key scc.key",
     )
     sub.add_argument("agency")
@@ -72,7 +72,7 @@ def declare(parser: Parser) -> None:
         action="append",
         default=[],
         metavar="KEY=ENTRY",
-        help=_("the last entry of that key that counts, or none; may be repeated"),
+        help=_("the last entry of that key that stays valid, or none; may be repeated"),
     )
     sub.set_defaults(what="remove")
     add_agency_key(sub, _("your agency's root key"))
@@ -89,7 +89,7 @@ def declare(parser: Parser) -> None:
     sub.add_argument(
         "--last",
         metavar="ENTRY",
-        help=_("the last entry of the old key that counts, or none (default: the last held here)"),
+        help=_("the last entry of the old key that stays valid, or none (default: the last one on this node)"),
     )
     sub.set_defaults(what="rekey")
     add_agency_key(sub, _("your agency's root key"))
@@ -105,9 +105,7 @@ def declare(parser: Parser) -> None:
     sub.set_defaults(what="threshold")
     add_agency_key(sub, _("your agency's root key"))
 
-    sub = command(
-        commands, "approve", approve, _("say yes to a proposal"), "hamkor council approve 3fa9c1d --key mia.key"
-    )
+    sub = command(commands, "approve", approve, _("approve a proposal"), "hamkor council approve 3fa9c1d --key mia.key")
     sub.add_argument("id", help=_("the first digits of the proposal's id"))
     add_agency_key(sub, _("your agency's root key"))
 
@@ -115,12 +113,12 @@ def declare(parser: Parser) -> None:
         commands,
         "list",
         list_,
-        _("proposals, who said yes, who is missing, and acts without effect"),
+        _("list proposals, their approvals, and acts without effect"),
         "hamkor council list",
     )
-    sub.add_argument("--ids", action="store_true", help=_("only the ids of those that are open"))
+    sub.add_argument("--ids", action="store_true", help=_("print only the ids of open proposals"))
 
-    sub = command(commands, "show", show, _("a proposal, and what it would change"), "hamkor council show 3fa9c1d")
+    sub = command(commands, "show", show, _("show a proposal, and what it would change"), "hamkor council show 3fa9c1d")
     sub.add_argument("id", help=_("the first digits of the proposal's id"))
 
 
@@ -191,7 +189,7 @@ def list_(session: Session, *, ids: bool) -> int:
     )
     if rows:
         table(
-            (_("proposal"), _("state"), _("by"), _("what"), _("yes"), _("missing")),
+            (_("proposal"), _("state"), _("by"), _("what"), _("approved"), _("missing")),
             [
                 (
                     row["short"],
@@ -211,7 +209,7 @@ def list_(session: Session, *, ids: bool) -> int:
             say(f"  {row['short']}  {row['author']['name'] or row['author']['key'][:12]}: {row['what']}")
             say(f"      {translate(row['why'])}")
     if not rows:
-        note(_("nothing was proposed to the council, as far as is known here"))
+        note(_("this node knows of no proposals to the council"))
     return 0 if rows else 1
 
 
@@ -229,7 +227,7 @@ def show(session: Session, *, id_: str) -> int:
     with open_reader(session.home) as ledger:
         proposal = _find_proposal(ledger, id_)
         if proposal is None:
-            note(_("there is no such proposal here; see: hamkor council list"))
+            note(_("this node knows no such proposal; see: hamkor council list"))
             return 1
         view = _describe_proposal(ledger, proposal)
         new_authority = None
@@ -248,7 +246,7 @@ def show(session: Session, *, id_: str) -> int:
             agency=view["agency"], time=when(view["time_ms"]), state=_(view["state"])
         )
     )
-    say("  " + _("yes: {names}").format(names=", ".join(view["yes"])))
+    say("  " + _("approved by: {names}").format(names=", ".join(view["yes"])))
     if view["passed"] is not None:
         say("  " + _("passed by entry {id}").format(id=view["passed"][:12]))
     elif view["impossible"]:
@@ -264,7 +262,7 @@ def _find_proposal(ledger: Ledger, prefix: str) -> Motion | None:
     """Return the proposal whose id begins with `prefix`, or None. Raises UsageError if there are several."""
     matches = [motion for motion in ledger.authority.council.proposals if motion.id.hex().startswith(prefix.lower())]
     if len(matches) > 1:
-        raise UsageError("{digits} is the beginning of several proposals; give more digits", digits=prefix)
+        raise UsageError("several proposal ids begin with {digits}; give more digits", digits=prefix)
     return matches[0] if matches else None
 
 
@@ -343,9 +341,11 @@ def say_returning(people: Sequence[Author]) -> None:
 def say_moved(losses: Sequence[ChangedLogRow], *, supposed: bool = False) -> None:
     """Print what becomes of each log. With `supposed`, say what would happen, for a command that signs nothing."""
     if not losses:
-        say("  " + _("no log is ended by it"))
+        say("  " + _("this ends no logs"))
         return
-    falls, ends = (_("would fall"), _("would end")) if supposed else (_("falls"), _("is ended"))
+    falls, ends = (
+        (_("would be invalid"), _("would be revoked")) if supposed else (_("becomes invalid"), _("is revoked"))
+    )
     table(
         (_("key"), _("rank"), _("who"), _("stays"), _("becomes void"), _("certificate")),
         [
@@ -407,7 +407,12 @@ def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
         say_returning(reinstated)
     answer = {"what": change_sentence(change), "would_change": losses, "would_return": reinstated, "more": votes_needed}
     return _confirm_and_sign(
-        session, body, refs, answer, _("others agree with: hamkor council approve {id} --key ROOT.key"), key=key
+        session,
+        body,
+        refs,
+        answer,
+        _("other agencies approve with: hamkor council approve {id} --key ROOT.key"),
+        key=key,
     )
 
 
@@ -424,7 +429,10 @@ def _duplicate_refusal(ledger: Ledger, change: Change) -> str | None:
     """Return a message if the same change is already proposed and still open, or else None."""
     for motion in ledger.authority.council.proposals:
         if motion.passed is None and motion.change == change:
-            return translatable("that is proposed already: hamkor council approve {id}", id=short_id(ledger, motion.id))
+            return translatable(
+                "this change is already proposed; to approve it: hamkor council approve {id}",
+                id=short_id(ledger, motion.id),
+            )
     return None
 
 
@@ -437,12 +445,15 @@ def _build_change(ledger: Ledger, *, options: ChangeOptions) -> Change:
     card = read_card(options.card)
     if card.rank != "agency":
         raise UsageError(
-            "{file} is the card of {rank} {name}, not of an agency", file=options.card, rank=card.rank, name=card.name
+            "{file} is the card of {rank} {name}, not of an agency",
+            file=options.card,
+            rank=translatable(card.rank),
+            name=card.name,
         )
     if options.what == "admit":
         return Admit(Agency(card.agency, card.name, card.key))
     if card.agency != options.agency:
-        raise UsageError("the card is of {other}, not of {agency}", other=card.agency, agency=options.agency)
+        raise UsageError("the card belongs to {other}, not to {agency}", other=card.agency, agency=options.agency)
     member = ledger.authority.council.members.get(options.agency)
     old_key = member.key if member is not None else card.key
     seq, last_id = _find_last_entry(ledger, old_key, options.last)
@@ -458,7 +469,7 @@ def _build_cutoffs(ledger: Ledger, *, options: ChangeOptions) -> tuple[Cutoff, .
     keys = sorted(key for key, standing in ledger.authority.standings.items() if standing.agency == options.agency)
     for key in last_entries:
         if key not in keys:
-            raise UsageError("key {key} is not of {agency}", key=key.hex()[:12], agency=options.agency)
+            raise UsageError("key {key} does not belong to {agency}", key=key.hex()[:12], agency=options.agency)
     return tuple(Cutoff(key, *_find_last_entry(ledger, key, last_entries.get(key))) for key in keys)
 
 
@@ -487,7 +498,7 @@ def entry_of(ledger: Ledger, key: PublicKey, prefix: str) -> Entry:
         ]
     if len(matches) != 1:
         raise UsageError(
-            "{digits} is not an entry of log {key} that is held here (hamkor log --key)",
+            "{digits} is not an entry of log {key} on this node (see hamkor log --key)",
             digits=prefix,
             key=key.hex()[:12],
         )
@@ -503,10 +514,15 @@ def _warn_if_all_must_agree(change: Change, authority: Authority) -> None:
 def _print_effects(change: Change) -> None:
     """Print what an admitted agency will read, or where the logs of a removed agency end."""
     if isinstance(change, Admit):
-        say("  " + _("{agency} will read all that was ever written in plain").format(agency=change.agency.name))
+        say(
+            "  "
+            + _("{agency} will be able to read every unencrypted entry, including all earlier ones").format(
+                agency=change.agency.name
+            )
+        )
     cutoffs = change.cutoffs if isinstance(change, Remove) else ()
     for cutoff in cutoffs:
-        extent = _("nothing counts") if cutoff.id is None else _("counts up to entry {seq}").format(seq=cutoff.seq)
+        extent = _("no entry stays valid") if cutoff.id is None else _("valid up to entry {seq}").format(seq=cutoff.seq)
         say(f"  {cutoff.key.hex()[:12]}: {extent}" + (f"  {cutoff.id.hex()[:12]}" if cutoff.id is not None else ""))
 
 
@@ -515,16 +531,16 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
     with open_reader(session.home) as ledger:
         proposal = _find_proposal(ledger, id_)
         if proposal is None:
-            raise UsageError("there is no such proposal here; see: hamkor council list")
+            raise UsageError("this node knows no such proposal; see: hamkor council list")
         root_key = _check_voting_key(ledger.authority, key=key)
         name = ledger.authority.council.roots[root_key].name
         eligible = voters(ledger.authority, proposal.change)
         if proposal.passed is not None:
-            raise NoEffectError("it has passed already")
+            raise NoEffectError("this proposal has already passed")
         if name in proposal.yes:
-            raise NoEffectError("{agency} has said yes to it already", agency=name)
+            raise NoEffectError("{agency} has already approved this proposal", agency=name)
         if name not in eligible:
-            raise NoEffectError("it is about {agency} itself, whose yes is not counted", agency=name)
+            raise NoEffectError("this proposal concerns {agency} itself, whose yes is not counted", agency=name)
         refusal = why_not_propose(ledger, proposal.change)
         if refusal is not None:
             raise NoEffectError(refusal)
@@ -539,7 +555,7 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
         refs = deciding_acts(ledger.authority)
     _warn_if_all_must_agree(proposal.change, new_authority)
     if not session.json:
-        say(_("{agency} says yes to: {what}").format(agency=name, what=description))
+        say(_("{agency} approves: {what}").format(agency=name, what=description))
         _print_effects(proposal.change)
         say_moved(losses)
         say_returning(reinstated)
@@ -551,7 +567,7 @@ def approve(session: Session, *, id_: str, key: Path) -> int:
         "would_return": reinstated,
         "more": votes_needed,
     }
-    message = _("it has passed, once other nodes receive this") if not votes_needed else ""
+    message = _("the proposal passes as soon as other nodes receive this approval") if not votes_needed else ""
     return _confirm_and_sign(session, body, (proposal.id, *refs), answer, message, key=key)
 
 
@@ -584,7 +600,7 @@ def _confirm_and_sign(
     votes_needed = answer["more"]
     say(
         f"{act_id.hex()[:12]}  "
-        + (_("{count} more must agree").format(count=votes_needed) if votes_needed else _("enough agree"))
+        + (_("{count} more must agree").format(count=votes_needed) if votes_needed else _("enough agencies agree"))
     )
     if next_step:
         say(next_step.format(id=act_id.hex()[:12]))

@@ -20,7 +20,7 @@ def lock(session: Session) -> int:
     if session.json:
         print_json({"locked": key is not None})
     elif key is None:
-        note(_("no key is open for this account"))
+        note(_("no key is unlocked for this account"))
     else:
-        say(_("the key of {name} is closed").format(name=key.owner.name))
+        say(_("the key of {name} is locked").format(name=key.owner.name))
     return 0 if key is not None else 1

@@ -71,8 +71,8 @@ def keys_text(keys: Sequence[Standing]) -> str:
 def sign_revocations(session: Session, key: Path, acts: Sequence[Revoke], names: str) -> list[EntryId]:
     """Ask once, and sign all the revocations together. Return their ids, or [] if the person declines."""
     if not session.yes and not can_ask():
-        raise UsageError("nothing was signed: to close these keys without a question, give --yes")
-    if not session.yes and not agreed(_("Close for good: {names}?").format(names=names), default=False):
+        raise UsageError("nothing was signed: to revoke these keys without confirmation, add --yes")
+    if not session.yes and not agreed(_("Revoke permanently: {names}?").format(names=names), default=False):
         note(_("nothing was signed"))
         return []
     with as_usage_error():
@@ -86,7 +86,7 @@ def warn_of_unrevoked_keys(others: Sequence[Standing]) -> None:
     """Name the keys on the machine that somebody else must revoke."""
     for standing in others:
         command = f"hamkor stolen {standing.key.hex()[:12]} --key {standing.agency}.key"
-        text = _("STILL OPEN: the key of {name}. Telephone {agency}, who close it with: {command}")
+        text = _("NOT REVOKED: the key of {name}. Call {agency} and ask them to run: {command}")
         alarm(text.format(name=standing.name, agency=standing.agency, command=command))
 
 
@@ -96,7 +96,9 @@ def replace_machine(session: Session, key: Path, closed: Sequence[Standing], rev
         if standing.rank == "officer":
             unit_option = ["--unit", standing.unit] if standing.unit else []
             say(
-                _("a new key for {name}; under the same name it reads what the old one did:").format(name=standing.name)
+                _("create a new key for {name}; with the same name, it can read what the old key could:").format(
+                    name=standing.name
+                )
             )
             output_option = [] if can_ask() else ["-o", "NEW.key"]
             say(
@@ -105,14 +107,14 @@ def replace_machine(session: Session, key: Path, closed: Sequence[Standing], rev
             )
     has_node = any(standing.rank == "node" for standing in closed)
     if has_node:
-        say(_("A code for the new machine, at any time: hamkor invite --key {key}").format(key=key))
+        say(_("To get a code for the new machine at any time: hamkor invite --key {key}").format(key=key))
     print_delivery(session, revocations)
     with session.node() as node:
         can_invite = has_node and node.running and can_ask() and not session.yes
     if can_invite:
         try:
-            if agreed(_("Is the new machine at hand, for a code now?"), default=False):
-                note(_("Ctrl-C ends the wait; the keys stay closed."))
+            if agreed(_("Is the new machine ready? Create its code now?"), default=False):
+                note(_("Press Ctrl-C to stop waiting; the keys stay revoked."))
                 invite_by_code(session, session.home, key=key)
         except (EOFError, KeyboardInterrupt):
             note("")

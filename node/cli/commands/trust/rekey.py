@@ -39,16 +39,18 @@ from protocol.card import Card
 def declare(parser: Parser) -> None:
     """Declare the arguments of `rekey`."""
     runs(parser, rekey, "hamkor --home /srv/hamkor rekey")
-    parser.add_argument("--key", metavar="FILE", type=Path, help=_("the old key file, where it is not a node's"))
-    parser.add_argument("-o", "--output", metavar="FILE", type=Path, help=_("the key file to make"))
+    parser.add_argument("--key", metavar="FILE", type=Path, help=_("the old key file (not needed for a node's key)"))
+    parser.add_argument("-o", "--output", metavar="FILE", type=Path, help=_("the key file to create"))
     parser.add_argument(
         "--hand-to",
         metavar="FILE",
         type=Path,
-        help=_("an officer's new, certified key, which gets access to what only the old one opens"),
+        help=_("an officer's new, certified key; give it access to records that only the old key can read"),
     )
-    parser.add_argument("--no-passphrase", action="store_true", help=_("for a machine that must start unattended"))
-    parser.add_argument("--yes", action="store_true", help=_("do not ask before a root key stops signing"))
+    parser.add_argument(
+        "--no-passphrase", action="store_true", help=_("use no passphrase, for a machine that must start unattended")
+    )
+    parser.add_argument("--yes", action="store_true", help=_("do not ask for confirmation before retiring a root key"))
     add_passphrase(parser, creates=True)
 
 
@@ -61,7 +63,7 @@ def rekey(
             raise UsageError("give both key files: hamkor rekey --key OLD.key --hand-to NEW.key")
         return take_over(session, key, hand_to)
     if (key is None) != (output is None):
-        raise UsageError("for a key file give both: hamkor rekey --key OLD.key -o NEW.key")
+        raise UsageError("to replace a key file, give both files: hamkor rekey --key OLD.key -o NEW.key")
     if key and output:
         return _replace_key_file(session, key, output, kdf=kdf)
     return _replace_node_key(session, no_passphrase=no_passphrase, kdf=kdf)
@@ -72,7 +74,7 @@ def _replace_node_key(session: Session, *, no_passphrase: bool, kdf: str) -> int
     home = session.home
     refuse_copy(home)
     if is_alive(home):
-        raise BusyError("the node runs with the old key; stop it first")
+        raise BusyError("the node is running with the old key; stop it first")
     old_card = _load_card(home.card_path, home.key_path)
     if old_card.rank != "node":
         raise KeyFileError("{file} does not belong to a node", file=home.card_path)
@@ -117,9 +119,13 @@ def _unlock_for_pending_readings(session: Session, home: Home, name: str) -> Sig
     passphrase = b""
     if read_cost(home.key_path) != NO_PASSPHRASE_COST:
         if session.passphrase_fd is None and not sys.stdin.isatty():
-            note(_("{count} readings of sealed records wait for the old key, and are lost with it").format(count=count))
+            note(
+                _("{count} readings of sealed records still need the old key to be logged, and will be lost").format(
+                    count=count
+                )
+            )
             return None
-        prompt = _("the old key of {name}: {count} readings of sealed records wait for it; Enter gives them up")
+        prompt = _("the old key of {name}, to log {count} readings of sealed records (Enter discards them)")
         passphrase = session.passphrase(prompt.format(name=name, count=count))
         if not passphrase:
             return None
@@ -140,7 +146,7 @@ def _replace_key_file(session: Session, old_path: Path, path: Path, *, kdf: str)
     old_card = _load_card(card_path(old_path), old_path)
     for new_file in (path, card_path(path)):
         if new_file.exists():
-            raise KeyFileError("{file} exists already; nothing was changed: choose another name", file=new_file)
+            raise KeyFileError("{file} already exists; nothing was changed: choose another name", file=new_file)
     home = None
     with suppress(HamkorError):  # without a home, only the mark says where the old log ends
         home = session.home
@@ -157,8 +163,8 @@ def _replace_key_file(session: Session, old_path: Path, path: Path, *, kdf: str)
         _retire(old_path, old_card.key)
     else:
         text = _(
-            "No node here shows whether the council can replace this root key, so {path} can still sign. Keep it, "
-            "and sign nothing with it, until the council has voted."
+            "There is no node on this machine to check whether the council can replace this root key, so {path} can "
+            "still sign. Keep it, and sign nothing with it, until the council has voted."
         )
         note(text.format(path=old_path))
     return _print_next_steps(session, card, path, card_path(path), old_card.key, last_id, is_retired=retires)
@@ -216,7 +222,7 @@ def _archive_old_key(home: Home, old_key: PublicKey) -> None:
     )
     for _path, archived in renames:
         if archived.exists():
-            raise LocalError("{file} exists already; nothing was changed: choose another name", file=archived)
+            raise LocalError("{file} already exists; nothing was changed: choose another name", file=archived)
     if home.key_path.exists():
         _retire(home.key_path, old_key)
     for path, archived in renames:
@@ -280,15 +286,15 @@ def _print_next_steps(
         )
         return 0
     text = (
-        _("new key of {name}: {file}; the old one signs nothing more") if is_retired else _("new key of {name}: {file}")
+        _("new key of {name}: {file}; the old key can no longer sign") if is_retired else _("new key of {name}: {file}")
     )
     say(text.format(name=card.name, file=path))
     certifier = _("another agency's council") if card.rank == "agency" else card.agency
-    say(_("for {agency} to run, with its own key file:").format(agency=certifier))
+    say(_("ask {agency} to run this with its own key file:").format(agency=certifier))
     for step in steps:
         say("  " + step)
     if card.rank == "officer":
-        say(_("then, as only the old key opens what was sealed for you alone, such as TLP RED:"))
+        say(_("then give the new key access to records sealed for you alone, such as TLP RED:"))
         say(f"  hamkor rekey --key {shlex.quote(str(session.key_option))} --hand-to {shlex.quote(str(path))}")
     return 0
 
@@ -312,7 +318,7 @@ def take_over(session: Session, old_path: Path, path: Path) -> int:
     if session.json:
         print_json({"ids": [entry_id.hex() for entry_id in ids]})
     elif ids:
-        say(_("the new key of {name} now opens everything that the old one does").format(name=owner.name))
+        say(_("the new key of {name} can now read everything that the old key can").format(name=owner.name))
     else:
-        say(_("nothing is here that only the old key of {name} opens").format(name=owner.name))
+        say(_("this node has no records that only the old key of {name} can read").format(name=owner.name))
     return 0

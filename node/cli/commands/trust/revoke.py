@@ -36,10 +36,12 @@ def declare(parser: Parser) -> None:
     parser.add_argument("name", metavar="KEY_OR_NAME")
     one_of = parser.add_mutually_exclusive_group()
     one_of.add_argument(
-        "--last", metavar="ENTRY", help=_("the last entry that counts (default: the last of its log held here)")
+        "--last",
+        metavar="ENTRY",
+        help=_("the last entry that stays valid (default: the key's latest entry on this node)"),
     )
-    one_of.add_argument("--all", action="store_true", help=_("no entry of it counts"))
-    parser.add_argument("--reason", required=True, help=_("why, for everybody to read"))
+    one_of.add_argument("--all", action="store_true", help=_("make all of the key's entries void"))
+    parser.add_argument("--reason", required=True, help=_("the reason; every agency can read it"))
     add_agency_key(parser, _("the agency's root key, or an admin's"))
 
 
@@ -63,14 +65,14 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
         log = ledger.log(subject.key)
         endorses = log is not None and log.forked_at is not None and last_id is not None and seq >= log.forked_at
     if not session.json:
-        extent = _("nothing counts") if last_id is None else _("counts up to entry {seq}").format(seq=seq)
+        extent = _("no entry stays valid") if last_id is None else _("valid up to entry {seq}").format(seq=seq)
         say(
             _("{name} ({rank}, {agency}), key {key}: {where}").format(
-                name=subject.name, rank=subject.rank, agency=subject.agency, key=subject.key.hex()[:12], where=extent
+                name=subject.name, rank=_(subject.rank), agency=subject.agency, key=subject.key.hex()[:12], where=extent
             )
         )
         if endorses:
-            say(_("its log is forked: this endorses the branch of that entry, and the other becomes void"))
+            say(_("the key's log is forked: the branch with that entry stays valid, and the other becomes void"))
         say_moved(losses)
         say_returning(reinstated)
     if not confirmed(yes=session.yes):
@@ -93,14 +95,20 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
         )
         return 0
     say(f"{act_id.hex()[:12]}  " + _("{name} can no longer write with that key").format(name=subject.name))
-    say(_("That key still opens what was sealed for it: hamkor stolen {key}").format(key=subject.key.hex()[:12]))
+    say(
+        _("That key can still decrypt records sealed for it; see: hamkor stolen {key}").format(
+            key=subject.key.hex()[:12]
+        )
+    )
     if subject.rank == "node":
-        say(_("the node makes a new key (hamkor rekey); then: hamkor certify NEW.card --key {key}").format(key=key))
+        say(
+            _("create a new key on that node (hamkor rekey); then: hamkor certify NEW.card --key {key}").format(key=key)
+        )
     else:
         say(
-            _("a new key: hamkor rekey --key OLD.key -o NEW.key; then: hamkor certify NEW.card --key {key}").format(
-                key=key
-            )
+            _(
+                "create a new key: hamkor rekey --key OLD.key -o NEW.key; then: hamkor certify NEW.card --key {key}"
+            ).format(key=key)
         )
     print_delivery(session, WriteResult((act_id,)))
     return 0
@@ -131,8 +139,8 @@ def _choose_cutoff(ledger: Ledger, subject: Standing, *, last: str | None, all_:
     if forked_at is not None:
         before_fork = ledger.ids_at(subject.key, [forked_at - 1])
         raise UsageError(
-            "the log of {name} forks at entry {seq}: say with --last which entry is the last to count: "
-            "{below} (below the fork), or one on the branch that is right, of {branches}",
+            "the log of {name} forks at entry {seq}. Choose the last valid entry with --last: either {below} (before "
+            "the fork), or an entry on the correct branch: {branches}",
             name=subject.name,
             seq=forked_at,
             below=before_fork[0][1].hex()[:12] if before_fork else "-",

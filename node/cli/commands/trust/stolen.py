@@ -122,16 +122,20 @@ def declare(parser: Parser) -> None:
     runs(parser, stolen, "hamkor stolen imt-4 --since 2026-03-14T22:00 --key scc.key")
     parser.add_argument("name", metavar="KEY_OR_NAME", nargs="?" if can_ask() else None)
     one_of = parser.add_mutually_exclusive_group()
-    one_of.add_argument("--since", metavar="TIME", help=_("since when it may be in other hands: 2026-03-14T22:00, 3d"))
-    one_of.add_argument("--last", metavar="ENTRY", help=_("the last entry that is to count"))
+    one_of.add_argument(
+        "--since", metavar="TIME", help=_("when the key may have been lost or stolen: 2026-03-14T22:00, 3d")
+    )
+    one_of.add_argument("--last", metavar="ENTRY", help=_("the last entry that stays valid"))
     parser.add_argument(
         "--with",
         action="append",
         metavar="NAME",
-        help=_("a key that lay on the machine, or: none (default: the officers of its unit)"),
+        help=_("a key that was on the machine, or: none (default: the officers of its unit)"),
     )
-    parser.add_argument("--key", metavar="FILE", type=Path, help=_("close the keys with this root key, or an admin's"))
-    parser.add_argument("--yes", action="store_true", help=_("do not ask whether to sign"))
+    parser.add_argument(
+        "--key", metavar="FILE", type=Path, help=_("revoke the keys, signing with this root key or admin key")
+    )
+    parser.add_argument("--yes", action="store_true", help=_("do not ask before signing"))
     add_signing(parser)
     add_why(parser)
 
@@ -157,7 +161,7 @@ def stolen(
         )
     if crew is None:
         question = translatable(
-            "Whose keys lay on {name}? Name each with --with NAME, or give --with none", name=subject.name
+            "Whose keys were on {name}? Name each with --with NAME, or give --with none", name=subject.name
         )
         if key is not None:
             raise UsageError(question)
@@ -172,9 +176,9 @@ def stolen(
         words = [word for option, argument in options if argument for word in (option, argument)]
         if _is_brief(subject):
             say()
-            text = _("NOTHING IS CLOSED YET. Whoever has it can still use: {names}")
+            text = _("NOTHING IS REVOKED YET. A thief can still use these keys: {names}")
             alarm(text.format(names=keys_text([standing for standing in keys if standing.ended is None])))
-        say(_("To close all keys on that machine with one question:") if subject.rank == "node" else _("To close it:"))
+        say(_("To revoke all keys on that machine at once:") if subject.rank == "node" else _("To revoke the key:"))
         say("  " + shlex.join(["hamkor", "stolen", name, *words, "--key", f"{subject.agency}.key"]))
     return 0
 
@@ -185,11 +189,14 @@ def _ask_machine(authority: Authority) -> str:
     name_counts = Counter(standing.name for standing in standings)
     nodes = [standing for standing in standings if standing.rank == "node" and standing.ended is None]
     if not nodes:
-        raise UsageError("For an officer's key alone: hamkor stolen NAME")
+        raise UsageError("If only an officer's key is lost: hamkor stolen NAME")
     nodes.sort(key=lambda standing: (standing.name, standing.key))
-    note(_("For an officer's key alone: hamkor stolen NAME"))
+    note(_("If only an officer's key is lost: hamkor stolen NAME"))
     node = nodes[
-        choose(_("Which machine is gone?"), Unranked(f"{standing.name} ({standing.agency})" for standing in nodes))
+        choose(
+            _("Which machine was lost or stolen?"),
+            Unranked(f"{standing.name} ({standing.agency})" for standing in nodes),
+        )
     ]
     return node.name if name_counts[node.name] == 1 else node.key.hex()[:12]
 
@@ -233,7 +240,7 @@ def _revoke_keys(
         if not acts and keys[0].ended is not None and since_ms is None and not last:
             warn_of_unrevoked_keys([standing for standing in keys if standing.ended is None])
             raise NoEffectError(
-                "{name} is closed already. If the thief wrote before that, repeat this with --since TIME",
+                "{name} is already revoked. If the thief wrote before that, repeat this with --since TIME",
                 name=keys[0].name,
             )
         if not acts:
@@ -251,7 +258,12 @@ def _revoke_keys(
         say_moved(losses)
         say_returning(reinstated)
         if since_ms is None and not last:
-            say(_("All that these keys have signed so far counts. If the thief has written, give --since TIME."))
+            say(
+                _(
+                    "Everything that these keys have signed so far stays valid. If the thief has used them, add "
+                    "--since TIME."
+                )
+            )
     ids = sign_revocations(session, key, acts, keys_text(closing))
     if ids and session.json:
         print_json(
@@ -266,7 +278,7 @@ def _revoke_keys(
             }
         )
     elif ids:
-        say(_("Closed: {names}").format(names=keys_text(closing)))
+        say(_("Revoked: {names}").format(names=keys_text(closing)))
         warn_of_unrevoked_keys(still_open)
         replace_machine(session, key, closing, WriteResult(tuple(ids)))
     return 0 if ids else 1
@@ -283,8 +295,8 @@ def _count_plain(ledger: Ledger, search: Index) -> dict[str, int]:
 def _print_access(keys: Sequence[Standing], could_read: dict[str, int], exposed: list[ExposedRecord]) -> None:
     """Print which keys were on the machine, and what they could read."""
     if len(keys) > 1:
-        say(_("Keys taken to be on it (to name others: --with): {names}").format(names=keys_text(keys)))
-    say(_("It could read all that is here in plain ({records} records, {files} files).").format(**could_read))
+        say(_("Keys assumed to be on the machine (change with --with): {names}").format(names=keys_text(keys)))
+    say(_("It could read everything unencrypted on this node ({records} records, {files} files).").format(**could_read))
     print_exposed_records(exposed)
 
 
@@ -453,7 +465,7 @@ def _print_findings(answer: LossReport, keys: Sequence[Standing]) -> None:
     if has_losses or not is_brief:
         _print_changed_records(answer)
     if not is_brief:
-        say(_("Nothing was signed. To revoke it this way:"))
+        say(_("Nothing was signed. To revoke the key as shown:"))
         say("  " + answer["command"])
 
 

@@ -20,7 +20,7 @@ def declare(parser: Parser) -> None:
     """Declare the arguments of `team`."""
     runs(parser, team, "hamkor team imt-4 mia scc --key mia.key")
     parser.add_argument("unit")
-    parser.add_argument("agency", nargs="+", help=_("all of them; it replaces what your agency said before"))
+    parser.add_argument("agency", nargs="+", help=_("all agencies of the team; replaces your agency's earlier list"))
     parser.add_argument(
         "--key", metavar="FILE", type=Path, required=True, help=_("the agency's root key, or an admin's")
     )
@@ -43,7 +43,7 @@ def team(session: Session, *, unit: str, agency: list[str], key: Path) -> int:
     if session.json:
         print_json({"ids": ids})
     else:
-        message = _("{id}  when people of {agency} write with --to {unit}, the readers are its people from: {agencies}")
+        message = _("{id}  when {agency} writes with --to {unit}, the readers are that team's members from: {agencies}")
         say(message.format(id=ids[0].hex()[:10], agency=owner.agency, unit=unit, agencies=", ".join(sorted(root_keys))))
     return 0
 
@@ -53,7 +53,7 @@ def _check_members(people: People, root_keys: Mapping[str, object]) -> None:
     unknown = [code for code, key in root_keys.items() if key is None]
     if unknown:
         raise UsageError(
-            "no member of the council is called {name}; its members are: {names}",
+            "the council has no member {name}; its members are: {names}",
             name=", ".join(unknown),
             names=", ".join(sorted(people.authority.council.members)),
         )

@@ -29,7 +29,9 @@ _SPAN: Final = re.compile(r"([0-9]{1,4})([hm])")
 def declare(parser: Parser) -> None:
     """Declare the arguments of `unlock`."""
     runs(parser, unlock, "hamkor unlock --for 8h")
-    parser.add_argument("--for", dest="duration", metavar="TIME", help=_("such as 90m; at most 24h (default: 8h)"))
+    parser.add_argument(
+        "--for", dest="duration", metavar="TIME", help=_("how long, such as 90m; at most 24h (default: 8h)")
+    )
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
     add_passphrase(parser)
 
@@ -41,7 +43,7 @@ def unlock(session: Session, *, duration: str | None) -> int:
     owner = read_owner(path)
     if owner.rank != "officer":
         raise KeyFileError(
-            "{path} holds the key of {rank} {name}; only an officer's key is kept open",
+            "{path} holds the key of {rank} {name}; only an officer's key can be kept unlocked",
             path=path,
             rank=translatable(owner.rank),
             name=owner.name,
@@ -62,7 +64,7 @@ def unlock(session: Session, *, duration: str | None) -> int:
         for label, text in opened_rows(view):
             say(f"{label}: {text}")
         if cache_command is None:
-            note(_("this machine's swap is not encrypted, so each search opens what is sealed for you anew"))
+            note(_("this machine's swap is not encrypted, so each search has to decrypt your sealed records again"))
     return 0
 
 
@@ -85,14 +87,14 @@ def opened_view(found: OpenedKey | None) -> dict[str, Any]:
 def opened_rows(view: Mapping[str, Any]) -> list[tuple[str, str]]:
     """Return (label, text) rows for an `opened_view`."""
     return (
-        [(_("open key"), _describe_unlocked_key(view)), *((_("WARNING"), _(warning)) for warning in view["warnings"])]
+        [(_("unlocked"), _describe_unlocked_key(view)), *((_("WARNING"), _(warning)) for warning in view["warnings"])]
         if view
         else []
     )
 
 
 def _describe_unlocked_key(view: Mapping[str, Any]) -> str:
-    message = _("{name} ({agency}), until {time}; to close it: hamkor lock")
+    message = _("{name} ({agency}), until {time}; to lock it: hamkor lock")
     return message.format(name=view["name"], agency=view["agency"], time=when(view["until_ms"]))
 
 
@@ -101,7 +103,7 @@ def _seconds(duration: str | None) -> int:
     match = _SPAN.fullmatch(duration) if duration is not None else None
     seconds = SHIFT_S if match is None else int(match[1]) * (3600 if match[2] == "h" else 60)
     if (duration is not None and match is None) or not 0 < seconds <= _FOR_S_MAX:
-        raise UsageError("a key is open for up to 24 hours: --for 8h, --for 90m")
+        raise UsageError("a key can be unlocked for up to 24 hours, for example: --for 8h, --for 90m")
     return seconds
 
 
@@ -109,8 +111,8 @@ def _refuse_shared_account(session: Session, path: Path, owner: KeyOwner) -> Non
     """Raise KeyFileError if another officer uses this account, because they could write and read in this one's name."""
     if (other := other_officer(session, path, owner)) is not None:
         raise KeyFileError(
-            "the key of {other} is on this account, too ({file}). While one of you had a key open, the other "
-            "could sign with it: each officer needs an account of their own",
+            "this account also has the key of {other} ({file}). While one key is unlocked, the other officer could "
+            "sign with it: each officer needs a separate account",
             other=other[1].name,
             file=other[0],
         )
@@ -132,6 +134,6 @@ def _start_keeper(secret: bytes) -> None:
     answer = json.loads(output or b"{}")
     if "public" not in answer:
         raise KeyFileError(
-            "the key cannot be kept open: {why}",
-            why=str(answer.get("error") or translatable("its process ended at once")),
+            "the key cannot be kept unlocked: {why}",
+            why=str(answer.get("error") or translatable("its process exited immediately")),
         )

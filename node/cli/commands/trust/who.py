@@ -24,7 +24,7 @@ def ended_words(ended: KeyEnd | None) -> str:
         return ""
     revoker = ended["by"]["name"] if ended["by"] is not None else _("the council")
     if ended["seq"] is None:
-        return _("nothing counts (by {who}, {time})").format(who=revoker, time=when(ended["time_ms"]))
+        return _("no entry is valid (by {who}, {time})").format(who=revoker, time=when(ended["time_ms"]))
     return _("after entry {seq} (by {who}, {time})").format(seq=ended["seq"], who=revoker, time=when(ended["time_ms"]))
 
 
@@ -56,7 +56,7 @@ def who(session: Session, *, name: str) -> int:
                 remarks += key_warning_lines(standing)
     remarks += team_lines(teams)
     if not rows and not teams:
-        note(_("nobody known here has that name"))
+        note(_("this node knows nobody by that name"))
         return 1
     if rows:
         table((_("who"), _("rank"), _("agency"), _("unit"), _("roles"), _("key"), _("entries")), rows)
@@ -71,11 +71,11 @@ def key_warning_lines(item: KeyStanding) -> list[str]:
     name = f"{item['name'] or '-'} ({item['key'][:12]})"
     if item["ended"] is not None:
         reason = f": {item['ended']['reason']}" if item["ended"]["reason"] else ""
-        lines.append(red(_("{who}: ended, {how}").format(who=name, how=ended_words(item["ended"])) + reason))
+        lines.append(red(_("{who}: revoked, {how}").format(who=name, how=ended_words(item["ended"])) + reason))
     if item.get("claims"):
         lines.append(
             red(
-                _("{who}: certified for {unit}, which is another agency's, and does not speak for it").format(
+                _("{who}: certified for {unit}, but cannot act for it: the unit belongs to another agency").format(
                     who=name, unit=item["claims"]
                 )
             )
@@ -84,7 +84,11 @@ def key_warning_lines(item: KeyStanding) -> list[str]:
         lines.append(red(_("{who}: none of its certificates is valid any longer").format(who=name)))
     if item["forked_at"] is not None:
         lines.append(
-            red(_("{who}: signed two entries at place {seq} (hamkor forks)").format(who=name, seq=item["forked_at"]))
+            red(
+                _("{who}: signed two different entries with number {seq} (hamkor forks)").format(
+                    who=name, seq=item["forked_at"]
+                )
+            )
         )
     counts = {"void": item["void"], "disputed": item["disputed"], "uncertified": item["uncertified"]}
     message = _("{who}: {count} entries are {state}")

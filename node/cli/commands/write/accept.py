@@ -7,6 +7,6 @@ from node.text.i18n import _
 
 def declare(parser: Parser) -> None:
     runs(parser, accept, "hamkor accept 3fa9c1d")
-    parser.add_argument("id", help=_("the proposal, or the record where it has only one"))
-    parser.add_argument("--decline", nargs="?", const="", metavar="REASON", help=_("let it lapse"))
+    parser.add_argument("id", help=_("the id of the proposal, or of a record that has only one proposal"))
+    parser.add_argument("--decline", nargs="?", const="", metavar="REASON", help=_("decline the proposal"))
     add_key(parser)

@@ -50,7 +50,7 @@ def declare(parser: Parser) -> None:
     )
     add_readers(parser)
     add_hit(parser)
-    parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
     add_fields_from(parser)
     parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))
 

@@ -21,8 +21,8 @@ from protocol.schema import type_names
 def declare(parser: Parser) -> None:
     runs(parser, amend, "hamkor amend 3fa9c1d 'items[0].amount=24.410' place='Sariosiyo posti'")
     add_id(parser)
-    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("as for hamkor add"))
-    parser.add_argument("--unset", action="append", metavar="FIELD", help=_("take a field away; may be repeated"))
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("fields, in the same form as for hamkor add"))
+    parser.add_argument("--unset", action="append", metavar="FIELD", help=_("remove a field; may be repeated"))
     parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))
     add_why(parser)
     add_key(parser)
@@ -49,7 +49,9 @@ def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | N
     else:
         changed = amended_fields(fields, target.values)
         for name, count in dropped(target.values, changed).items():
-            message = _("{name}: {count} earlier values are replaced; to add to them: hamkor fix {id} '{name}+=...'")
+            message = _(
+                "{name}: {count} earlier values are replaced; to add a value instead: hamkor fix {id} '{name}+=...'"
+            )
             note(message.format(name=name, count=count, id=id_))
         changed |= dict.fromkeys(unset or [])
     if not changed:

@@ -15,7 +15,7 @@ def declare(parser: Parser) -> None:
     runs(parser, attach, "hamkor attach 3fa9c1d foto.jpg")
     add_id(parser)
     parser.add_argument("file", type=Path, metavar="FILE")
-    parser.add_argument("--name", help=_("instead of the file's own name"))
+    parser.add_argument("--name", help=_("the name to show instead of the file name"))
     add_key(parser)
 
 

@@ -14,9 +14,9 @@ def declare(parser: Parser) -> None:
     runs(parser, comment, "hamkor comment 3fa9c1d 'Two more packages in the spare wheel'")
     add_id(parser)
     list_of(parser, "text", str, "WORD", nargs="*")
-    parser.add_argument("--edit", action="store_true", help=_("write it in $EDITOR"))
+    parser.add_argument("--edit", action="store_true", help=_("write the text in $EDITOR"))
     add_readers(parser)
-    parser.add_argument("--yes", action="store_true", help=_("do not ask whether these are the right readers"))
+    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
     add_key(parser)
 
 

@@ -27,7 +27,7 @@ from node.text.labels import in_words
 
 def declare(parser: Parser) -> None:
     runs(parser, conflicts, "hamkor conflicts 3fa9c1d --take place=2")
-    parser.add_argument("id", nargs="?", help=_("the first digits of its id"))
+    parser.add_argument("id", nargs="?", help=_("the first digits of the record's id"))
     parser.add_argument("--take", action="append", metavar="FIELD=N", help=_("the value to keep"))
     add_why(parser)
     add_key(parser)
@@ -66,11 +66,16 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
                 say_row(f"        {line}")
     print_masked_notice(rows)
     if rows:
-        note(_("settle with: hamkor conflicts ID --take FIELD=NUMBER; answer a proposal with: hamkor accept PROPOSAL"))
+        note(
+            _(
+                "to resolve a conflict: hamkor conflicts ID --take FIELD=NUMBER; to answer a proposal: hamkor accept "
+                "PROPOSAL"
+            )
+        )
         if example := next(filter(None, map(_element_example, rows)), ""):
-            note(_("for single elements, for example: {command}").format(command=example))
+            note(_("to choose single items of a list, for example: {command}").format(command=example))
     else:
-        note(_("nothing is in conflict here"))
+        note(_("there are no conflicts on this node"))
     return 0 if rows else 1
 
 

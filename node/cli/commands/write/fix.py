@@ -37,9 +37,16 @@ _BASED_ON: Final = ":based on"  # a key in a saved correction that cannot be the
 
 def declare(parser: Parser) -> None:
     runs(parser, fix, "hamkor fix 3fa9c1d 'suspects+=Karimov Olim' 'items[0].amount=24.41'")
-    parser.add_argument("id", help=_("the first digits of its id"))
-    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("as for hamkor add; without any it is asked for"))
-    parser.add_argument("--unset", action="append", metavar="FIELD", help=_("take a field away; may be repeated"))
+    parser.add_argument("id", help=_("the first digits of the record's id"))
+    list_of(
+        parser,
+        "fields",
+        str,
+        "FIELD=VALUE",
+        nargs="*",
+        text=_("fields, as for hamkor add; if you give none, you are asked"),
+    )
+    parser.add_argument("--unset", action="append", metavar="FIELD", help=_("remove a field; may be repeated"))
     parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))
     add_why(parser)
     add_key(parser)
@@ -150,7 +157,7 @@ def _remove_from_list(type_name: str, name: str, elements: Sequence[Value], text
         raise UsageError("{name} has no {text}; it has: {values}", name=name, text=repr(text), values=listing)
     if len(remaining) < len(elements) - 1:
         raise UsageError(
-            "{name}: {text} may mean several of these: {values}", name=name, text=repr(text), values=listing
+            "{name}: {text} matches several of these values: {values}", name=name, text=repr(text), values=listing
         )
     return remaining
 

@@ -11,8 +11,10 @@ def declare(parser: Parser) -> None:
     runs(parser, link, "hamkor link 3fa9c1d 77be012 --relation part_of")
     add_id(parser)
     add_id(parser, "to")
-    parser.add_argument("--relation", default="related", metavar="WORD", help=_("such as part_of, mentions"))
-    parser.add_argument("--remove", action="store_true", help=_("take the link away"))
+    parser.add_argument(
+        "--relation", default="related", metavar="WORD", help=_("the kind of link, such as part_of, mentions")
+    )
+    parser.add_argument("--remove", action="store_true", help=_("remove the link"))
     add_key(parser)
 
 

@@ -52,10 +52,10 @@ def declare(parser: Parser) -> None:
         str,
         "FIELD=VALUE",
         nargs="*",
-        text=_("fields given here are not asked for; as for hamkor add"),
+        text=_("fields to fill in without being asked, as for hamkor add"),
     )
-    parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach it"))
-    parser.add_argument("--yes", action="store_true", help=_("sign without asking whether it is right"))
+    parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach this file"))
+    parser.add_argument("--yes", action="store_true", help=_("sign without asking for confirmation"))
     add_readers(parser)
     add_hit(parser)
     add_key(parser)
@@ -65,13 +65,13 @@ def _resume_draft(session: Session, questions: Sequence[Question], *, type_: str
     """Offer the unsent drafts of this type, the latest first. Return the one that the officer continues, or None."""
     for answers in list_drafts(session, type_):
         _print_wrapped(
-            _("Not sent, from {time}: {text}").format(
+            _("Unsent draft from {time}: {text}").format(
                 time=when(answers.began_ms), text=summarize_answers(answers, questions) or "-"
             )
         )
-        if agreed(_("Go on with it?")):
+        if agreed(_("Continue this draft?")):
             return answers
-        if agreed(_("Throw it away?"), default=False):
+        if agreed(_("Delete this draft?"), default=False):
             drop(session, answers)
     return None
 
@@ -120,12 +120,14 @@ def write_form(session: Session, answers: Answers, *, readers: Readers = None) -
     is_secret = is_sealed(answers.given, readers=readers)
     is_saved = may_be_saved(answers, readers)
     who_reads = describe_readers(session, type_, answers.given, readers)  # a wrong name shows before anything is typed
-    hint = _("For some only: Ctrl-C, then hamkor {command} --to WHO").format(command=_resume_command(session, answers))
+    hint = _("To limit who can read it: Ctrl-C, then hamkor {command} --to WHO").format(
+        command=_resume_command(session, answers)
+    )
     note(who_reads if is_secret or type_ == "intel" else f"{who_reads}\n{hint}")
     _print_wrapped(
-        _("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; a sealed one is not kept.")
+        _("Enter: use [value] or skip.  =: use (value).  <: back.  Ctrl-C: stop; a sealed draft is not saved.")
         if not is_saved
-        else _("Enter: what is in [ ], else nothing.  =: what is in ( ).  <: back.  Ctrl-C: stop; it is kept.")
+        else _("Enter: use [value] or skip.  =: use (value).  <: back.  Ctrl-C: save and stop.")
     )
     try:
         fill_in(session, questions, answers, readers=readers)
@@ -138,7 +140,7 @@ def write_form(session: Session, answers: Answers, *, readers: Readers = None) -
     except (KeyboardInterrupt, EOFError):
         note("")
         if keep(session, answers, readers=readers):
-            note(_("Kept; to go on: hamkor {command}").format(command=_resume_command(session, answers)))
+            note(_("Draft saved; to continue: hamkor {command}").format(command=_resume_command(session, answers)))
         return 130
 
 
@@ -179,12 +181,12 @@ def _submit_with_retries(
             return submit_form(session, questions, answers, readers=readers, files=_to_form_files(answers.photos()))
         except KeyFileError as error:  # a mistyped passphrase, most of the time
             alarm(translate(error.told))
-            if not agreed(_("Once more?")):
+            if not agreed(_("Try again?")):
                 raise KeyboardInterrupt from None
         except HamkorError:
             if not is_sealed(answers.given, readers=readers):
                 command = _resume_command(session, answers)
-                note(_("It is kept, and was not sent; to go on: hamkor {command}").format(command=command))
+                note(_("Not sent, but saved as a draft; to continue: hamkor {command}").format(command=command))
             raise
 
 

@@ -9,10 +9,12 @@ def declare(parser: Parser) -> None:
     runs(parser, retract, "hamkor retract 3fa9c1d 'entered twice'")
     add_id(parser)
     list_of(parser, "reason", str, "WORD", nargs="*")
-    parser.add_argument("--undo", action="store_true", help=_("let it stand again"))
+    parser.add_argument("--undo", action="store_true", help=_("undo the retraction"))
     text = parser.add_mutually_exclusive_group()
     text.add_argument(
-        "--hide", action="store_true", help=_("of a sealed record: hide it from other agencies, from a script too")
+        "--hide", action="store_true", help=_("hide a sealed record from other agencies (the default at a terminal)")
     )
-    text.add_argument("--keep-text", action="store_true", help=_("of a sealed record: other agencies go on seeing it"))
+    text.add_argument(
+        "--keep-text", action="store_true", help=_("let other agencies still see the text of a sealed record")
+    )
     add_key(parser)

@@ -13,10 +13,16 @@ from node.text.i18n import _
 
 def declare(parser: Parser) -> None:
     runs(parser, same, "hamkor same 3fa9c1d 77be012")
-    parser.add_argument("id", nargs="?", help=_("without ids it asks about each open pair of your agency"))
-    parser.add_argument("other", nargs="?", help=_("the first digits of its id"))
-    parser.add_argument("--no", action="store_true", help=_("they are two seizures: do not ask again"))
-    parser.add_argument("--remove", action="store_true", help=_("take it back"))
+    parser.add_argument(
+        "id",
+        nargs="?",
+        help=_("the first seizure; without ids, you are asked about each undecided pair of your agency"),
+    )
+    parser.add_argument("other", nargs="?", help=_("the first digits of the record's id"))
+    parser.add_argument(
+        "--no", action="store_true", help=_("mark them as two different seizures, and do not ask again")
+    )
+    parser.add_argument("--remove", action="store_true", help=_("undo an earlier answer"))
     add_key(parser)
 
 
@@ -33,7 +39,7 @@ def same(session: Session, *, id_: str | None, other: str | None, remove: bool, 
         return 0 if pairs else 1
     if answer["more"]:
         note(_("not compared with all seizures of other units: {why}").format(why=_("there are too many")))
-    note(_("Perhaps reported by another unit already: {count}").format(count=len(pairs)))
+    note(_("Possibly already reported by another unit: {count}").format(count=len(pairs)))
     if pairs and can_ask():
         return links.answer_open_pairs(session, pairs)
     for own_report, twin in pairs:

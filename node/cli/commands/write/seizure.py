@@ -17,10 +17,10 @@ def declare(parser: Parser) -> None:
         str,
         "FIELD=VALUE",
         nargs="*",
-        text=_("fields given here are not asked for; as for hamkor add"),
+        text=_("fields to fill in without being asked, as for hamkor add"),
     )
-    parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach it"))
-    parser.add_argument("--yes", action="store_true", help=_("sign without asking whether it is right"))
+    parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach this file"))
+    parser.add_argument("--yes", action="store_true", help=_("sign without asking for confirmation"))
     add_readers(parser)
     add_hit(parser)
     add_key(parser)

@@ -20,7 +20,7 @@ def declare(parser: Parser) -> None:
     runs(parser, step, "hamkor step 3fa9c1d grade source_grade=A info_grade=1 reason='two more sources'")
     add_id(parser)
     parser.add_argument("step", help=_("such as reply, ack, comment; see: hamkor types TYPE"))
-    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("as for hamkor add; an ack needs none"))
+    list_of(parser, "fields", str, "FIELD=VALUE", nargs="*", text=_("fields, as for hamkor add; an ack needs none"))
     add_fields_from(parser)
 
 

@@ -12,7 +12,7 @@ def declare(parser: Parser) -> None:
     runs(parser, tag, "hamkor tag 3fa9c1d konvoy sariosiyo --remove unclear")
     add_id(parser)
     list_of(parser, "tags", str, "WORD", nargs="*")
-    parser.add_argument("--remove", action="append", metavar="WORD", help=_("may be repeated"))
+    parser.add_argument("--remove", action="append", metavar="WORD", help=_("remove this tag; may be repeated"))
     add_key(parser)
 
 

@@ -58,7 +58,7 @@ def test_a_time_is_as_long_as_it_is_exact(text: str, first: int, size_ms: int) -
 
 @pytest.mark.parametrize("text", ["", "25:00", "2026-13-01", "2026-02-30 10:00", "soon", "²d", "9999", "99999999d"])
 def test_what_is_no_time_is_refused(text: str) -> None:
-    with pytest.raises(UsageError, match="is no time"):
+    with pytest.raises(UsageError, match="is not a valid time"):
         span("since", text, NOW)
 
 

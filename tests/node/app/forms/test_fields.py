@@ -160,7 +160,7 @@ def test_no_fields_are_misuse_for_a_record_and_fine_for_a_step(tmp_path: Path) -
     assert read([], empty=True) == [{}]
     path = tmp_path / "empty"
     path.write_text("\n")
-    with pytest.raises(UsageError, match="holds no fields"):
+    with pytest.raises(UsageError, match="contains no fields"):
         read([], str(path))
 
 

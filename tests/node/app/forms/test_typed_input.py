@@ -63,7 +63,7 @@ def test_a_comma_does_not_cut_a_time_in_a_query(text, time):
 
 @pytest.mark.parametrize("text", ["since:,", "until:,, denov"])
 def test_a_comma_alone_is_no_time(text):
-    with pytest.raises(UsageError, match="is no time"):
+    with pytest.raises(UsageError, match="is not a valid time"):
         parse_query(text, NOW)
 
 

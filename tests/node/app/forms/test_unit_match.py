@@ -66,8 +66,10 @@ def test_further_units_on_the_command_line_are_no_question(line, units, text):
 @pytest.mark.parametrize(
     ("query", "shown", "text"),
     [
-        ("+998901234567", "", "account: He calls 90 123-45-67."), ("Норматов type:intel", "", "account: Ask Normatov."),
-        ("plate:75В443КА", "", "account: Car 75 B 443 KA"), ("normatov", "Норматов Шерзод", ""), ("type:intel", "", ""),
+        ("+998901234567", "", "description: He calls 90 123-45-67."),
+        ("Норматов type:intel", "", "description: Ask Normatov."),
+        ("plate:75В443КА", "", "description: Car 75 B 443 KA"), ("normatov", "Норматов Шерзод", ""),
+        ("type:intel", "", ""),
     ],
 )  # fmt: skip
 def test_hit_shows_the_sentence_that_has_what_was_looked_for(query, shown, text):

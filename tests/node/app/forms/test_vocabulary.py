@@ -148,7 +148,7 @@ def test_impossible_day_of_a_seizure_is_refused(when: str) -> None:
 def test_json_beyond_the_limits_is_refused_by_name(tmp_path) -> None:
     with pytest.raises(FormatError, match="more than 32 levels"):
         parse_json('{"a":' * 40 + "1" + "}" * 40)
-    with pytest.raises(UsageError, match="no field name"):
+    with pytest.raises(UsageError, match="not a valid field name"):
         parse_fields(["a." * 900 + "a=1"])
     (tmp_path / "t.json").write_text("[" + "{}," * 3_100_000 + "{}]")
     with pytest.raises(FormatError, match="objects and lists, near line 1"):

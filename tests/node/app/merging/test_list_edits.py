@@ -13,7 +13,7 @@ from node.text.changes import proposal_lines
 from tests.support.sealed_town import answering
 from tests.support.two_correctors import HERE, ITEMS, OTHER_AGENCY, Correctors
 
-SETTLE_FIRST = "Settle the conflict first"
+SETTLE_FIRST = "Resolve the conflict first"
 
 
 @pytest.fixture(scope="module")
@@ -28,7 +28,7 @@ def test_additions_and_corrections_of_different_items_all_apply(town: Correctors
     assert sorted(town.fields(record)["suspects"]) == ["Aliev", "Boboev", "Choriev"]
     assert town.amounts(record) == ["2.5", "300", "1"]
     assert town.run(f"conflicts {record}")[0] == 1
-    assert "names no value" in town.refused(f"conflicts {record} --take suspects=1", *HERE)
+    assert "is not a valid choice" in town.refused(f"conflicts {record} --take suspects=1", *HERE)
     town.ok(f"fix {record} suspects-=Aliev items[2].amount=4", *HERE)
     assert sorted(town.fields(record)["suspects"]) == ["Boboev", "Choriev"]
     assert town.amounts(record) == ["2.5", "300", "4"]
@@ -156,7 +156,7 @@ def test_list_that_a_merge_made_too_long_may_be_edited_but_not_grow(town: Correc
     names = shlex.quote(json.dumps([f"Name {number}" for number in range(199)]))
     record = town.fix_apart("suspects+=Boboev", "suspects+=Choriev", town.new_seizure(f"{ITEMS} suspects:={names}"))
     assert "maxItems" in town.refused(f"fix {record} suspects+=Davronov", *HERE)
-    assert "not right" in town.refused(f"fix {record} suspects[200]:={{}}", *HERE)
+    assert "are invalid" in town.refused(f"fix {record} suspects[200]:={{}}", *HERE)
     town.ok(f"fix {record} suspects[0]=Aliev", *HERE)
     assert len(town.fields(record)["suspects"]) == 201
 

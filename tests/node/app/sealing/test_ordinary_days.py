@@ -23,7 +23,7 @@ def test_an_officer_moves_to_another_agency(town: Town) -> None:
 def test_an_officer_leaves(town: Town, monkeypatch) -> None:
     record = town.report("eski --to Tosheva", "Umarov")
     assert "hamkor stolen" in town.ok("revoke tosheva --reason left --yes", "scc")
-    assert "scc Tosheva: key" in town.page(record).partition("keep what they had")[2]
+    assert "scc Tosheva: key" in town.page(record).partition("keep what they already received")[2]
     monkeypatch.setattr("node.cli.commands.enrol.namesakes.needed", lambda _: "Tosheva N.")
     card = town.card("Tosheva", "scc", "scc-hq", "namesake")
     with answering("no"):
@@ -40,9 +40,9 @@ def test_a_laptop_is_lost_and_replaced(town: Town) -> None:
     assert "--yes" in town.refused("stolen imt-4", "scc")
     with answering("yes") as questions:
         text = town.ok("stolen imt-4", "scc")
-    assert questions == ["Close for good: imt-4 (node, scc), Aliyev (officer, scc)?"]
+    assert questions == ["Revoke permanently: imt-4 (node, scc), Aliyev (officer, scc)?"]
     assert (record[:7] in text, other[:7] in text) == (True, False)
-    assert "STILL OPEN: the key of Yusupov" in text
+    assert "NOT REVOKED: the key of Yusupov" in text
     assert {row["name"] for row in town.json("authority")["keys"] if row["ended"]} == {"imt-4", "Aliyev"}
     assert "two keys" in town.hire("Aliyev", "scc", "imt-4", "anew")
     town.page(record, "Umarov")
@@ -53,10 +53,10 @@ def test_a_closed_laptop_turns_out_to_have_been_stolen_earlier(town: Town) -> No
     forged = town.json(f"{REPORT} narrative=soxta --yes", "Aliyev")["ids"][0]
     town.ok("stolen imt-4 --yes", "scc")
     again = town.refused("stolen imt-4 --yes", "scc")
-    assert "imt-4 is closed already" in again
-    assert "STILL OPEN: the key of Yusupov" in again
+    assert "imt-4 is already revoked" in again
+    assert "NOT REVOKED: the key of Yusupov" in again
     assert town.json(f"show {forged}")["status"] == "ok"
-    assert "Closed: Aliyev" in town.ok("stolen imt-4 --since 1h --yes", "scc")
+    assert "Revoked: Aliyev" in town.ok("stolen imt-4 --since 1h --yes", "scc")
     assert town.json(f"show {forged}")["status"] == "void"
 
 
@@ -98,7 +98,7 @@ def test_an_agency_is_removed(town: Town) -> None:
 def test_an_agency_joins(town: Town) -> None:
     plain, _sealed = town.report("ochiq"), town.report("yopiq --to scc")
     town.ok("agency new pgo --title Prosecutors", "pgo")
-    assert "all that was ever written in plain" in town.decide("admit pgo.card")
+    assert "every unencrypted entry, including all earlier ones" in town.decide("admit pgo.card")
     town.ok("invite -o invitation")
     assert "mia, pgo, scc, sss" in town.refused(f"setup invitation --yes --name x --agency x --unit x {NODE}", at="x")
     town.ok(f"setup invitation --yes --name pgo-hq --agency pgo --unit pgo-hq {NODE}", at="pgo-hq")
@@ -111,9 +111,9 @@ def test_an_agency_joins(town: Town) -> None:
 def test_headquarters_is_off(town: Town) -> None:
     record = town.report("sizga --to scc-hq", "Umarov")
     town.hire("Nazarova", "scc", "scc-hq")
-    assert "for you: 1; their key comes when scc-hq runs" in town.refused("find sizga", "Nazarova")
+    assert "for you: 1; you get their key when scc-hq is running" in town.refused("find sizga", "Nazarova")
     town.page(record, "Tosheva")
-    assert "their key comes" not in town.ok("find sizga", "Nazarova")
+    assert "you get their key" not in town.ok("find sizga", "Nazarova")
 
 
 def test_two_change_a_list_while_apart(town: Town) -> None:
@@ -127,7 +127,7 @@ def test_two_change_a_list_while_apart(town: Town) -> None:
     assert "keyin" not in town.page(record, "Umarov")
     for by in ("Karimov", "Saidov"):
         assert "Saidov added sss Umarov while Karimov removed them" in "".join(town.run("news", by)[1:])
-    assert "removal holds" not in town.ok("readers mia:shamol --add 'sss Umarov' --yes", "Saidov")
+    assert "removal applies" not in town.ok("readers mia:shamol --add 'sss Umarov' --yes", "Saidov")
     assert "keyin" in town.page(record, "Umarov")
 
 
@@ -176,7 +176,11 @@ def test_a_sealed_record_must_go(town: Town) -> None:
     for by in ("Karimov", "mia"):
         town.ok(f"erase {record} --reason 'Qorayev ishi' --yes", by)
     text = town.ok(f"erased {record}")
-    assert ("gone on 1 of 3 nodes" in text, "imt-4 was shut out" in text, "Qorayev" in text) == (True, True, False)
+    assert ("erased on 1 of 3 nodes" in text, "imt-4 was removed from the network" in text, "Qorayev" in text) == (
+        True,
+        True,
+        False,
+    )
     assert "Qorayev" not in town.page(record, "Umarov")
 
 

@@ -275,7 +275,7 @@ def test_an_exhibit_is_handed_over_and_linked_where_it_is_sealed(office: Office)
     plain = write(office, OPEN)
     office.ok(0, "link", exhibit, plain, by=0)
     assert office.json(0, "show", exhibit, by=0)["links"][0]["to"] == plain
-    assert "in plain" in office.run(0, "link", plain, exhibit, by=0)[2]
+    assert "an unencrypted link would reveal it" in office.run(0, "link", plain, exhibit, by=0)[2]
 
 
 def test_who_writes_in_plain_is_told_once_who_reads_it(office: Office) -> None:
@@ -313,9 +313,9 @@ def test_a_joint_team_is_those_agencies_that_the_writers_own_has_named(office: O
             office.keys.append(path)
         office.ok(0, "team", "imt-4", *named, by=office.keys.index(path))
     told = office.ok(0, "who", "imt-4")
-    assert "imt-4: mia, scc (as mia says)" in told
-    assert "imt-4: sss (as scc says)" in told
-    assert "imt-4: mia, scc (as mia says)" in office.ok(0, "status", "-v")
+    assert "imt-4: mia, scc (according to mia)" in told
+    assert "imt-4: sss (according to scc)" in told
+    assert "imt-4: mia, scc (according to mia)" in office.ok(0, "status", "-v")
     for by, readers in ((0, ["mia/imt-4", "mia/unit-0", "scc/imt-4"]), (1, ["scc/unit-1", "sss/imt-4"])):
         shown = office.json(0, "show", office.write(0, *words, by=by), by=by)
         assert sorted(one["reader"] for one in shown["sealed"]["readers"]) == readers
@@ -332,10 +332,10 @@ def test_other_ways_to_write_refuse_it_and_say_why(office: Office, tmp_path: Pat
         "--radius", "2000", "handling.tlp=RED",
     )  # fmt: skip
     for words, told in (
-        (("amend", plain, "handling.tlp=RED"), "written in plain"),
+        (("amend", plain, "handling.tlp=RED"), "this record is unencrypted"),
         ((*INTEL, f"narrative={WORD}", "--edit", "--to", "scc"), "editor"),
         (operation, "would hide this"),
-        (("import-csv", table, "--type", "case", "--map", fields), "not written in plain"),
+        (("import-csv", table, "--type", "case", "--map", fields), "cannot be written unencrypted"),
         ((*INTEL, f"narrative={WORD}", "--to", "scc"), "--yes"),
         ((*INTEL, f"narrative={WORD}", "--to", "unit-0,oficer 1"), "scc officer 1"),
         ((*INTEL, f"narrative={WORD}", "--to", ","), "called ','"),

@@ -20,7 +20,7 @@ def test_who_is_told_reads_one_record_with_all_on_it_and_joins_in(town: Town) ->
     town.ok(f"attach {record} rasm.txt", "Tosheva")
     town.refused(f"tell {record} --to Umarov --yes", "Umarov")
     with answering("no"):
-        assert "cannot be taken back" in town.refused(f"tell {record} --to Umarov", "Tosheva")
+        assert "cannot be undone" in town.refused(f"tell {record} --to Umarov", "Tosheva")
     assert "birinchi" not in town.page(record, "Umarov")
     with answering("yes"):
         town.ok(f"tell {record} --to Umarov", "Tosheva")
@@ -31,7 +31,7 @@ def test_who_is_told_reads_one_record_with_all_on_it_and_joins_in(town: Town) ->
     assert pages[0] == pages[1] == pages[2]
     assert [step["type"] for step in pages[0]["steps"]] == ["attach", "tell", "tell", "comment", "amend"]
     assert (pages[0]["author"]["name"], pages[0]["fields"]["report_no"]) == ("Tosheva", "22")
-    assert "mia Yusupov: Yusupov (handed on by sss Umarov)" in town.page(record)
+    assert "mia Yusupov: Yusupov (shared by sss Umarov)" in town.page(record)
     assert "boshqa" not in town.page(other, "Umarov")
     assert "mia Yusupov" in town.ok("news", "Tosheva")
     Path("out").mkdir()
@@ -66,7 +66,7 @@ def test_a_node_hands_on_a_step_whose_writer_had_not_heard(town: Town) -> None:
 
 def test_only_its_own_agency_hands_on_what_is_marked_h2(town: Town) -> None:
     record = town.report("belgili handling.tlp=AMBER handling.codes[0]=H2 --to Umarov", "Tosheva")
-    assert "only scc may hand it on. Ask scc/scc-hq Tosheva" in town.refused(
+    assert "only scc may share it. Ask scc/scc-hq Tosheva" in town.refused(
         f"tell {record} --to Yusupov --yes", "Umarov"
     )
     assert "belgili" not in town.ok(f"tell {record} --to Yusupov --yes", "Tosheva")
@@ -89,10 +89,10 @@ def test_who_is_added_reads_from_the_start_and_who_is_removed_nothing_new(town: 
     first = town.report("birinchi --to шамол", "Tosheva")
     assert "only the agency that owns" in town.refused("readers шамол --add Aliyev --yes", "Tosheva")
     text = town.ok("readers шамол --add Umarov --remove Tosheva --yes", "Karimov")
-    assert ("from the start: sss Umarov" in text, "heard of this: scc Tosheva" in text) == (True, True)
+    assert ("including earlier records: sss Umarov" in text, "know of the removal: scc Tosheva" in text) == (True, True)
     assert "birinchi" in town.page(first, "Umarov")
-    assert "put you on the list mia:шамол" in town.ok("news", "Umarov")
-    assert "put you on the list" not in town.run("news", "Umarov")[2]
+    assert "added you to the list mia:шамол" in town.ok("news", "Umarov")
+    assert "added you to the list" not in town.run("news", "Umarov")[2]
     town.ok(f"comment {first} ikkinchi", "Umarov")
     page = town.page(first, "Tosheva")
     assert ("birinchi" in page, "ikkinchi" in page, "scc Tosheva: no longer" in page) == (True, False, True)
@@ -117,7 +117,7 @@ def test_no_name_that_another_agency_chooses_stands_for_a_unit(town: Town) -> No
 @pytest.mark.slow
 def test_status_names_what_one_person_alone_opens_until_it_is_handed_on(town: Town) -> None:
     record = town.report("yolgiz handling.tlp=RED")
-    assert f"only Karimov can still open: 1 ({record[:7]})" in town.run("status")[1]
+    assert f"only Karimov can still read: 1 ({record[:7]})" in town.run("status")[1]
     town.ok(f"tell {record} --to Saidov --yes", "Karimov")
     assert town.json("status")["sole_readers"] == []
 

@@ -27,7 +27,7 @@ def test_a_fat_stick_is_pulled_locked_and_filled(tmp_path: Path) -> None:
     assert stop("pull") is None
     locked = stop("locked")
     assert (locked["status"], locked["took"]["entries"], locked["took"]["files"]) == (3, 104, 2)
-    assert ("can only be read" in locked["error"], len(locked["names"]), locked["stays"]) == (True, 2, {})
+    assert ("is read-only" in locked["error"], len(locked["names"]), locked["stays"]) == (True, 2, {})
     full = stop("full")
     assert (full["took"]["entries"], full["took"]["files"], full["stays"]) == (104, 2, {})
     assert full["names"] == sorted(["film.avi", Path(full["left"]["file"]).name])

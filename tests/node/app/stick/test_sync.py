@@ -84,7 +84,7 @@ def test_an_alert_is_announced_and_its_receipt_leaves_with_the_same_stick(ring: 
     ring.stop(0)
     status, said = ring.run(1, "stick", ring.stick)
     assert status == 0
-    assert re.match(r"took in +entries: 1; from node-0, as of \d\d:\d\d\. For you: alerts: 1\.", said)
+    assert re.match(r"imported +entries: 1; from node-0, as of \d\d:\d\d\. For you: alerts: 1\.", said)
     assert "NOT SENT YET" in ring.run(0)[1]
     ring.stop(0)
     listed = ring.run(0, "alert", "list", "--json")[1]
@@ -157,7 +157,9 @@ def test_a_stick_that_is_pulled_keeps_the_old_file(ring: Round, monkeypatch: pyt
         pulled.setattr(folder, "sync_folder", gone)
         pulled.setattr(Path, "unlink", lambda path, **_: gone() if path.parent == ring.stick else None)
         status, said = ring.run(1, "stick", ring.stick)
-    assert (status, "pulled out" in said, "pull it out" in said, old.exists()) == (3, True, False, True)
+    assert (status, old.exists()) == (3, True)
+    assert "was unplugged" in said
+    assert "unplug the USB drive" not in said
     assert len(list(ring.stick.iterdir())) == 2
     assert ring.stop(2)["took"]["entries"] == 1
     assert ring.file() != old
@@ -172,7 +174,7 @@ def test_a_locked_stick_is_taken_in(ring: Round, monkeypatch: pytest.MonkeyPatch
     old = ring.file()
     monkeypatch.setattr(stop, "new_file", locked)
     status, said = ring.run(1, "stick", ring.stick)
-    assert (status, "entries: 1" in said, "can only be read" in said, ring.file()) == (3, True, True, old)
+    assert (status, "entries: 1" in said, "is read-only" in said, ring.file()) == (3, True, True, old)
 
 
 def test_a_small_stick_carries_entries_then_small_files_and_the_rest_later(
@@ -308,7 +310,7 @@ def test_a_node_that_the_writer_did_not_know_is_served_by_the_next_stick(ring: R
     key = load_key_file(home / "node.key", b"")[0]
     ring.sign(1, ROOT_KEY, [("act", encode_act(Certify(key.public, "node", "late", "mia", "", ())), ())])
     status, said = ring.run(3, "stick", ring.stick)
-    assert (status, "does not open here, and stays" in said) == (1, True)
+    assert (status, "cannot be decrypted by this node, and stays" in said) == (1, True)
     ring.run(1, "stick", ring.stick)
     ring.go(3, 2, 0)
     assert ring.agree()
@@ -320,15 +322,15 @@ def test_people_are_told_of_a_node_that_needs_a_bundle(ring: Round) -> None:
     ring.write(0)
     status, said = ring.run(0, "stick", ring.stick)
     assert status == 0
-    assert re.search(r"note +node-2: an older hamkor .* hamkor export FILE --released", said)
-    assert re.search(r"note +node-1: not heard yet\. An older hamkor", said)
+    assert re.search(r"note +node-2: an older version .* hamkor export FILE --released", said)
+    assert re.search(r"note +node-1: not heard from yet\. An older version", said)
     ring.stop(1)
     assert ring.stop(0)["unheard"] == []
 
 
 def test_a_folder_that_is_not_there_is_not_made(ring: Round) -> None:
     status, said = ring.run(0, "stick", ring.stick / "usb0")
-    assert (status, "put the stick in" in said, list(ring.stick.iterdir())) == (3, True, [])
+    assert (status, "plug in the USB drive" in said, list(ring.stick.iterdir())) == (3, True, [])
 
 
 def test_erased_texts_and_files_neither_stay_nor_come_back(town: Town) -> None:  # noqa: F811

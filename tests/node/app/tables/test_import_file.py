@@ -66,7 +66,7 @@ def test_table_is_previewed_imported_once_exported_and_retracted(session: Sessio
     assert (first.rows, first.written, first.duplicates, first.refused) == (3, 2, 0, 1)
     assert (again.rows, again.written, again.duplicates, again.refused) == (3, 0, 2, 1)
     assert [line for line, _reason in first.problems] == [4]
-    assert first.notices[-1].text == "line 5 is a total of the others, and was left out"
+    assert first.notices[-1].text == "line 5 is a total of other rows, and was left out"
     texts = [notice.text for notice in (*person.notices, *first.notices)]
     assert {"line 2 would be signed as:", "Every agency will read it."} <= set(texts)
     assert not [text for text in texts if " --" in text or "hamkor " in text]
@@ -87,5 +87,5 @@ def test_unknown_columns_are_reported_with_the_option_as_advice(session: Session
     with pytest.raises(UsageError) as raised:
         import_records(session, tmp_path / "table", "t.csv", ImportOptions())
     assert notice_of(raised.value) == Notice(
-        "t.csv: no column is known here: foo, bar", "say which is which field with --map"
+        "t.csv: none of the columns was recognised: foo, bar", "match the columns to fields with --map"
     )

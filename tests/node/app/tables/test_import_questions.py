@@ -48,7 +48,7 @@ def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:
     assert written(town, "suspects") == {"Termez": ["Rahimov 1"], "Qorasuv ko‘chasi": ["Rahimov 2"]}
     write("Termez", "Qorasuv ko‘chasi", "Denov")
     with saying():  # all answers are kept
-        assert "1 written, 2 were here already" in town.ok("import t.csv", "Karimov")
+        assert "1 written, 2 were already imported" in town.ok("import t.csv", "Karimov")
     assert written(town, "suspects")["Denov"] == ["Rahimov 3"]
 
 

@@ -73,7 +73,11 @@ def test_merged_cells_make_one_seizure_of_several_rows_and_no_amount_counts_twic
     columns = {2: (0, 1, 4), 4: (0, 1, 2, 3), 6: (0, 1, 3, 4)}
     write_xlsx(tmp_path / "t", rows, merges=[Merge(line, line + 1, at) for line in columns for at in columns[line]])
     found = rows_in(tmp_path / "t")
-    assert amounts(found) == [["1", "2"], ["5"], "one merged amount stands for several drugs; give each its own"]
+    assert amounts(found) == [
+        ["1", "2"],
+        ["5"],
+        "one merged amount covers several drugs; give each drug its own amount",
+    ]
     assert [row.fields["suspects"] for row in found[:2]] == [["Каримов Олим"], ["Юсупов Али", "Олимов Бек"]]
 
 
@@ -97,7 +101,7 @@ def test_workbook_that_unpacks_to_too_much_is_refused(tmp_path: Path) -> None:
     write_xlsx(tmp_path / "t", ROWS)
     with zipfile.ZipFile(tmp_path / "t", "a", zipfile.ZIP_DEFLATED) as archive:
         archive.writestr("xl/more.xml", b" " * (20 << 20))
-    with pytest.raises(UsageError, match="takes 21 MiB when it is opened"):
+    with pytest.raises(UsageError, match="takes 21 MiB when unpacked"):
         sheet_of(tmp_path / "t", "t")
 
 

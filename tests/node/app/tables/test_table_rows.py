@@ -131,7 +131,7 @@ def test_column_shows_how_it_writes_numbers(tmp_path, amounts, right):
 def test_one_decimal_comma_does_not_make_thousands_of_the_other_values(tmp_path):
     rows = HEAD + "".join(f"14.03.2026 10:00;Бухара;опий;{amount}\n" for amount in ("2.345", "0,5"))
     doubtful, half = read(table(tmp_path, rows))
-    assert ("Вес: 2.345: which is it?" in doubtful, half["items"][0]["amount"]) == (True, "0.5")
+    assert ("Вес: 2.345: which do you mean?" in doubtful, half["items"][0]["amount"]) == (True, "0.5")
     for mark, right in ((".", "2.345"), (",", "2345")):
         said = MAP + f'[options]\ndecimal = "{mark}"\n'
         assert [one["items"][0]["amount"] for one in read(table(tmp_path, rows, said))] == [right, "0.5"]
@@ -139,7 +139,7 @@ def test_one_decimal_comma_does_not_make_thousands_of_the_other_values(tmp_path)
 
 def test_number_or_day_with_two_readings_is_refused_until_the_map_says_which(tmp_path):
     rows = HEAD + "03/04/2026 10:00;Бухара;опий;1,500\n"
-    assert "which is it?" in read(table(tmp_path, rows))[0]
+    assert "which do you mean" in read(table(tmp_path, rows))[0]
     said = MAP + '[options]\ndecimal = ","\ndates = "mdy"\n'
     assert brief(read(table(tmp_path, rows, said))) == [("2026-03-04T10:00:00+05:00", "UZ-BU", "opium", "1.500")]
     other = HEAD + "03/04/2026 10:00;Бухара;опий;5\n13/04/2026 10:00;Бухара;опий;5\n"
@@ -150,7 +150,7 @@ def test_number_or_day_with_two_readings_is_refused_until_the_map_says_which(tmp
     ("content", "told"),
     [
         (HEAD.replace(";", ",") + "2026-03-14 10:00,Бухара,опий,24,350\n", "5 cells"),
-        (HEAD + "14.03.2026 10:00-12:00;Бухара;опий;1\n", "which is it?"),
+        (HEAD + "14.03.2026 10:00-12:00;Бухара;опий;1\n", "which do you mean"),
         (HEAD + "14.03.2026 10:00;Бухара;cocaina;1\n", "cocaine"),
         (HEAD + '14.03.2026 10:00;"Бухара" г.;опий;1\n', "quotation marks"),
         (HEAD + "нет;Бухара;опий;1\n", "seized_at is missing"),
@@ -164,7 +164,7 @@ def test_row_that_cannot_be_sure_is_refused(tmp_path, content, told):
     ("content", "told"),
     [
         (HEAD + '14.03.2026 10:00;"Бухара;опий;1\n15.03.2026 10:00;Бухара;опий;2\n', "line 2: a quotation mark"),
-        ("Дата;Обл;Вид;Вес;Вид;Вес\n1;2;3;4;5;6\n", 'by its place: "#3", "#5"'),
+        ("Дата;Обл;Вид;Вес;Вид;Вес\n1;2;3;4;5;6\n", 'by its position: "#3", "#5"'),
         ("Дата;Обл;Вид\n1;2;3\n", "has no column Вес"),
         (bytes(range(256)), "cannot be read as CSV"),
     ],
@@ -182,7 +182,7 @@ def test_hours_from_and_to_are_no_time_zone_where_the_column_shows_it(tmp_path, 
     assert first["seized_at_as_written"] == "31.03.2026 10:00-12:00"
     assert second["seized_at"] == "2026-03-31T20:00:00+05:00"
     (refused,) = read(table(tmp_path, HEAD + from_ten))
-    assert "which is it?" in refused
+    assert "which do you mean" in refused
     asked = []
     monkeypatch.setattr(columns, "can_ask", lambda: True)
     monkeypatch.setattr(columns, "choose", lambda question, options: asked.append(options) or 1)
@@ -253,7 +253,7 @@ def test_row_is_known_by_its_file_and_what_stands_in_it(tmp_path, monkeypatch, c
     assert not set(known(ROWS, name="other.csv")) & set(known(ROWS))
     by_key = MAP + '[options]\nkey = "Вес"\n'
     assert known(ROWS, by_key, "other.csv") == known(ROWS.replace("Навоий", "Бухара"), by_key)
-    assert "names one record" in read(table(tmp_path, twice, by_key))[2]
+    assert "each record needs its own key" in read(table(tmp_path, twice, by_key))[2]
 
 
 def test_refused_row_that_was_mended_is_the_same_row(tmp_path):
@@ -334,8 +334,8 @@ def test_what_a_spreadsheet_has_shortened_is_refused_with_its_cause(tmp_path: Pa
     """1.25E+03 may have been 1250.5, and day 46095 depends on the machine that counted."""
     rows = HEAD + "14.03.2026 22:40;Бухара;опий;1,25E+03\n46095,94;Бухара;опий;80\n"
     first, second = read(table(tmp_path, rows))
-    assert "1,25E+03: a spreadsheet has shortened" in str(first)
-    assert "46095,94: a spreadsheet counts days so" in str(second)
+    assert "1,25E+03: the spreadsheet has shortened" in str(first)
+    assert "46095,94: this is a spreadsheet's day number" in str(second)
 
 
 def test_a_table_that_is_too_long_is_refused_before_anything_is_made_of_it(

@@ -86,7 +86,7 @@ def test_exhibit_that_is_given_twice_warns_everybody(town: Town) -> None:
     assert "already given to scc-hq" in town.ok(f"evidence give {exhibit} --to sss-hq --seal A --mass 5", "Saidov")
     for taker in ("Tosheva", "Umarov"):
         assert "GIVEN TWICE" in town.ok(f"evidence take {exhibit} --seal A --mass 5", taker)
-        assert "GIVEN TWICE" in town.ok("handover", taker).partition("exhibits in hand")[2].partition("what changed")[0]
+        assert "GIVEN TWICE" in town.ok("handover", taker).partition("exhibits held")[2].partition("what changed")[0]
     assert town.page(exhibit).count("GIVEN TWICE") == town.ok("evidence list").count("GIVEN TWICE") == 2
 
 
@@ -120,7 +120,7 @@ def test_list_says_who_has_named_another_unit(town: Town) -> None:
 def test_only_its_own_agency_hands_on_what_is_red(town: Town) -> None:
     record = town.report("driver handling.tlp=RED --to Tosheva")
     for readers in ("Aliyev", "Umarov"):
-        assert "only mia may hand it on." in town.refused(f"tell {record} --to {readers} --yes", "Tosheva")
+        assert "only mia may share it." in town.refused(f"tell {record} --to {readers} --yes", "Tosheva")
     town.ok(f"tell {record} --to Umarov --yes", "Karimov")
 
 

@@ -142,7 +142,7 @@ def test_what_is_not_here_is_counted_by_log(past: Past) -> None:
         assert load(storage).commit([(run,)]).outcomes[0].refused is None
     status, _, err = past.office.run(1, "as-of", "node-1", past.second, "find", "heroin")
     assert status == 1
-    assert "officer 0 (mia): 4 entries are not here" in err
+    assert "officer 0 (mia): 4 entries are missing" in err
 
 
 def test_what_was_closed_or_erased_since_is_neither_shown_nor_in_any_copy(past: Past) -> None:
@@ -158,10 +158,10 @@ def test_what_was_closed_or_erased_since_is_neither_shown_nor_in_any_copy(past: 
         shown = past.ok("node-1", then, "show", record)
         assert (state in shown, "request of the person: asked for" in shown, "Vanished" in shown) == (True, True, False)
         assert past.run("node-1", then, "find", "vanished")[:2][0] == 1
-        assert "is to be erased" in past.run("node-1", then, "history", record)[2] or state == "ERASED"
+        assert "will be erased" in past.run("node-1", then, "history", record)[2] or state == "ERASED"
     home = past.office.nodes[0].home.path
     assert not [path for path in home.rglob("*") if path.is_file() and b"anished" in path.read_bytes()]
-    assert "erased since, which may have been counted before: 1" in past.run("node-1", then, "stats")[2]
+    assert "since erased, which may have been counted before: 1" in past.run("node-1", then, "stats")[2]
 
 
 @pytest.mark.parametrize(
@@ -170,7 +170,7 @@ def test_what_was_closed_or_erased_since_is_neither_shown_nor_in_any_copy(past: 
         (("node-1", "2026-02-01", "find", "heroin"), 1, "from that time or earlier"),
         (("nobody", "7d", "find", "heroin"), 2, "no node has the name"),
         (("node-1", "0123456789", "find", "heroin"), 2, "not a complete checkpoint"),
-        (("node-1", "someday", "find", "heroin"), 2, "is no time"),
+        (("node-1", "someday", "find", "heroin"), 2, "is not a valid time"),
         (("node-1", "7d", "add", "seizure"), 2, "as-of needs a command"),
         (("node-1", "7d", "log", "--follow"), 2, "as-of needs a command"),
         (("node-1", "7d", "find"), 2, "required"),
@@ -191,7 +191,7 @@ def test_of_several_nodes_of_a_unit_all_are_listed(past: Past) -> None:
         run, _ = sign_run(root, ledger.network_id, ledger.log(root.public).next, [("act", encode_act(act), ())], 2)  # type: ignore[union-attr]
         assert ledger.commit([(run,)]).outcomes[0].refused is None
     status, out, err = past.run("unit-1", "7d", "find", "type:seizure")
-    assert (status, "may be any of these" in err) == (2, True)
+    assert (status, "matches all of these" in err) == (2, True)
     assert "node-1" in out
     assert "node-9" in out
     listed = json.loads(past.run("unit-1", "7d", "find", "type:seizure", "--json")[1])

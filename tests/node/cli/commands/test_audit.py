@@ -154,7 +154,7 @@ def test_file_that_was_damaged_on_its_way_accuses_nobody(folder: Path, capsys: p
     (folder / "b").write_bytes(raw)
     status, found, _err = audit(capsys, "a", "b", "--html", "page.html")
     assert (status, found["fault_count"], "damaged" in found["sources"][1]) == (1, 0, True)
-    assert "<strong>DAMAGED</strong> · damaged in transit, get them again: b</p>" in (folder / "page.html").read_text()
+    assert "<strong>DAMAGED</strong> · damaged in transit, get new copies: b</p>" in (folder / "page.html").read_text()
 
 
 def test_summary_table_and_page_tell_the_same(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -171,7 +171,7 @@ def test_summary_table_and_page_tell_the_same(folder: Path, capsys: pytest.Captu
     words = ["audit", str(one), str(other), "--charter", "charter", "--html", "page.html", "--csv", "table.csv"]
     assert main(words) == 1
     said = capsys.readouterr().out
-    for part in ("FAULTY", "SOUND", "time", "uncertified", "held-back", "Side by side"):
+    for part in ("FAULTY", "SOUND", "time", "uncertified", "held-back", "Comparison of the sources"):
         assert part in said
     rows = list(csv.DictReader(io.StringIO((folder / "table.csv").read_text("utf-8-sig"))))
     assert {(row["kind"], row["class"]) for row in rows} == {

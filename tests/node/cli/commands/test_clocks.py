@@ -90,14 +90,14 @@ def test_clock_that_was_wrong_once_does_not_stay_wrong(machine: Machine) -> None
     assert (day(newest), newest["header_ms"] > newest["time_ms"]) == (today, True)
     [hit] = machine.json("find", "right", "since:2d")["hits"]
     assert day(hit) == today
-    assert "its log is dated" in machine.run("show", hit["id"])[1]
+    assert "its log dates it" in machine.run("show", hit["id"])[1]
 
 
 def test_clock_before_what_others_wrote_signs_nothing(machine: Machine) -> None:
     machine.days = -20
     status, _, err = machine.run("add", "case", "title=behind", by=2)
     assert status == 14
-    assert "several agencies have written since" in err
+    assert "several agencies have written later entries, the latest at" in err
     assert machine.run("find", "behind")[0] == 1
 
 
@@ -137,4 +137,4 @@ def test_receipts_of_a_node_whose_log_is_ahead_are_of_today(machine: Machine) ->
     answer = requests()
     left_ms = answer["rows"][0]["due_ms"] - answer["now_ms"]
     assert 7 * 3_600_000 < left_ms <= 8 * 3_600_000
-    assert "node-0 signed by a clock that was ahead" in machine.run("status")[1]
+    assert "node-0 signed entries while its clock was ahead" in machine.run("status")[1]

@@ -114,7 +114,7 @@ def test_a_search_by_hidden_words_is_one_reading_whatever_it_finds(office: Offic
     rows = readings(office, 0)
     told = [(row["why"], row["signed"], [one["id"] for one in row["records"]]) for row in rows[: len(rows) - before]]
     assert told == [("case 9", False, []), ("case 9", True, []), ("case 8", True, [marked])]
-    assert "searched, and found none" in office.ok(0, "consultations")
+    assert "searched, and found nothing" in office.ok(0, "consultations")
 
 
 def test_purpose_may_stand_in_the_environment_and_other_nodes_hear_of_the_reading(

@@ -65,7 +65,7 @@ def test_all_that_is_wrong_is_named_at_once_with_what_is_allowed(office: Office)
     assert (status, out) == (2, "")
     for told in (
         "seized_at:", "region is missing", "items[0].form:", "powder, tablet, crystal", "items[0].substance is missing",
-        "regio is no field of seizure", "vehicles[0]:", "nothing was written",
+        "regio is not a field of seizure", "vehicles[0]:", "nothing was written",
     ):  # fmt: skip
         assert told in err, told
 
@@ -179,7 +179,7 @@ def test_long_record_is_written_and_amended_in_an_editor(
     status, _, err = office.run(0, "amend", record, "--edit", by=0)
     assert (status, "nothing was changed; nothing was written" in err) == (3, True)
     monkeypatch.setenv("EDITOR", "false")
-    assert "the editor ended with 1" in office.run(0, "add", "case", "--edit", by=0)[2]
+    assert "the editor exited with 1" in office.run(0, "add", "case", "--edit", by=0)[2]
 
     typed, place = "an hour of typing", Path(office.keys[0]).parent  # nothing of it is lost for a mistake
     editor.write_text(
@@ -190,7 +190,7 @@ def test_long_record_is_written_and_amended_in_an_editor(
     )
     monkeypatch.setenv("EDITOR", f"{sys.executable} {editor}")
     status, _, err = office.run(0, "add", "case", "--edit", by=0)
-    assert (status, "what you typed is kept" in err) == (2, True)
+    assert (status, "your text is saved" in err) == (2, True)
     (kept,) = [path for path in place.iterdir() if path.is_file() and typed in path.read_text(errors="replace")
                and path != editor]  # fmt: skip
     assert kept.stat().st_mode & 0o777 == 0o600
@@ -235,7 +235,7 @@ def test_file_is_fetched_only_when_asked_resumed_after_a_cut_and_verified(office
     (out / "foto.jpg").unlink()
     chunks = [path for path in office.nodes[1].home.files_path.rglob("*") if path.is_file()]
     max(chunks, key=lambda path: path.stat().st_size).write_bytes(b"damaged")
-    assert "damaged here" in office.run(1, "fetch", record, "-o", out)[2]
+    assert "damaged on this node" in office.run(1, "fetch", record, "-o", out)[2]
     assert office.ok(1, "fetch", record, "-o", out) == "foto.jpg\n"  # the damaged part was dropped, and fetched again
     assert (out / "foto.jpg").read_bytes() == content
 
@@ -259,7 +259,7 @@ def test_files_of_one_name_and_unsafe_ones_all_come_and_one_that_cannot_be_writt
     }  # fmt: skip
     assert status == 3
     assert "p.txt exists already; nothing was changed" in err
-    assert "3 of 4 files are done" in err
+    assert "only 3 of 4 files were fetched" in err
     assert ".profile is not a safe file name" in err
     assert office.ok(1, "fetch", record, "--name", "1.jpg").splitlines() == [second, "1.jpg"]
     found = office.json(1, "fetch", record, "--name", second, "-o", out)  # it is there already, the same
@@ -393,11 +393,11 @@ def test_operations_that_meet_are_told_to_both_and_absence_is_unknown_while_a_no
     window = ("--from", "2036-03-14 22:00", "--to", "2036-03-15 06:00", "--radius", "2000")
     status, _, err = office.run(0, "op", "add", "--kind", "search", "--at", "38.4147,67.9589", *window, by=0)
     assert status == 0
-    assert "no operation known here overlaps another; every node is heard" in err
+    assert "no known operation overlaps another; every node is heard from" in err
     until(lambda: office.run(1, "op", "list")[0] == 0, 20, "the operation is known to both")
     with office.apart():
-        assert "UNKNOWN whether others overlap these" in office.run(1, "op", "list")[2]
-        assert "node-0 last heard 20" in office.run(1, "op", "list")[2]
+        assert "UNKNOWN whether other operations overlap these" in office.run(1, "op", "list")[2]
+        assert "node-0 last heard from 20" in office.run(1, "op", "list")[2]
         assert office.json(1, "op", "list")["answer"] == "unknown"
         office.ok(1, "op", "add", "--kind", "checkpoint", "--at", "38.43,67.96", *window, by=1)
     for at, other in ((0, "unit-1"), (1, "unit-0")):
@@ -408,7 +408,7 @@ def test_operations_that_meet_are_told_to_both_and_absence_is_unknown_while_a_no
     assert far[0] == 0
     assert office.json(0, "op", "list")["rows"][0]["meets"] == []
     turned = ("--from", "2036-03-15", "--to", "2036-03-14 06:00", "--radius", "2", "--at", "41,69", "--kind", "search")
-    assert "a day and an hour" in office.run(0, "op", "add", *turned, by=0)[2]  # a day is no time
+    assert "a date and time" in office.run(0, "op", "add", *turned, by=0)[2]  # a day is no time
     turned = ("--from", "2036-03-15 10:00", *turned[2:])
     assert "ends before it begins" in office.run(0, "op", "add", *turned, by=0)[2]
     assert "LATITUDE,LONGITUDE" in office.run(0, "op", "add", "--kind", "search", "--at", "x", *window, by=0)[2]
@@ -560,7 +560,7 @@ def test_absence_names_who_is_not_heard(office: Office) -> None:
         status, out, err = office.run(0, "find", "nosuchwordatall")
     assert (status, out) == (1, "")
     assert "nothing on record here" in err
-    assert "node-1 last heard 20" in err
+    assert "node-1 last heard from 20" in err
 
 
 # -- tables -------------------------------------------------------------------------------------------
@@ -592,18 +592,18 @@ def test_table_is_imported_once_with_every_refused_row_named(office: Office, tmp
     words = ("import-csv", tmp_path / "in.csv", "--type", "seizure", "--map", tmp_path / "map.toml")
     status, out, err = office.run(0, *words, "--dry-run", by=0)
     assert status == 1
-    assert "6 rows: 4 would be written, 0 are here already, 2 are refused" in out
+    assert "6 rows: 4 would be written, 0 are already imported, 2 are refused" in out
     assert "line 5: seized_at" in err
     assert "line 6: items[0].amount" in err
     assert office.run(0, "find", "since:2013 until:2013", "--format", "ids")[0] == 1
     status, out, _ = office.run(0, *words, "--refused", tmp_path / "refused.jsonl", by=0)
-    assert (status, "4 written, 0 were here already, 2 refused" in out) == (1, True)
+    assert (status, "4 written, 0 were already imported, 2 refused" in out) == (1, True)
     assert [json.loads(line)["line"] for line in (tmp_path / "refused.jsonl").read_text().splitlines()] == [5, 6]
-    assert "0 written, 4 were here already" in office.run(0, *words, by=0)[1]
+    assert "0 written, 4 were already imported" in office.run(0, *words, by=0)[1]
     assert len(office.ok(0, "find", "since:2013 until:2013", "--format", "ids").split()) == 4
     more = CSV.replace("nonsense", "2013-01-03 10:00")
     (tmp_path / "in.csv").write_text(more)
-    assert "1 written, 4 were here already" in office.run(0, *words, by=0)[1]
+    assert "1 written, 4 were already imported" in office.run(0, *words, by=0)[1]
 
 
 def test_rows_that_were_signed_and_not_handed_in_are_not_written_twice(
@@ -662,20 +662,22 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
     table, bad = tmp_path / "svodka.csv", tmp_path / "bad.csv"
     table.write_bytes((rows + "когда-то;Навоий;опий;3\nИтого;;;1 252,5\n").encode("cp1251"))
     status, _, err = office.run(0, "import", table, by=0)
-    assert (status, "give --yes" in err, "Вес, г  ->  items[0].amount" in err) == (2, True, True)
+    assert (status, "add --yes" in err, "Вес, г  ->  items[0].amount" in err) == (2, True, True)
     status, out, err = office.run(0, "import", table, "--yes", "--refused", bad, by=0)
     assert status == 1
-    assert "3 rows: 2 written, 0 were here already, 1 refused" in out
+    assert "3 rows: 2 written, 0 were already imported, 1 refused" in out
     assert "line 6 is a total" in err
-    assert "0 written, 2 were here already" in office.run(0, "import", table, "--yes", by=2)[1]  # of the same agency
-    assert "2 written, 0 were here already" in office.run(1, "import", table, "--yes", by=1)[1]
+    assert (
+        "0 written, 2 were already imported" in office.run(0, "import", table, "--yes", by=2)[1]
+    )  # of the same agency
+    assert "2 written, 0 were already imported" in office.run(1, "import", table, "--yes", by=1)[1]
     bad.write_text(bad.read_text("utf-8-sig").replace("когда-то", "03.07.2015"), "utf-8-sig")
     assert "1 written" in office.ok(0, "import", bad, "--yes", by=0)
     workbooks = all(map(find_spec, ("python_calamine", "xlsxwriter")))  # not in an environment made before they were
     for form, lang in (("csv", "en"), ("excel", "ru"), ("jsonl", "en"), *([("xlsx", "en")] if workbooks else [])):
         out = tmp_path / f"out.{form.replace('excel', 'csv')}"
         office.ok(0, "export", out, "since:2015-07 until:2015-07 agency:mia", "--format", form, lang=lang)
-        assert "0 written, 3 were here already" in office.ok(0, "import", out, by=0)
+        assert "0 written, 3 were already imported" in office.ok(0, "import", out, by=0)
     told = office.run(0, "add", "vehicle", "plate=34 ABC 123", by=0)[2]
     assert "is also known" not in told
     assert "34ABC123 is also known: 1 vehicle" in office.run(0, "add", "vehicle", "plate=34ABC123", by=0)[2]
@@ -684,7 +686,7 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
     assert office.json(0, "import", "--undo", table.name, by=0)["retracted"] == 3
     office.indexed(0)
     assert office.run(0, "stats", "since:2015-07 until:2015-07 agency:mia")[0] == 1  # nothing to count
-    assert "2 written, 0 were here already" in office.run(0, "import", table, by=0)[1]
+    assert "2 written, 0 were already imported" in office.run(0, "import", table, by=0)[1]
     for content, told in (table.read_bytes(), "2 written"), ('{"address": "Denov"}'.encode("utf-16"), ""):
         monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BufferedReader(io.BytesIO(content))))
         status, out, err = office.run(0, "add", "seizure" if told else "location", "--file", "-", by=0)
@@ -694,10 +696,10 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
 @pytest.mark.parametrize(
     ("map_", "table", "told"),
     [
-        ("x", CSV, "is not TOML"),
-        ("[field]\na = 'b'", CSV, "has a table [fields]"),
+        ("x", CSV, "is not valid TOML"),
+        ("[field]\na = 'b'", CSV, "must have a [fields] table with lines"),
         ("[fields]\nplace = 'nosuch'", CSV, "has no column nosuch"),
-        ("[fields]\nplace = { colum = 'place' }", CSV, "place is"),
+        ("[fields]\nplace = { colum = 'place' }", CSV, "place must be"),
         (MAP, None, "cannot be read"),
         ("[options]\nencoding = 'nosuch'\n" + MAP, CSV, "cannot be read as CSV"),
     ],

@@ -64,7 +64,7 @@ def test_a_new_node_says_where_it_listens_and_invites_to_where_it_is_now(
     monkeypatch.setattr("node.app.enrolment.new_home.machine_hosts", lambda: ["2001:db8::1"])
     monkeypatch.setattr("node.cli.commands.enrol.invite.machine_hosts", lambda: ["2001:db8::7"])
     assert hamkor(FOUND) == 0
-    assert "port 4090 on every network of this machine (IPv4, IPv6)" in capsys.readouterr().out
+    assert "port 4090 on all network interfaces (IPv4, IPv6)" in capsys.readouterr().out
     [address] = invitation_of(open_home(Path("hq")))[0].addresses
     assert address.startswith("/ip6/2001:db8::7/tcp/4090/p2p/")
 

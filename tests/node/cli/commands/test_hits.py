@@ -62,7 +62,7 @@ def written(net: HitNetwork) -> list[tuple[bytes, bytes | None, int]]:
 
 def test_a_truck_is_stopped_on_which_customs_have_a_sealed_record(net: HitNetwork) -> None:
     status, said = net.run("scc-hq", "Karimov", "add", "vehicle", "plate=01A777BC", "--to=scc-post", "--yes", "--hit")
-    assert (status, "Who asks for 01A777BC is told to call" in said) == (0, True)
+    assert (status, "Anyone who asks about 01A777BC is told to call" in said) == (0, True)
     net.settle()
     status, said = ask(net, "01", "а", "777", "вс", "--phone=+998 90 111 22 33")
     words = said.partition("+998 71 120 76 00, and say: ")[2][:11]
@@ -72,7 +72,7 @@ def test_a_truck_is_stopped_on_which_customs_have_a_sealed_record(net: HitNetwor
     assert [words in net.run("scc-hq", "Nazarova", "news")[1] for _ in range(2)] == [False, False], "it was seen"
     assert words in net.run("scc-hq", "Nazarova", "news", "--since=1h")[1]
     status, said = ask(net, "01A778BC")
-    assert (status, "scc  says nothing" in said, "Nobody says: call us." in said) == (1, True, True)
+    assert (status, "scc  reported no match" in said, "No agency reported a match" in said) == (1, True, True)
     assert [net.nodes[name].status()["peers"] for name in ("mia-1", "scc-hq", "relay")] == [1, 1, 2]
     assert not any(peer.get("banned") for peer in net.nodes["relay"].ask("peers")["peers"])
     with open_node(net.nodes["mia-1"].home) as node:  # whoever looks for records meets the one record alone
@@ -99,7 +99,7 @@ def test_the_carrier_sees_the_same_for_a_hit_a_silent_one_and_nothing(net: HitNe
     keep(net, "40A001AA")
     silent = net.json("scc-hq", "Karimov", "hit", "40A002AA", "--silent", "--why=a leak", *WAIT)["ids"][0]
     assert all("hamkor hits --agree" in net.run("scc-hq", "Nazarova", "news")[1] for _ in range(2))
-    assert "Karimov wants to keep in silence: 40A002AA" in net.run("scc-hq", "Nazarova", "hits")[1]
+    assert "Karimov wants to watch silently: 40A002AA" in net.run("scc-hq", "Nazarova", "hits")[1]
     assert net.run("scc-hq", "Karimov", "hits", "--agree", silent[:7])[0] == 3
     assert net.run("scc-hq", "Nazarova", "hits", "--agree", silent[:7])[0] == 0
     until(lambda: is_answered(rows(net, "scc-hq", "Karimov", silent)[0]), 30, "it is asked")
@@ -125,11 +125,11 @@ def test_a_list_is_asked_about_and_one_person_in_three_scripts_is_one(net: HitNe
     status, said = net.run(*command, "--column=kim")
     assert (status, "1979: call its desk" in said, "and 10" in said) == (0, True, True), said
     status, said = net.run(*command, "--column=1")
-    assert "beyond a day's measure" in said
-    assert "you cannot agree" in net.run("mia-1", "Umarov", "hits", "--agree", "--yes")[1]
+    assert "over the daily limit" in said
+    assert "you cannot approve" in net.run("mia-1", "Umarov", "hits", "--agree", "--yes")[1]
     assert net.run("mia-1", "Aliyev", "hits", "--agree")[0] == 2
     assert net.run("mia-1", "Aliyev", "hits", "--agree", "--yes")[0] == 0
-    until(lambda: "waits" not in net.run("mia-1", "Umarov", "hits")[1], 30, "it passes")
+    until(lambda: "waiting for a second person" not in net.run("mia-1", "Umarov", "hits")[1], 30, "it passes")
 
 
 def test_a_holder_that_was_off_answers_later_and_that_is_news(net: HitNetwork) -> None:
@@ -137,7 +137,7 @@ def test_a_holder_that_was_off_answers_later_and_that_is_news(net: HitNetwork) -
     net.nodes["scc-hq"].kill()
     for plate in ("50A555AA", "50A556AA"):
         status, said = ask(net, plate, "--wait=3")
-        assert (status, "Not all have answered" in said) == (9, True)
+        assert (status, "Not all agencies have answered" in said) == (9, True)
     net.start("scc-hq")
     until(lambda: len(net.json("mia-1", "Tosheva", "news").get("hits", ())) == 2, 30, "the answers", 0.2)
     said = net.run("mia-1", "Tosheva", "news")[1]
@@ -158,7 +158,7 @@ def test_two_who_were_cut_off_both_hear_and_a_round_tells_the_unit(net: HitNetwo
     net.hasten_rounds("scc-hq", "scc", 2000)
     until(lambda: bool(rows(net, "scc-hq", "Karimov", "60A666AA")[0]["askers"]), 30, "a round", 0.2)
     net.hasten_rounds("scc-hq", "scc", 86_400_000)
-    assert "«both» (keeps it too)" in net.run("scc-hq", "Karimov", "news")[1]
+    assert "«both» (also watches it)" in net.run("scc-hq", "Karimov", "news")[1]
 
 
 def test_a_target_that_is_dropped_or_erased_is_not_hit(net: HitNetwork) -> None:

@@ -70,7 +70,7 @@ def test_a_released_desk_and_its_targets_go_on_matching(net: HitNetwork, release
     net.run("mia-1", "Umarov", "hit", "гр. Сафаров Умед 1985", "0555 123 456", "--keep", "--why=case 2", *WAIT)
     for text in ("Safarov Umed 1985", "+996555123456"):
         assert run_released(net, released, "hit", text, "--why=a stop", *WAIT) == 0
-    assert "no longer keeps: 10A111AA" in scc(net, "hits", "--drop", "10A111AA", "--yes")
+    assert "no longer watches: 10A111AA" in scc(net, "hits", "--drop", "10A111AA", "--yes")
     assert hit_among(net, *asked) == [*asked[:-1]]
 
 
@@ -78,11 +78,11 @@ def test_after_the_upgrade_misread_targets_are_named_until_they_are_kept_again(n
     assert net.nodes["scc-hq"].stop() == 0
     net.nodes["scc-hq"].program = None
     net.start("scc-hq")
-    assert f"misses what was meant: 87012345678, {MISREAD};" in scc(net, "hits")
+    assert f"will not match what you meant: 87012345678, {MISREAD};" in scc(net, "hits")
     assert "misread, or whose record has changed: 1" in scc(net, "news")
     said = scc(net, "hit", MISREAD, "87012345678", "--keep", "--why=case 1", *WAIT)
     assert "person: KARIMOV + OLIM, born 1985 phone: +77012345678" in said
-    assert "misses what was meant" not in scc(net, "hits")
+    assert "will not match what you meant" not in scc(net, "hits")
     assert hit_among(net, "Каримов Олим 1985") == ["Каримов Олим 1985"]
 
 
@@ -92,11 +92,11 @@ def test_targets_follow_a_correction_a_retraction_and_an_erasure(net: HitNetwork
     record = add(net, *seizure, f"suspects={person}", f"vehicles={plates[0]}", "--to=scc-hq")
     assert hit_among(net, person, *plates) == [person, plates[0]]
     said = scc(net, "fix", record, f"vehicles={plates[1]}")
-    assert f"no longer keeps: {plates[0]} Your desk now keeps: {plates[1]}" in said
+    assert f"no longer watches: {plates[0]} Your desk now watches: {plates[1]}" in said
     assert hit_among(net, person, *plates) == [person, plates[1]]
-    assert "no longer keeps" in scc(net, "retract", record, "a mistake")
+    assert "no longer watches" in scc(net, "retract", record, "a mistake")
     assert hit_among(net, person, *plates) == []
-    assert "now keeps" in scc(net, "retract", record, "--undo")
+    assert "now watches" in scc(net, "retract", record, "--undo")
     assert hit_among(net, person, *plates) == [person, plates[1]]
     assert "targets and the desk's questions are erased" in scc(net, "erase", record, "--reason=closed", "--yes")
     assert hit_among(net, person, *plates) == []
@@ -104,9 +104,9 @@ def test_targets_follow_a_correction_a_retraction_and_an_erasure(net: HitNetwork
 
 def test_a_correction_from_another_unit_is_followed_by_the_unit_that_keeps(net: HitNetwork) -> None:
     record = add(net, "vehicle", "plate=30B111AA", "--to=scc")
-    assert "keeps" not in scc(net, "fix", record, "plate=30B112AA", by="Karimov")
+    assert "watches" not in scc(net, "fix", record, "plate=30B112AA", by="Karimov")
     assert "whose record has changed: 1" in scc(net, "news")
-    assert f"The record {record[:7]} has changed. Your desk no longer keeps: 30B111AA" in scc(net, "hits")
+    assert f"The record {record[:7]} has changed. Your desk no longer watches: 30B111AA" in scc(net, "hits")
     assert hit_among(net, "30B111AA", "30B112AA") == ["30B112AA"]
 
 
@@ -114,13 +114,13 @@ def test_another_agency_s_proposals_do_not_bring_a_dropped_target_back(net: HitN
     plates = ("35B111AA", "35B222AA")
     seizure = ("seizure", "seized_at=2026-02-01 10:00", "region=Surxondaryo", "items=opiy 7 g kukun")
     record = add(net, *seizure, *(f"vehicles[]={plate}" for plate in plates), "--to=scc-hq,mia")
-    assert "no longer keeps" in scc(net, "hits", "--drop", plates[0], "--yes")
+    assert "no longer watches" in scc(net, "hits", "--drop", plates[0], "--yes")
     net.settle()
     for words in (("a mistake",), ("--undo",)):
         status, said = net.run("mia-1", "Umarov", "retract", record, *words)
         assert status == 0, said
     net.settle()
-    assert "now keeps" not in scc(net, "hits")
+    assert "now watches" not in scc(net, "hits")
     assert hit_among(net, *plates) == [plates[1]]
 
 
@@ -148,13 +148,11 @@ def test_a_colleagues_target_and_an_alert_are_shown(net: HitNetwork) -> None:
     net.run("scc-hq", "Nazarova", "add", "vehicle", "plate=50C200CC", "make=DAF")
     net.settle()
     status, said = net.run("mia-1", "Umarov", "hit", "50C100CC", "--why=x", *WAIT)
-    assert (status, "Aliyev of your unit keeps 50C100CC" in said, "Nobody says" in said) == (0, True, False)
+    assert (status, "Aliyev of your unit keeps 50C100CC" in said) == (0, True)
+    assert "No agency reported a match" not in said
     status, said = net.run("mia-1", "Umarov", "hit", "50 C 200 CC", "--why=x", *WAIT)
-    assert (status, "Armed" in said.partition("On record:\n")[2].splitlines()[0], "Nobody says" in said) == (
-        0,
-        True,
-        False,
-    )
+    assert (status, "Armed" in said.partition("On record:\n")[2].splitlines()[0]) == (0, True)
+    assert "No agency reported a match" not in said
 
 
 def test_a_new_desk_node_is_not_done_until_an_officer_has_given_it_the_keys(net: HitNetwork) -> None:
@@ -169,7 +167,7 @@ def test_a_new_desk_node_is_not_done_until_an_officer_has_given_it_the_keys(net:
     net.start("mia-3")
     net.settle()
     assert net.run("scc-hq", "Nazarova", "hit", "60F100FF", "--why=a stop", "--wait=0")[0] == 9
-    until(lambda: "mia has not compared all yet" in scc(net, "hits", "60F100FF"), 90, "the first answer", 0.5)
+    until(lambda: "mia has not finished comparing" in scc(net, "hits", "60F100FF"), 90, "the first answer", 0.5)
     assert {"Aliyev", "Umarov"} <= set(node.status()["desk_unopened"]["people"])
     net.run("mia-3", "Umarov", "hits")
     until(lambda: "call its desk" in scc(net, "hits", "60F100FF"), 90, "the hit", 0.5)

@@ -112,22 +112,22 @@ def test_a_reader_shows_one_sealed_record_and_nobody_else_does(network: Network)
     attest(network.folder, "scc")
     words = ("--home", "scc", "prove", known[:12], "-o", "proof.html", "--partial")
     _, error = network.refused(*words)
-    assert "only its readers can open it" in error
+    assert "only its readers can decrypt it" in error
     said = network.text(*words, "--steps", "none", "--key", "tosheva.key", secret=SECRET)
-    assert "reads the sealed texts in it (1)" in said
+    assert "can read the sealed texts in it (1)" in said
     assert "1 entries" in said
     told = network.shell.here("verify", "proof.html", "--charter", "charter")[1]
     assert ("Zarafshonlik" in told, "Qarshilik" in told, "all people of scc" in told) == (True, False, True)
     more = network.run(*words, "--force", "--steps", step[:9], "--key", "tosheva.key")
     assert [(one["id"], one["sealed"]) for one in more["entries"]] == [(known, True), (step, True)]
     other = network.shell.here(*words, "--force", "--steps", known[:9], "--key", "tosheva.key", secret=SECRET)
-    assert (other[0], "names no single step on this record" in other[2]) == (2, True)
+    assert (other[0], "does not match exactly one step on this record" in other[2]) == (2, True)
     told = network.text("audit", "scc", "--charter", "charter")
-    assert "2 entries that only their readers can open, in 1 compartments" in told
+    assert "2 entries that only their readers can decrypt, in 1 compartments" in told
     assert "2 for scc, scc/imt-4; since " in told
     assert "as set by Tosheva (scc)" in told
-    assert "opened: 2" in network.text("audit", "scc", "--charter", "charter", "--key", "tosheva.key", secret=SECRET)
-    assert "opened: 2" in network.text("audit", "scc", "--charter", "charter", "--key", "scc/node.key")
+    assert "decrypted: 2" in network.text("audit", "scc", "--charter", "charter", "--key", "tosheva.key", secret=SECRET)
+    assert "decrypted: 2" in network.text("audit", "scc", "--charter", "charter", "--key", "scc/node.key")
 
 
 def test_proving_needs_no_stop_of_the_node(network: Network, record: str) -> None:  # noqa: F811
@@ -220,7 +220,7 @@ def test_what_is_wrong_is_said_in_a_sentence_and_by_the_exit_status(network: Net
     assert (status, json.loads(out)) == (2, {"verdict": "refused", "reason": "charter"})
     assert "a hamkor charter is expected" in error
     assert network.refused("verify", "nothing", "--charter", "charter")[0] == 3
-    assert "no entry here" in network.refused("--home", "scc", "prove", "0" * 60, "-o", "other.html")[1]
+    assert "no entry on this node" in network.refused("--home", "scc", "prove", "0" * 60, "-o", "other.html")[1]
     assert network.refused("--home", "scc", "prove", "x", "-o", "other.html")[0] == 2
     _, error = network.refused("--home", "scc", "prove", record, "-o", "tosheva.key", "--force", "--partial")
     assert "is a hamkor file; nothing was changed" in error

@@ -59,7 +59,7 @@ def test_restored_node_has_the_ledger_files_and_settings_and_a_new_key(network: 
     assert own_key(new) != own_key(old)
     assert stat.S_IMODE(new.path.stat().st_mode) == 0o700
     assert new.settings == replace(old.settings, proxy="http://ali@127.0.0.1:3128")
-    assert "proxy's password" in remarks
+    assert "proxy password" in remarks
     assert json.loads(new.unlinked_path.read_text()) == ["sss"]
     assert FileStore(new.files_path).pinned() == {SEALED_FILE}
     assert FileStore(new.files_path).steps() == {SEALED_FILE: {STEP}}
@@ -85,7 +85,7 @@ def test_commands_on_a_copy_say_how_to_restore_it(shell: Shell, command: str) ->
 
 
 def test_copy_that_was_put_back_as_the_home_is_restored_where_it_is(shell: Shell) -> None:
-    assert "One step is left: scc certifies" in shell.ok("--home", "copy", "restore", "copy", "--no-passphrase")
+    assert "One step is left: scc must certify" in shell.ok("--home", "copy", "restore", "copy", "--no-passphrase")
     assert "node.card" in shell.ok("--home", "copy", "status")
     assert "Boysun" in shell.ok("--home", "copy", "find", "boysun")
     (shell.folder / "copy" / "node.key").unlink()
@@ -134,15 +134,15 @@ def test_restore_that_fails_or_is_killed_can_be_repeated(shell: Shell, monkeypat
         patch.setattr(restore, "create_home", full_disk)
         assert "No space left" in shell.here("--home", "new", "restore", "copy", "--no-passphrase")[2]
     assert not (shell.folder / "new").exists()
-    assert "not a hamkor home" in shell.here("--home", "killed", "status")[2]
+    assert "not a node folder" in shell.here("--home", "killed", "status")[2]
     shell.ok("--home", "killed", "restore", "copy", "--no-passphrase")
     assert "Boysun" in shell.ok("--home", "killed", "find", "boysun")
 
 
 def test_restore_never_touches_a_node_or_its_remains(network: Network, shell: Shell) -> None:
-    assert "is a hamkor home already" in shell.here("--home", network.folder / "mia", "restore", "copy")[2]
-    assert "is the home of a node" in shell.here("--home", "new", "restore", network.folder / "mia")[2]
-    assert "not a finished copy" in shell.here("--home", "new", "restore", "missing")[2]
+    assert "is already a hamkor node folder" in shell.here("--home", network.folder / "mia", "restore", "copy")[2]
+    assert "is a node folder, not a copy" in shell.here("--home", "new", "restore", network.folder / "mia")[2]
+    assert "not a complete copy" in shell.here("--home", "new", "restore", "missing")[2]
     (shell.folder / "new" / "files").mkdir(parents=True)
     assert "new/files exists already" in shell.here("--home", "new", "restore", "copy", "--no-passphrase")[2]
     assert (shell.folder / "new" / "files").exists()

@@ -68,7 +68,7 @@ def test_answer_is_asked_for_outlives_wrong_passphrases_and_arrives_whole(sit, o
     assert re.search(r"--sealed has no effect.*hamkor unlock.*Sent to unit-1 at \d\d:\d\d", screen)
     asked = id_in(screen)
     screen = sit(1, "reply", asked, typed=[ANSWER, "n"], secrets="abc", status=4)
-    assert re.match(r"To unit-0, on: Whose 75B443KA\?.*What you typed is kept", screen)
+    assert re.match(r"To unit-0, in reply to: Whose 75B443KA\?.*Your text is saved", screen)
     assert "Sent to unit-0" in sit(1, "reply", asked)
     assert not list(office.folder.glob("*.unsigned"))
     office.indexed(0)
@@ -80,7 +80,7 @@ def test_correction_outlives_wrong_passphrases(sit, office):
     record = office.write(0, "add", "case", "title=Termez", by=0)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("node.app.core.session.goes_on", lambda: False)
-        assert "is kept" in sit(0, "fix", record, typed=["1", "Termiz"], secrets="abc", status=4)
+        assert "is saved" in sit(0, "fix", record, typed=["1", "Termiz"], secrets="abc", status=4)
     assert "Termez → Termiz" in sit(0, "fix", record)
     assert office.json(0, "show", record)["fields"]["title"] == "Termiz"
 
@@ -88,7 +88,7 @@ def test_correction_outlives_wrong_passphrases(sit, office):
 def test_sent_is_said_only_when_another_node_holds_it(sit, office):
     with office.apart():
         screen = sit(1, "alert", "send", "--to=unit-0", "Two men fled")
-        assert re.search(r"NOT SENT: no link since [\d -]*\d\d:\d\d\. Telephone", screen)
+        assert re.search(r"NOT SENT: no connection since [\d -]*\d\d:\d\d\. Use the phone", screen)
         unsent = f"NOT SENT YET: 1;.* alert {id_in(screen)} "
         assert re.search(rf"{unsent}.*NOT ACKNOWLEDGED by unit-0 \(not received yet\)", sit(1))
     until(lambda: office.nodes[1].ask("sent")["unsent"] == 0, HANGS_S, "it goes by itself")
@@ -119,10 +119,10 @@ def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
     sit(1, "add", "case", "title=For your eyes", f"narrative={ANSWER}", "--to=officer 0", "--yes")
     office.indexed(0)
     assert re.search(rf"{first} CANCELLED .*Our own source", sit(0, "60C414DA", secrets="abc"))
-    assert re.search(r"\[sealed\] CANCELLATION.*to be opened with your key: 1", sit(0, secrets=()))
+    assert re.search(r"\[sealed\] CANCELLATION.*your key is needed to read them\): 1", sit(0, secrets=()))
     assert "For your eyes" not in sit(0, "news", secrets=[""])
     assert re.search(rf"\[sealed\] case file: For your eyes.*{re.escape(ANSWER)}", sit(0, "news"))
-    assert "with your key" not in sit(0, secrets=())
+    assert "your key is needed" not in sit(0, secrets=())
 
 
 def test_form_takes_the_short_id_that_screens_show(sit, office):
@@ -143,15 +143,15 @@ def test_a_search_says_at_once_that_the_link_is_dead(sit, office):
     office.indexed(0)
     office.nodes[1].process.send_signal(signal.SIGSTOP)
     try:
-        until(lambda: "NO LINK since" in sit(0, "find", "91 555 66 77", status=1), HANGS_S, "it says so")
+        until(lambda: "NO CONNECTION since" in sit(0, "find", "91 555 66 77", status=1), HANGS_S, "it says so")
         assert office.nodes[0].status()["peers"] == 1, "long before the link is ended"
-        assert re.match(r"ON RECORD: 1 .*NO LINK since", sit(0, "find", "30D515EA")), "it may be cancelled by now"
-        assert "linked to 0 of 1" in sit(0, secrets=())
-        assert "NO LINK since" in sit(0, "handover")
-        assert "NO LINK" not in "".join(office.run(0, "find", "91 555 66 77")[1:])
+        assert re.match(r"ON RECORD: 1 .*NO CONNECTION since", sit(0, "find", "30D515EA")), "it may be cancelled by now"
+        assert "connected to 0 of 1" in sit(0, secrets=())
+        assert "NO CONNECTION since" in sit(0, "handover")
+        assert "NO CONNECTION" not in "".join(office.run(0, "find", "91 555 66 77")[1:])
     finally:
         office.nodes[1].process.send_signal(signal.SIGCONT)
-    until(lambda: "NO LINK" not in sit(0, "find", "91 555 66 77", status=1), HANGS_S, "it answers again")
+    until(lambda: "NO CONNECTION" not in sit(0, "find", "91 555 66 77", status=1), HANGS_S, "it answers again")
 
 
 def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, office):
@@ -160,9 +160,9 @@ def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, 
     asked = id_in(screen)
     assert "erases" not in sit(1, "reply", asked, "Ours")
     sit(1, "news")
-    assert sit(0, "reply", asked, "Which road?").startswith("To unit-1, on:")
+    assert sit(0, "reply", asked, "Which road?").startswith("To unit-1, in reply to:")
     office.indexed(1)
-    assert f"reply: Which road? to answer back: hamkor reply {asked}" in sit(1, secrets=())
+    assert f"reply: Which road? to reply: hamkor reply {asked}" in sit(1, secrets=())
     sit(0, "reply", asked, "Our source is Vali", "--sealed", "--yes")
     office.indexed(1)
     assert "Our source is Vali" in sit(1, "show", asked)
@@ -183,7 +183,7 @@ def test_exhibit_and_people_stand_in_news_and_handover(sit, office):
     office.indexed(1)
     for words in (("news",), ("handover",)):
         assert re.search(f"(?=.*Sobirov Anvar).*NOT TAKEN YET hamkor evidence take {exhibit}", sit(1, *words)), words
-    assert "Sobirov Anvar · Bukhara Region to read all of it: hamkor show" in sit(1, "find", "Собиров")
+    assert "Sobirov Anvar · Bukhara Region to read the whole record: hamkor show" in sit(1, "find", "Собиров")
 
 
 def test_watch_alone_rings_once_for_what_comes_and_leaves_it_news(sit, office, monkeypatch):
@@ -254,4 +254,4 @@ def test_ctrl_d_at_a_question_is_no_fault_of_the_program(sit, monkeypatch):
     exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=10", "object=box"))
     monkeypatch.setattr("builtins.input", ended)
     screen = sit(0, "evidence", "give", exhibit, "--to=unit-1", typed=None, status=3)
-    assert screen.endswith("no answer was given; the command has stopped there")
+    assert screen.endswith("no answer was given, so the command stopped")

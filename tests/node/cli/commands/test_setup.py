@@ -107,18 +107,18 @@ def _no_command_outlives_its_test() -> Iterator[None]:
 def founder(folder: Path, command: str, agency: str, port: int, network: tuple[str, ...] = ()) -> Terminal:
     """Types `hamkor found`, and answers what it asks first."""
     at = Terminal(folder, f"{command} --no-passphrase --kdf interactive --listen /ip4/0.0.0.0/tcp/{port}")
-    at.answers("in short", agency)
+    at.answers("short name", agency)
     at.answers("full name", f"Agency {agency.upper()}")
     if network:
         at.answers("network called", network[0])
-        at.answers("How many agencies", network[1])
+        at.answers("How many founding agencies", network[1])
     at.answers("node called", f"{agency}-hq")
     at.answers("Which unit", f"{agency}-hq")
     if network[1:] == ("2",):
         at.reads("WARNING: the council needs 2 of 2")
         at.answers("[1] >", "2")
     at.answers("passphrase", "secret")
-    at.answers("Once more", "secret")
+    at.answers("Repeat the passphrase", "secret")
     return at
 
 
@@ -146,7 +146,7 @@ def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) ->
     ]
     words = set()
     for terminal in (first, *others):
-        words.add(terminal.reads("the same for all?").splitlines()[-2].strip())
+        words.add(terminal.reads("the same words?").splitlines()[-2].strip())
         terminal.answers("[y/N]", "y")
     assert len(words) == 1
     for terminal in (first, *others):
@@ -168,14 +168,18 @@ def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) ->
         team.answers("Which agency", "")
         team.answers("node called", "imt-4")
         team.answers("Which unit", "imt-4")
-        team.answers("megabyte paid for here? [y/N]", "")
+        team.answers("per megabyte for this connection? [y/N]", "")
         host.reads("node imt-4 of scc")
         host.answers("[Y/n]", "")
-        team.reads("scc has certified it")
-        host.answers("key of its officer? [Y/n]", "")
+        team.reads("scc has certified the node")
+        host.answers("officer's key? [Y/n]", "")
         code = host.reads("Waiting").split()[-2]
-        team.answers("Make yours now? [Y/n]", "")
-        for question, answer in (("Your name", "O‘ktam Aliyev"), ("passphrase", "mine"), ("Once more", "mine")):
+        team.answers("Create yours now? [Y/n]", "")
+        for question, answer in (
+            ("Your name", "O‘ktam Aliyev"),
+            ("passphrase", "mine"),
+            ("Repeat the passphrase", "mine"),
+        ):
             team.answers(question, answer)
         team.answers("  > ", f"127.0.0.1:{ports[1]} {code}")
         host.reads("officer O‘ktam Aliyev of scc, unit imt-4")
@@ -203,18 +207,18 @@ def test_two_agencies_found_by_mail(tmp_path: Path) -> None:
 
     def mail(sender: Terminal, reader: Terminal) -> None:
         """The next text goes over, quoted and with a signature below."""
-        reader.reads("Paste the text here")
+        reader.reads("Paste the whole text here")
         sender.reads("Send this")
         text = sender.reads("END HAMKOR").rpartition("BEGIN HAMKOR")[2] + sender.reads("\r\n").rstrip()
         lines = f"Salom!\nBEGIN HAMKOR{text}\n-- \nA.".splitlines()
         os.write(reader._ours, "".join(f"> {line}\n" for line in lines).encode())
 
-    first.answers("Paste the text here", "BEGIN HAMKOR CARD\nABC\nEND HAMKOR CARD")
-    first.reads("copy it again")
+    first.answers("Paste the whole text here", "BEGIN HAMKOR CARD\nABC\nEND HAMKOR CARD")
+    first.reads("lost or changed")
     mail(second, first)  # card
     mail(first, second)  # charter
     for terminal in (first, second):
-        terminal.answers("the same for all?", "y")
+        terminal.answers("the same words?", "y")
     mail(second, first)  # signed
     mail(first, second)  # invitation
     mail(second, first)  # its certificate
@@ -240,7 +244,7 @@ def test_a_team_that_pays_for_each_megabyte_is_set_to_one_link(tmp_path: Path) -
     team.answers("the same words?", "y")
     team.reads("mia has a certified node called node-0 already")
     team.answers("node called? >", "v")
-    team.answers("Is each megabyte paid for here?", "y")
+    team.answers("Do you pay per megabyte for this connection?", "y")
     team.answers("start unattended, without a passphrase? [y/N]", "y")
     team.ends()
     assert not has_passphrase(open_home(tmp_path / "team" / ".hamkor"))
@@ -252,7 +256,7 @@ def test_founder_is_asked_everything_before_the_others_are_called(tmp_path: Path
     first = Terminal(tmp_path, f"hamkor found {plan} --listen /ip4/127.0.0.1/tcp/{free_ports(1)[0]}")
     first.answers("[1] >", "")
     first.answers("start unattended, without a passphrase? [y/N]", "")
-    for question in ("passphrase for M", "Once more", "passphrase for node hq", "Once more"):
+    for question in ("passphrase for M", "Repeat the passphrase", "passphrase for node hq", "Repeat the passphrase"):
         first.answers(question, "secret")
     first.reads("can be reached only from this machine")
     first.reads("hamkor found 127.0.0.1")

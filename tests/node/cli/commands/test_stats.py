@@ -94,9 +94,9 @@ def test_a_list_that_two_agencies_import_counts_once_with_its_grams(office: Offi
     with answering("scc"):
         office.ok(0, "import", path, by=0)
     assert grams(office, 2022, "agency") == {"scc": "3950"}
-    with answering("scc", "all"):
+    with answering("scc", "yes, all"):
         office.ok(0, "import", path, by=1)
-    with answering("all"):
+    with answering("yes, all"):
         office.ok(0, "same", by=0)
     assert grams(office, 2022, "agency") == {"scc": "3950"}, "two equal rows stay two seizures"
 
@@ -108,8 +108,8 @@ def test_a_nameless_column_of_numbers_is_never_dropped(office: Office, tmp_path)
     assert (status, "#6 has numbers" in err) == (2, True)
     with answering("grams"):
         status, _, err = office.run(0, "import", path, by=0)
-    assert (status, "not one weight" in err, grams(office, 2023)) == (1, True, {"opium": "14500"})
-    assert "1 were here already" in office.run(0, "import", path, by=0)[1], "the answer is kept with the map"
+    assert (status, "cannot be combined into one weight" in err, grams(office, 2023)) == (1, True, {"opium": "14500"})
+    assert "1 were already imported" in office.run(0, "import", path, by=0)[1], "the answer is kept with the map"
 
 
 def test_an_exhibit_is_compared_by_meaning_and_given_only_by_its_holder(office: Office) -> None:

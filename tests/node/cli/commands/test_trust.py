@@ -42,7 +42,7 @@ def test_revoked_key_is_void_after_its_cutoff_and_shown_so_everywhere(network: N
     network.write("karimov", "comment", bad, "is this right?")
     said = network.text("--home", "scc", "revoke", "tosheva", "--last", good[:10], "--reason", "laptop stolen", "--key",
                         "scc.key", secret=SECRET)  # fmt: skip
-    assert "counts up to entry 0" in said
+    assert "valid up to entry 0" in said
     assert "hamkor rekey --key OLD.key -o NEW.key" in said
     hits = network.run("--home", "scc", "find", "work", secret=None)["hits"]
     assert {(hit["id"], hit["status"]) for hit in hits} == {(good, "ok"), (bad, "void")}
@@ -69,8 +69,8 @@ def test_revoked_key_is_void_after_its_cutoff_and_shown_so_everywhere(network: N
 def test_revocation_that_changes_nothing_is_refused_with_the_reason(network: Network) -> None:  # noqa: F811
     first = network.write("tosheva", "add", "case", "title=one")
     network.write("tosheva", "add", "case", "title=two")
-    for name, key, why in (("tosheva", "mia", "only that agency"), ("chief", "chief", "takes a higher one"),
-                           ("Agency scc", "scc", "replaced by the council")):  # fmt: skip
+    for name, key, why in (("tosheva", "mia", "only that agency"), ("chief", "chief", "use a key of higher rank"),
+                           ("Agency scc", "scc", "only the council can replace")):  # fmt: skip
         words = ("--home", "scc", "revoke", name, "--reason", "x", "--key", f"{key}.key")
         status, error = network.refused(*words, secret=SECRET)
         assert (status, why in error) == (3, True), error
@@ -165,10 +165,10 @@ def test_council_removes_an_agency_and_keeps_what_it_wrote_before(network: Netwo
     assert (row["state"], row["yes"], row["missing"], row["more"]) == ("open", ["scc"], ["mia"], 1)
     words = ("council", "approve", proposed["id"][:10])
     assert "whose yes is not counted" in network.refused("--home", "scc", *words, "--key", "sss.key", secret=SECRET)[1]
-    assert "has said yes" in network.refused("--home", "scc", *words, "--key", "scc.key", secret=SECRET)[1]
+    assert "has already approved" in network.refused("--home", "scc", *words, "--key", "scc.key", secret=SECRET)[1]
     late = network.write("umarov", "add", "case", "title=after", home="sss")
     network.pass_on("scc", "mia")
-    assert "enough agree" in network.text("--home", "mia", *words, "--key", "mia.key", secret=SECRET)
+    assert "enough agencies agree" in network.text("--home", "mia", *words, "--key", "mia.key", secret=SECRET)
     assert "it has passed" in network.refused("--home", "mia", *words, "--key", "mia.key", secret=SECRET)[1]
     network.pass_on("mia", "sss", "scc")
     assert network.run("--home", "sss", "show", kept, secret=None)["status"] == "ok"
@@ -230,7 +230,7 @@ def test_who_would_read_again_is_named_before_anybody_signs(network: Network) ->
 @pytest.mark.parametrize(
     ("words", "why"),
     [
-        (("remove", "ncdc"), "no member"), (("threshold", "4"), "cannot agree"), (("threshold", "2"), "already"),
+        (("remove", "ncdc"), "not a member"), (("threshold", "4"), "cannot be higher"), (("threshold", "2"), "already"),
         (("admit", "mia.card"), "a member already"), (("rekey", "mia", "mia.card"), "root key"),
     ],
 )  # fmt: skip
@@ -243,7 +243,7 @@ def test_threshold_and_admission_pass_and_acts_without_effect_are_listed(network
     network.run("agency", "new", "ncdc", "--title", "Center", "--key", "ncdc.key", "--kdf", "interactive")
     proposed = network.run("--home", "scc", "council", "propose", "admit", "ncdc.card", "--key", "scc.key")
     again = ("--home", "scc", "council", "propose", "admit", "ncdc.card", "--key", "mia.key")
-    assert "proposed already" in network.refused(*again, secret=SECRET)[1]
+    assert "already proposed" in network.refused(*again, secret=SECRET)[1]
     network.run("--home", "scc", "council", "approve", proposed["id"], "--key", "mia.key")
     network.run("--home", "scc", "council", "propose", "threshold", 3, "--key", "ncdc.key")
     listed = network.run("--home", "scc", "council", "list", secret=None)
@@ -253,7 +253,7 @@ def test_threshold_and_admission_pass_and_acts_without_effect_are_listed(network
     network.run("--home", "scc", "revoke", "chief", "--all", "--reason", "gone", "--key", "scc.key")
     (row,) = network.run("--home", "scc", "council", "list", secret=None)["without_effect"]
     assert row["what"].startswith("certifies officer Karimov")
-    assert "where that ends" in row["why"]
+    assert "the cutoff of its author's log" in row["why"]
     assert "acts without effect" in network.text("--home", "scc", "council", "list")
     assert first
 
@@ -366,7 +366,7 @@ def test_key_without_its_mark_writes_only_where_all_of_its_log_is_known(network:
     mark_path(network.folder / "tosheva.key").unlink()
     words = ("--home", "scc", "add", "case", "title=two", "--key", "tosheva.key")
     status, error = network.refused(*words, secret=SECRET)  # stopped: who knows what others hold
-    assert (status, "from other nodes first" in error) == (8, True)
+    assert (status, "from other nodes" in error) == (8, True)
     nodes = [running(network, "scc"), running(network, "mia")]
     try:
         until(lambda: network.shell.here("--home", "scc", "peers")[0] == 0)
@@ -401,7 +401,7 @@ def test_restored_home_of_a_node_is_barred_when_it_hears_what_it_has_signed(netw
         assert size_of(network, "scc", "scc-hq") == 2
     finally:
         stop(*nodes)
-    with pytest.raises(MarkError, match="second one"):
+    with pytest.raises(MarkError, match="second copy is in use"):
         Mark.open(home.mark_path, key).check(1, None)
     assert network.shell.here("--home", "mia", "forks")[0] == 1  # nothing forked
 

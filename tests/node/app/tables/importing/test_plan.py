@@ -191,7 +191,7 @@ def test_another_table_under_the_same_name_is_new_and_a_copy_is_remarked_on(feed
     answer = feed.take(table)
     assert (answer["written"], "no longer in" in answer["warnings"][0]) == (2, True)
     feed.file = "copy.csv"
-    assert "may count twice" in feed.take(table, "--dry-run")["warnings"][0]
+    assert "may be counted twice" in feed.take(table, "--dry-run")["warnings"][0]
 
 
 def test_sealed_source_is_repeated_corrected_withheld_and_undone(feed: Feed) -> None:
@@ -212,7 +212,7 @@ def test_sealed_source_is_repeated_corrected_withheld_and_undone(feed: Feed) -> 
 def test_sealed_import_does_not_correct_an_unsealed_record(feed: Feed) -> None:
     feed.vehicles(feed.source, {1: "Olimov"})
     (problem,) = feed.vehicles(f"{feed.source} --to scc", {1: "Informer"}, status=1)["problems"]
-    assert "every agency would read" in problem["reason"]
+    assert "every agency could read" in problem["reason"]
 
 
 @pytest.mark.parametrize("is_submitted", [False, True])
@@ -252,7 +252,7 @@ def test_damaged_notes_stop_the_import_and_are_named(feed: Feed) -> None:
     message = feed.town.refused(f"import {feed.file} --map key.toml --yes", "Karimov")
     shutil.copy("good.db", "mia-hq/imports.db")
     assert "imports.db, cannot be used" in message
-    assert "take it from a copy" in message
+    assert "restore the file from a copy" in message
 
 
 def test_copy_carries_the_notes(feed: Feed) -> None:
