@@ -58,10 +58,15 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
     records = load_linked(session, node, ids[:MEMBERS_MAX])
     standing = [row for row in records if not (row["retracted"] or row.get("masked"))]
     seizures = [row for row in standing if row["type"] == "seizure"]
-    exhibit_ids = {seizure["id"]: find_exhibit_ids(session, node, seizure["id"]) for seizure in seizures}
+    # Somebody still holds an exhibit after the report of its seizure has been retracted.
+    exhibit_ids = {
+        row["id"]: find_exhibit_ids(session, node, row["id"])
+        for row in records
+        if row["type"] == "seizure" and not row.get("masked")
+    }
     own_exhibit_ids = [row["id"] for row in standing if row["type"] == "evidence"]
     exhibits = load_exhibits(
-        session, node, [*(id_ for found in exhibit_ids.values() for id_ in found), *own_exhibit_ids]
+        session, node, [*(id_ for own_ids in exhibit_ids.values() for id_ in own_ids), *own_exhibit_ids]
     )
     questions = _load_questions(session, node, [row["id"] for row in standing if row["type"] == "rfi"])
     # Only these records' steps belong to the story, so only they are read in full.
