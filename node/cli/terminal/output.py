@@ -230,11 +230,11 @@ def wrapped(text: str, width: int) -> list[str]:
     return [line.replace("\xa0", " ") for line in lines]
 
 
-def format_field_name(name: str) -> str:
-    """Return the name of a field in the reader's words, on one line."""
-    from node.text.labels import label  # imported late: help needs none of it
+def format_field_name(name: str, value: "FieldValue" = None) -> str:
+    """Return the name of a field in the reader's words, on one line. `value` tells an end "to" from an addressee."""
+    from node.text.labels import label_beside  # imported late: help needs none of it
 
-    return _one_line(name if shows_codes() else label(name))
+    return _one_line(name if shows_codes() else label_beside(name, value))
 
 
 def format_field_value(name: str, value: "FieldValue") -> str:

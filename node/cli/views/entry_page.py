@@ -77,7 +77,7 @@ def _print_with_fields(entry: EntryView, indent: str) -> None:
     entry_head(entry, indent)
     for name, value in lines_of(printable_fields(entry), ""):
         text = value.replace("\n", f"\n{indent}    ")  # indented, so that users' lines cannot pass for ours
-        say(f"{indent}  {format_field_name(name)}: {text}")
+        say(f"{indent}  {format_field_name(name, value)}: {text}")
 
 
 def entry_head(entry: EntryView, indent: str = "") -> None:

@@ -39,7 +39,8 @@ def record_page(record: ShowAnswer, now_ms: int) -> None:
 
 def _print_fields(record: ShowAnswer, *, is_brief: bool) -> None:
     fields = displayed_fields(record, with_bookkeeping=not is_brief)
-    width = min(_NAME_CHARS, max((len(format_field_name(name)) for name in fields), default=0))
+    labels = {name: format_field_name(name, value) for name, value in fields.items()}
+    width = min(_NAME_CHARS, max(map(len, labels.values()), default=0))
     for name in sorted(fields, key=lambda name: is_brief and name not in GIST):
         values = fields[name] if name == "items" and isinstance(fields[name], list) else [fields[name]]
         text = "\n".join(value_text(value) if shows_codes() else code_label(name, value) for value in values)
@@ -50,7 +51,7 @@ def _print_fields(record: ShowAnswer, *, is_brief: bool) -> None:
         if is_brief and name.endswith("_grade"):
             text = code_explained(name, text)
         for number, line in enumerate(text.split("\n")):
-            say_lines(hanging_lines(f"  {'' if number else format_field_name(name):<{width}}  ", line, width + 4))
+            say_lines(hanging_lines(f"  {'' if number else labels[name]:<{width}}  ", line, width + 4))
 
 
 def starts(rows: Sequence[EntryView | HistoryRow], now_ms: int) -> list[str]:
