@@ -11,6 +11,7 @@ from functools import partial
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.records.imported import IMPORT_FIELDS
 from node.app.core.session import Session
 from node.app.forms.fields import put_field
 from node.app.forms.points import parse_point, point_text
@@ -35,7 +36,7 @@ def all_questions(session: Session, type_name: str, now_ms: int, *, is_correctio
     """
     questions = [question for question in questions_of(type_name, now_ms) if question.name != "photos"]
     covered = {question.name.partition(".")[0] for question in questions}
-    covered |= {"import_id", "import_file", "import_key", "import_source"}
+    covered |= IMPORT_FIELDS
     covered |= {"region"} if type_name == "seizure" else set()
     names = [name for name in type_schema(type_name)["properties"] if name not in covered]
     for name in sorted(names, key=lambda name: _RARE_FIELDS.index(name) if name in _RARE_FIELDS else -1):
