@@ -105,8 +105,9 @@ def test_what_is_on_a_full_disk_or_a_read_only_one_is_read(
 def test_the_index_leaves_room_for_those_who_write(small: Path, capsys: pytest.CaptureFixture[str]) -> None:  # noqa: F811
     """Else a flood fills the disk after all: its index comes after it."""
     cluster = Cluster.found(small, nodes=1, officers=1, checkpoint_s=0)
-    cluster.fill(cluster.nodes[0], 10)
     find = ["--home", str(cluster.nodes[0].home.path), "find", "report"]
+    assert main(find) == 1, "the index exists, with its empty tables"
+    cluster.fill(cluster.nodes[0], 10)
     room = shutil.disk_usage(small)
     (small / "fill").write_bytes(bytes(room.free - room.total // 10))
     assert main(find) == IndexBehindError.exit_code

@@ -355,13 +355,13 @@ async def test_a_write_into_a_full_socket_goes_on_where_it_stopped() -> None:
 
 def test_what_libp2p_logs_comes_out_at_one_place(caplog: pytest.LogCaptureFixture) -> None:
     forward_logs()
+    caplog.set_level(logging.WARNING, "hamkor.libp2p")  # a daemon's log in an earlier test has raised it
     logging.getLogger("libp2p.stream_muxer").warning("a warning")
     logging.getLogger("libp2p.stream_muxer").info("not worth it")
     assert [record.getMessage() for record in caplog.records] == ["a warning"]
     logging.getLogger("hamkor.libp2p").setLevel(logging.ERROR)
     logging.getLogger("libp2p.stream_muxer").warning("not now")
     assert len(caplog.records) == 1
-    logging.getLogger("hamkor.libp2p").setLevel(logging.WARNING)
 
 
 def test_a_peer_id_is_that_of_the_key() -> None:
