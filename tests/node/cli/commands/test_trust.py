@@ -169,7 +169,7 @@ def test_council_removes_an_agency_and_keeps_what_it_wrote_before(network: Netwo
     late = network.write("umarov", "add", "case", "title=after", home="sss")
     network.pass_on("scc", "mia")
     assert "enough agencies agree" in network.text("--home", "mia", *words, "--key", "mia.key", secret=SECRET)
-    assert "it has passed" in network.refused("--home", "mia", *words, "--key", "mia.key", secret=SECRET)[1]
+    assert "has already passed" in network.refused("--home", "mia", *words, "--key", "mia.key", secret=SECRET)[1]
     network.pass_on("mia", "sss", "scc")
     assert network.run("--home", "sss", "show", kept, secret=None)["status"] == "ok"
     assert network.run("--home", "sss", "show", late, secret=None)["status"] == "void"
