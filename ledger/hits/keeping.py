@@ -125,11 +125,11 @@ def follow_record(
     first_forms = {selector.forms[0] for selector in named.selectors}
     changes = withdraw(papers, standing, lambda _, selector: not first_forms.isdisjoint(selector.forms), room, why)
     # What the record has never named was misread, or came from a correction that has been erased.
-    starts_anew = any(named.entered_ms.keys().isdisjoint(selector.forms) for selector in changes.removed)
-    for selector in named.selectors if named.has_changed or starts_anew else ():
+    starts_again = any(named.entered_ms.keys().isdisjoint(selector.forms) for selector in changes.removed)
+    for selector in named.selectors if named.has_changed or starts_again else ():
         form = selector.forms[0]
         ended_ms = max((papers.until_ms(target) for target in targets if form in target.masks), default=0)
-        is_due = starts_anew or named.entered_ms.get(form, 0) >= ended_ms
+        is_due = starts_again or named.entered_ms.get(form, 0) >= ended_ms
         if is_due and not any(form in target.masks for target in standing):
             changes.added.append(selector)
     latest = targets[-1]

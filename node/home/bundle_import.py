@@ -141,7 +141,7 @@ class Import:
             self._waiting_ns = now().mono_ns
         elif now().mono_ns - self._waiting_ns > self._patience_ns:
             self._patience_ns *= 2 if self._has_added else 1
-            raise MadeWayError("somebody waited; the import begins anew")
+            raise MadeWayError("somebody waited; the import starts again")
 
 
 def commit_bundle(ledger: Ledger, path: str) -> CommitResult:

@@ -19,7 +19,7 @@ _FREE_BYTES_MIN: Final = 64 * 1024  # with less free disk space, SQLite fails in
 _IDLE_MAX: Final = 4  # connections kept open: each holds up to 2 MB of the file
 _File: TypeAlias = tuple[int, int] | None
 
-# For each parameter that is neither a number nor a text, Python looks for an adapter in vain, which costs as much as
+# For each parameter that is neither a number nor a text, Python looks for an adapter first, which costs as much as
 # inserting a small row. These adapters change nothing, but are found at once.
 sqlite3.register_adapter(bytes, bytes)
 sqlite3.register_adapter(type(None), lambda nothing: nothing)

@@ -12,7 +12,7 @@ from protocol.proof import Proof
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.proof_cast import RECORD, Town
 from sim.vectors.fixtures.story import admission
-from sim.vectors.fixtures.vector_cast import filler
+from sim.vectors.fixtures.vector_cast import filler, new_root_name
 
 
 class ErasedTown(Town):
@@ -59,8 +59,8 @@ def sound_erased() -> dict[str, Proof]:
     proofs["an erased text that was sealed"] = town.gone(sealed, *orders)
     town = ErasedTown()
     cutoff = town.cutoff("scc", len(town.entries["scc"]))
-    town.acts += town.decide(Rekey("scc", signer("scc anew").public, cutoff.seq, cutoff.id), "mia", "ncdc")
-    orders = [town.erase(who, town.record.id) for who in ("scc anew", "scc chief")]
+    town.acts += town.decide(Rekey("scc", signer(new_root_name("scc")).public, cutoff.seq, cutoff.id), "mia", "ncdc")
+    orders = [town.erase(who, town.record.id) for who in (new_root_name("scc"), "scc chief")]
     proofs["a record that a later root key erased"] = town.gone(town.record, *orders)
     return proofs
 

@@ -12,7 +12,7 @@ from protocol.codec import encode
 from protocol.entry import EntryId
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.story import admission
-from sim.vectors.fixtures.vector_cast import T0, Case, filler
+from sim.vectors.fixtures.vector_cast import T0, Case, filler, new_root_name
 from sim.vectors.network.duty import OfficeStory
 
 _OLD, _NEW = "/dns4/old.example/tcp/4090", "/dns4/new.example/tcp/4090"
@@ -255,7 +255,7 @@ def _make_vote_cases() -> Iterator[Case]:
     removed = office.pass_(office.removal("ncdc", {}), "mia", "scc")[-1]
     office.propose("mia", Threshold(1))
     yield votes("a vote names the vote by which the latest change passed", admission("sss"), removed)
-    yield votes("a code that was used is not proposed", admission("ncdc", "ncdc anew"), removed, may=False)
+    yield votes("a code that was used is not proposed", admission("ncdc", new_root_name("ncdc")), removed, may=False)
 
 
 def make_outlook_vectors() -> tuple[str, list[Case], list[Case]]:

@@ -14,7 +14,7 @@ from protocol.team import encode_team, team
 from sim.vectors.fixtures.council import ledgers_and_councils
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.story import Story, admission
-from sim.vectors.fixtures.vector_cast import ROOTS, Case
+from sim.vectors.fixtures.vector_cast import ROOTS, Case, new_root_name
 
 
 def _delay_next_act(story: Story, who: str, count: int) -> None:
@@ -137,7 +137,7 @@ def _make_disowned_vote_cases() -> Iterator[Case]:
     yield story.counts(
         "a yes from before the key was a root key does not shield a later one",
         {"sss": 1},
-        agency="mod, sss, sss anew",
+        agency=f"mod, sss, {new_root_name('sss')}",
         officer="ali",
     )
 
@@ -147,7 +147,7 @@ def _make_disowned_vote_cases() -> Iterator[Case]:
     new_root = story.rekey("mia", len(story.entries["mia"]))
     story.pass_(new_root, "ncdc", "scc", "mod")
     story.approve("scc", proposal)
-    yield story.counts("a yes before the cutoff outlives its root key", {}, agency="mod, mia anew, sss")
+    yield story.counts("a yes before the cutoff outlives its root key", {}, agency=f"mod, {new_root_name('mia')}, sss")
 
 
 def _make_root_key_cases() -> Iterator[Case]:
@@ -156,13 +156,15 @@ def _make_root_key_cases() -> Iterator[Case]:
     _delay_next_act(story, "mia", 4)
     story.approve("mia", story.propose("ncdc", admission("sss")))
     story.pass_(story.rekey("mia", 5), "scc", "ncdc")
-    yield story.counts("a root key that is replaced by then has no vote, even below its cutoff", {}, agency="mia anew")
+    yield story.counts(
+        "a root key that is replaced by then has no vote, even below its cutoff", {}, agency=new_root_name("mia")
+    )
 
     story = Story()
     proposal = story.propose("mia", admission("sss"))
     story.pass_(story.rekey("mia", 1), "scc", "ncdc")
-    story.approve("mia anew", proposal)
-    yield story.counts("two root keys of one agency are one vote", {}, agency="mia anew")
+    story.approve(new_root_name("mia"), proposal)
+    yield story.counts("two root keys of one agency are one vote", {}, agency=new_root_name("mia"))
 
     story = Story("mod")
     story.approve("mia", story.propose("mod", admission("sss")))
@@ -174,7 +176,9 @@ def _make_root_key_cases() -> Iterator[Case]:
     theft, rekey = _stage_theft(story)
     story.approve("sss", story.propose("ncdc", rekey, theft))
     story.approve("ncdc", story.entries["ncdc"][0][0].id)
-    yield story.counts("a second yes does not undo a disowning", {"mia": 1}, agency="sss, mia anew", officer="ali")
+    yield story.counts(
+        "a second yes does not undo a disowning", {"mia": 1}, agency=f"sss, {new_root_name('mia')}", officer="ali"
+    )
 
 
 def _make_branch_cases() -> Iterator[Case]:
@@ -225,7 +229,9 @@ def _make_branch_cases() -> Iterator[Case]:
     story.branch("mia", 1)
     story.approve("mia", raised)
     story.pass_(story.rekey("mia", 2), "scc", "ncdc")
-    yield story.counts("a fork whose branch would undo its own endorsement, in a cycle", {"mia": 1}, agency="mia anew")
+    yield story.counts(
+        "a fork whose branch would undo its own endorsement, in a cycle", {"mia": 1}, agency=new_root_name("mia")
+    )
 
 
 def _make_rank_cases() -> Iterator[Case]:

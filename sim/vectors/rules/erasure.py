@@ -9,7 +9,7 @@ from protocol.body import encode_step
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
 from sim.vectors.fixtures.story import Story, admission
-from sim.vectors.fixtures.vector_cast import Case, filler
+from sim.vectors.fixtures.vector_cast import Case, filler, new_root_name
 
 _SPACE = filler("compartment")
 
@@ -95,7 +95,7 @@ def _make_permission_cases() -> Iterator[Case]:
 
     office = _ErasureStory()
     office.pass_(office.rekey("mia", len(office.entries["mia"])), "scc", "ncdc")
-    office.order("first", "mia anew")
+    office.order("first", new_root_name("mia"))
     yield office.to_case("an agency keeps its texts under a new root key", erased=[office.record])
 
 

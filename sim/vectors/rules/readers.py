@@ -12,7 +12,7 @@ from protocol.entry import EntryId
 from protocol.sealed_keys import EPOCH_BYTES, FORKED, Keys, KnownPosition, encode_keys
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.story import Story, admission
-from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, Case, filler
+from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, Case, filler, new_root_name
 
 _MIA, _SCC = Grantee(ROOTS["mia"].public), Grantee(ROOTS["scc"].public)
 _MIA_TEAM, _SCC_TEAM = Grantee(_MIA.agency, "imt-4"), Grantee(_SCC.agency, "imt-4")
@@ -273,7 +273,7 @@ def _make_departure_cases() -> Iterator[Case]:
     key = compartment.make_key("ali", _TEAM, compartment.last_place("mia"), compartment.last_place("ncdc"))
     compartment.approve("ncdc", proposal)
     compartment.propose("mia", admission("mod"))
-    compartment.hire("scc anew", "new", "officer", "scc", unit="imt-4")
+    compartment.hire(new_root_name("scc"), "new", "officer", "scc", unit="imt-4")
     yield compartment.to_case("a new root key: the first yeses to every change that passed", f"{_TEAM} new", key)
 
     compartment = _CompartmentStory()

@@ -160,7 +160,7 @@ def update_seizure_tables(db: sqlite3.Connection, ledger: Ledger, first_new: int
 
 
 def _regroup(db: sqlite3.Connection, ledger: Ledger, stale_reports: list[bytes]) -> None:
-    """Write the groups of these reports anew, and mark as stale those that start or stop counting."""
+    """Rewrite the groups of these reports, and mark as stale those that start or stop counting."""
     records, links = _follow_links(db, stale_reports)
     reports = _read_reports(db, ledger, records, linked={record for pair in links for record in pair})
     sql = "SELECT view, at_ms, doc, other, record, kind FROM double_reports WHERE record = ?"
