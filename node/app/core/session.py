@@ -53,6 +53,7 @@ class SessionMemory:
     choices: dict[tuple[str, tuple[str, ...]], int] = field(default_factory=dict)  # (question, options) -> answer
     exercise_named: bool = False
     readers_shown: str = ""  # the sentence on who will read, if the person has seen it already
+    mass_warning_accepted: str = ""  # the warning about an exhibit's mass that the person has overruled
     has_answers: bool = False  # the person has typed something that a failure would lose
     asks_to_open: bool = True  # whether to ask for a passphrase in order to read sealed records
     before_submit: "BeforeSubmit | None" = None  # learns the ids of all that is signed meanwhile, before the node does

@@ -70,8 +70,7 @@ def implied_answers(session: Session, answers: Answers) -> dict[str, str]:
 def answer_menu(session: Session, question: Question, answers: Answers) -> list[tuple[str, str]]:
     """Return (answer, label) for each answer that can be picked from a list. Other answers can still be typed."""
     if question.name == "record":
-        seizures = _find_recent_seizures(session)
-        return [(match["id"], f"{event_and_writing_days(match)[0]}  {summary_text(match)}") for match in seizures]
+        return [(match["id"], _describe_seizure(match)) for match in _find_recent_seizures(session)]
     if question.name == "object" and (seizure_ids := answers.values.get("record")):
         with open_reading(session) as node:
             view = send(node, ShowRequest(prefix=str(seizure_ids[0]), **session.purpose()))
@@ -101,6 +100,11 @@ def _find_recent_seizures(session: Session) -> list[SearchMatch]:
         if not (match.get("masked") or match.get("sealed") or match.get("retracted"))
     }
     return sorted(matches_by_id.values(), key=_seized_ms, reverse=True)[:_SEIZURES_MAX]
+
+
+def _describe_seizure(match: SearchMatch) -> str:
+    """Return a seizure's line in a menu. The id and the agency tell two reports of one seizure apart."""
+    return f"{match['id'][:7]} {match['author']['agency']} {event_and_writing_days(match)[0]}  {summary_text(match)}"
 
 
 def _seized_ms(match: SearchMatch) -> int:

@@ -264,13 +264,18 @@ def _parse_unit(after: Sequence[str], number: str, counted: Sequence[str], choos
 # -- where, when, in what -----------------------------------------------------------------------------
 
 
-def place_of(text: str, choose: Choose) -> dict[str, Value]:
-    """Return the fields "region" and "place". The region is asked for unless it is named or follows from the place."""
+def place_of(text: str, choose: Choose, earlier_region: str = "") -> dict[str, Value]:
+    """Return the fields "region" and "place". The region is asked for unless it is named or follows from the place.
+
+    A corrected place stays in `earlier_region`, unless it is known to lie elsewhere.
+    """
     parts = [part.strip() for part in text.split(",") if part.strip()]
     region = region_of(parts[-1]) if parts else None
     place = ", ".join(parts[:-1] if region else parts)
     if region is None:
         codes = [code for code in find_regions(text) if code in (*region_codes(), UNKNOWN_REGION)]
+        if earlier_region and (earlier_region in codes or not codes):
+            codes = [earlier_region]
         region = codes[0] if len(codes) == 1 else ask_region(_("in which region?"), codes, choose)
     fields: dict[str, Value] = {"region": region}
     return fields | ({"place": place} if place else {})

@@ -9,7 +9,8 @@ from node.text.labels import code_label, label
 _QUESTIONS: Final[Mapping[str, str]] = {  # by "type field", else by field; other fields use their label
     "narrative": noted("What is known?"), "kind": noted("What kind?"), "title": noted("What is it called?"),
     "region": noted("In which region?"), "place": noted("Where?"), "to": noted("For which units?"),
-    "names": noted("Full name?"), "persons": noted("People?"), "vehicles": noted("Plate?"), "plate": noted("Plate?"),
+    "names": noted("Full name?"), "persons": noted("People? (name and year of birth)"),
+    "vehicles": noted("Plate?"), "plate": noted("Plate?"),
     "phones": noted("Phone number?"), "targets": noted("Plates, phones or names?"),
     "precedence": noted("How urgent is it?"), "urgency": noted("How urgent is it?"),
     "source_grade": noted("How reliable is the source?"), "info_grade": noted("How certain is the information?"),
@@ -19,7 +20,7 @@ _QUESTIONS: Final[Mapping[str, str]] = {  # by "type field", else by field; othe
     "window.from": noted("From when?"), "window.to": noted("Until when?"), "period.from": noted("From when?"),
     "period.to": noted("Until when?"), "roster from": noted("From when?"), "roster to": noted("Until when?"),
     "object": noted("What is the exhibit?"), "record": noted("From which seizure?"),
-    "seal_no": noted("Seal number?"), "net_mass_g": noted("Net mass in grams?"),
+    "seal_no": noted("Seal number?"), "net_mass_g": noted("Net mass? (in grams, or add kg)"),
     "evidence place": noted("Where is it kept?"), "evidence narrative": noted("Remarks?"),
     "asset narrative": noted("Remarks?"), "retention narrative": noted("Remarks?"), "sop narrative": noted("Text?"),
     "operation narrative": noted("What is planned?"), "sitrep narrative": noted("What happened?"),
@@ -50,7 +51,6 @@ _MEANINGS: Final[Mapping[str, str]] = {  # by "field code"; the grades are Europ
 _ROWS: Final[Mapping[str, str]] = {  # where a field's label alone would mislead
     "record": noted("seizure"),
     "report_no": noted("number of the report"),
-    "narrative": noted("text"),
     "window.from": noted("start"),
     "window.to": noted("end"),
     "period.from": noted("start"),

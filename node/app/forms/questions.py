@@ -139,9 +139,9 @@ def questions_of(type_name: str, now_ms: int) -> list[Question]:
             Question("seized_at", noted("When?"), read_time, value_text, needed=True),
             Question("place", noted("Where?"), partial(place_of, choose=choose), place_text, needed=True),
             Question("vehicles", noted("Plate?"), plate_of, many=True, about="plate"),
-            Question("suspects", noted("People?"), str, many=True, about="name"),
+            Question("suspects", noted("People? (name and year of birth)"), str, many=True, about="name"),
             Question("items", noted("What, how much?"), read_item, describe_item, many=True, needed=True),
-            Question("narrative", noted("Circumstances? (where hidden, who found)"), str),
+            Question("narrative", noted("Description? (where hidden, who found)"), str),
             _derive_question(type_name, type_schema(type_name), "phones", "", now_ms, needed=False),
             Question("photos", noted("Photos?"), photo_of, many=True),
         ]

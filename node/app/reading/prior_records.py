@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from itertools import groupby, islice
 from typing import Final, NamedTuple
 
@@ -10,7 +11,8 @@ from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import RequestTarget, send
 from node.app.core.interaction import notify
 from node.app.core.session import Session
-from node.app.reading.reader import describe_partial_match
+from node.app.reading.purpose import reader
+from node.app.reading.reader import ReadingNode, describe_partial_match, fetch_officer_sealed_facts
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.text.notices import Notice
@@ -40,11 +42,22 @@ class _PriorRecord(NamedTuple):
 def describe_prior_records(session: Session, about: str, value: str) -> str:
     """Say whether a plate, phone or person is on record here, and who wrote about it.
 
-    `about` is "plate", "phone" or "name". Returns "" if `value` is too short to look for.
+    `about` is "plate", "phone" or "name". Returns "" if `value` is too short to look for. The officer's sealed
+    records are searched if their key is unlocked. Otherwise the answer says that they were not; it asks nothing.
     """
-    records = _look_up(session, about, value)
-    if records is None:
-        return ""
+    session = replace(session, memory=replace(session.memory, opened={}))  # what is decrypted now may soon be outdated
+    with session.node() as node:
+        is_locked = reader(session) is None
+        records = _look_up(session, about, value, node if is_locked else ReadingNode(session, node))
+        if records is None:
+            return ""
+        verdict = _describe_verdict(value, records)
+        if is_locked and fetch_officer_sealed_facts(session, node)["arrivals"]:
+            return f"{verdict}; {_('your sealed records were NOT searched, because your key is locked')}"
+    return verdict
+
+
+def _describe_verdict(value: str, records: Sequence[_PriorRecord]) -> str:
     summary = _summarize(records)
     if any("fits" not in record.match for record in records):
         return _("{what}: KNOWN: {told}").format(what=value, told=summary)
@@ -62,7 +75,7 @@ def known_as(session: Session, about: str, value: str, node: RequestTarget | Non
     return None if records is None else _summarize([record for record in records if not record.match.get("weak")])
 
 
-def _look_up(session: Session, about: str, value: str, node: RequestTarget | None = None) -> list[_PriorRecord] | None:
+def _look_up(session: Session, about: str, value: str, node: RequestTarget | None) -> list[_PriorRecord] | None:
     """Search as `find` does, but only for the records that count and that name it now.
 
     Returns None if there is nothing to look for. `node` is a connection to use, if one is open.

@@ -178,5 +178,7 @@ def _confirm_audience(session: Session, sealed: Sealed, audience: Definition, ke
         return
     # Whoever can type a passphrase can also answer, even if the command's messages are redirected.
     can_answer = can_ask() or current_prompter().can_ask_passphrase()
-    if not can_answer or not confirmed(yes=False):
+    if not can_answer:
         raise unconfirmed_readers_error()
+    if not confirmed(yes=False):
+        raise UsageError("nothing was changed; nothing was written")

@@ -10,6 +10,7 @@ from node.app.core.session import Session
 from node.app.forms.defaults import implied_answers
 from node.app.forms.fields import put_field
 from node.app.forms.normalize import derive
+from node.app.forms.parse_values import place_of
 from node.app.forms.questions import DAY_ONLY_FIELDS, Answers, Question
 from node.app.forms.split_answers import split_items, split_people, split_plate_and_words, split_plates
 from node.app.reading.record_ids import resolve_plate_or_phone, whole_ids
@@ -44,7 +45,13 @@ def read_answer(
     text, _words = _split_plate(type_name, question, text)
     if question.name == "record":
         text = resolve_plate_or_phone(session, text)
-    value = parse_item_line(text, earlier) if question.name == "items" else question.read(text)
+    value: Value
+    if question.name == "items":
+        value = parse_item_line(text, earlier)
+    elif question.name == "place" and earlier and isinstance(earlier[0], dict):
+        value = place_of(text, choose, str(earlier[0].get("region") or ""))
+    else:
+        value = question.read(text)
     if not question.many:
         value = whole_ids(session, type_name, {question.name: value})[question.name]
     _check_against_schema(type_name, question, value)

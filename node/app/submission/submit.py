@@ -18,6 +18,7 @@ from node.app.reading.record_ids import whole_ids
 from node.app.records.drafts import drop
 from node.app.records.write import write_filled_record
 from node.app.submission.answers import add_implied_answers, move_plate_words
+from node.app.submission.exhibit_mass import confirm_exhibit_mass
 from node.app.submission.readers import choose_readers, complete_readers, confirm_readers
 from node.app.teamwork.operations import check_window, describe_overlaps
 from node.system.clock import wall_ms
@@ -61,6 +62,7 @@ def submit_form(
     readers = choose_readers(session, answers, readers)
     fields = fill_record(answers.type, answers.fields(questions), session.key[1], wall_ms())
     fields = whole_ids(session, answers.type, fields)
+    confirm_exhibit_mass(session, answers.type, fields)
     readers = complete_readers(session, answers.type, fields, readers)
     confirm_readers(session, answers.type, fields, readers)
     written = write_filled_record(session, answers.type, fields, to_units=not session.yes, readers=readers)
@@ -78,6 +80,7 @@ def submit_fields(
     files: Sequence[FormFile] = (),
 ) -> SubmittedRecord:
     """Sign a record that needs no form, because all its fields were given and filled, and attach the files."""
+    confirm_exhibit_mass(session, type_name, fields)
     written = write_filled_record(session, type_name, fields, readers=readers)
     return _follow_up(session, type_name, written, files)
 

@@ -6,9 +6,9 @@ the exhibit. The second takes the result of the first, and signs.
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
-from typing import NewType
 
 from keys.errors import UsageError
+from ledger.records.exhibits import compare_handover
 from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
 from node.api.request import send
 from node.api.row_duties import holders
@@ -29,8 +29,6 @@ from node.text.labels import amount_text
 from node.text.notices import Notice
 from protocol.codec import Value
 
-HeldExhibit = NewType("HeldExhibit", Target)  # an exhibit that the officer's unit was found to hold
-
 
 @dataclass(frozen=True, slots=True)
 class PendingHandover:
@@ -48,46 +46,70 @@ class ExhibitCondition:
     mass_g: str
 
 
+@dataclass(frozen=True, slots=True)
+class HeldExhibit:
+    """An exhibit that the officer's unit was found to hold."""
+
+    exhibit: Target
+    last_condition: ExhibitCondition  # when it was last taken over, or else registered; "" for what was not stated
+
+
 def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
     """Return the exhibit with this id. Raises UsageError unless the officer's unit holds it.
 
     It warns if the exhibit was given already: a handover cannot be withdrawn, so both would stay on record.
     """
     exhibit = target_of(session, id_, "evidence")
-    for move in check_holder(session, exhibit):
+    moves = check_holder(session, exhibit)
+    for move in moves:
         if move["take"] is None:
             warning = _(
                 "The exhibit was already given to {taker}, who has not taken it yet. It will be marked as given twice."
             )
             notify(Notice(warning.format(taker=move["give"].get("to", "-")), is_alarm=True))
-    return HeldExhibit(exhibit)
-
-
-def last_condition(session: Session, exhibit: Target) -> ExhibitCondition:
-    """Return the seal and mass of an exhibit when it was last taken over, or else registered; "" if not stated."""
-    takes = [move["take"] for move in load_moves(session, exhibit) if move["take"] is not None]
+    takes = [move["take"] for move in moves if move["take"] is not None]
     latest = takes[-1] if takes else exhibit.values
-    return ExhibitCondition(str(latest.get("seal_no") or ""), str(latest.get("net_mass_g") or ""))
+    return HeldExhibit(exhibit, ExhibitCondition(str(latest.get("seal_no") or ""), str(latest.get("net_mass_g") or "")))
 
 
 def give_exhibit(
     session: Session,
-    exhibit: HeldExhibit,
+    held: HeldExhibit,
     condition: ExhibitCondition,
     *,
     to: str,
     fields: Mapping[str, Value] = NO_FIELDS,
     must_confirm: bool = False,
 ) -> WriteResult:
-    """Hand an exhibit to a unit or a person. With `must_confirm`, show a summary and ask before signing."""
-    warn_of_plain_step(session, exhibit)
-    if must_confirm:
+    """Hand an exhibit to a unit or a person. With `must_confirm`, show a summary and ask before signing.
+
+    If the seal or the mass is not the one that was last recorded, warn, and ask a person in any case.
+    """
+    give = stated_fields(to=to, seal_no=condition.seal_no, net_mass_g=condition.mass_g) | dict(fields)
+    warn_of_plain_step(session, held.exhibit)
+    changes = [] if session.json else _describe_changes(held.last_condition, give)
+    for change in changes:
+        notify(Notice(change, is_alarm=True))
+    if must_confirm or (changes and can_ask() and not session.yes):
         summary = _("To {unit}: seal {seal}, {mass}")
         notify(Notice(summary.format(unit=to, seal=condition.seal_no, mass=amount_text(condition.mass_g, "g"))))
-        if not agreed(_("Hand it over?")):
+        if not agreed(_("Hand it over?"), default=not changes):
             return declined()
-    give = stated_fields(to=to, seal_no=condition.seal_no, net_mass_g=condition.mass_g)
-    return write_step(session, exhibit, "give", give | dict(fields))
+    return write_step(session, held.exhibit, "give", give)
+
+
+def _describe_changes(last: ExhibitCondition, give: dict[str, Value]) -> list[str]:
+    """Say how the seal and the mass of a `give` step differ from those that were last recorded."""
+    give = fill_step("evidence", "give", give, wall_ms())
+    difference_g, seal_differs = compare_handover({"seal_no": last.seal_no, "net_mass_g": last.mass_g}, give)
+    changes = []
+    if seal_differs and last.seal_no:
+        change = _("the seal differs: last recorded {last}, now {now}")
+        changes.append(change.format(last=last.seal_no, now=give.get("seal_no") or "-"))
+    if difference_g:
+        change = _("the mass differs: last recorded {last}, now {now}")
+        changes.append(change.format(last=amount_text(last.mass_g, "g"), now=amount_text(str(give["net_mass_g"]), "g")))
+    return changes
 
 
 def begin_taking(session: Session, id_: str) -> PendingHandover:

@@ -63,14 +63,20 @@ def check_addressees(session: Session, units: Sequence[str]) -> None:
         check_units(node, {"to": [*units]})
 
 
-def warn_of_readers(session: Session, units: Sequence[str], command: str) -> None:
-    """Tell a person that every agency will read a message to `units`. `command` would seal it, given --sealed."""
+def warn_of_readers(session: Session, units: Sequence[str], command: str, *, will_ask: bool = False) -> None:
+    """Tell a person that every agency will read a message to `units`. `command` would seal it, given --sealed.
+
+    With `will_ask`, the question whether to send it follows, and the advice is to answer no.
+    """
     if not can_ask() or session.json:
         return
     if units:
         notify(Notice(_("To {units}.").format(units=", ".join(units))))
-    session.memory.readers_shown = _("Every agency can read it.")
-    advice = _("For these units only: {command}").format(command=f"\n  hamkor {command} --sealed")
+    session.memory.readers_shown = _("Every agency will read it.")
+    if will_ask:
+        advice = _("To seal it for these units only, answer no.")
+    else:
+        advice = _("For these units only: {command}").format(command=f"\n  hamkor {command} --sealed")
     notify(Notice(session.memory.readers_shown, advice.replace(" \n", "\n")))
 
 
@@ -82,14 +88,17 @@ def settle_audience(
     Whoever has not chosen is warned. They are also asked, unless a prompt for the text or the passphrase follows, at
     which they can still stop.
     """
-    if audience is not Audience.ADDRESSEES:
-        warn_of_readers(session, units, command)
-    if audience is not Audience.NOT_CHOSEN:
+    if audience is Audience.ADDRESSEES:
         return audience
-    if not has_text or not can_ask() or session.json or session.yes or session.passphrase_fd is not None:
+    may_ask = can_ask() and not (session.json or session.yes) and session.passphrase_fd is None
+    will_ask = (
+        audience is Audience.NOT_CHOSEN and has_text and may_ask and session.open_signer(session.key[0]) is not None
+    )
+    warn_of_readers(session, units, command, will_ask=will_ask)
+    if not will_ask:
         return Audience.EVERY_AGENCY
     with suppress(EOFError):
-        if session.open_signer(session.key[0]) is None or agreed(_("Send it?")):
+        if agreed(_("Send it?")):
             return Audience.EVERY_AGENCY
         if agreed(_("Send it sealed, for these units only?"), default=False):
             return Audience.ADDRESSEES

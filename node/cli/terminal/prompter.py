@@ -54,12 +54,13 @@ class TerminalPrompter(Prompter):
             raise UsageError("{question} Possible answers: {options}", question=question, options=listed)
         default = None if isinstance(options, Unranked) else options.at if isinstance(options, Likeliest) else 0
         prompt = _offer(question, options) + (" > " if default is None else f" [{default + 1}] > ")
+        only_choice = _("the only choice is 1; to stop, press Ctrl-C") if len(options) == 1 else ""
         while True:
             answer = line(prompt)
             if not answer:
                 if default is not None:
                     return default
-                note("  " + _("type a number from 1 to {count}").format(count=len(options)))
+                note("  " + (only_choice or _("type a number from 1 to {count}").format(count=len(options))))
                 continue
             if answer.isdecimal() and 1 <= int(answer) <= len(options):
                 return int(answer) - 1
@@ -67,7 +68,7 @@ class TerminalPrompter(Prompter):
             if len(matching) == 1:
                 return matching[0]
             message = _("{text} is not one of the choices; type a number from 1 to {count}")
-            note("  " + message.format(text=repr(answer), count=len(options)))
+            note("  " + (only_choice or message.format(text=repr(answer), count=len(options))))
 
     def ask_text(self, question: str, initial: str = "") -> str:
         """Read a line, and any lines that were pasted with it: those would otherwise go to the next prompt."""

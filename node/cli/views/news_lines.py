@@ -83,8 +83,9 @@ def seal_text(row: InboxRow | ExhibitRow | CustodyStep) -> str:
 
 def exhibit_lines(row: InboxRow, now_ms: int) -> list[str]:
     """Lay out an exhibit and its pending handovers, with the command to take those in "gives"."""
-    lines = row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal_text(row)}", now_ms, 2)
     pending = pending_gives(cast("ExhibitRow", row))
+    latest = pending[-1] if pending else row  # the receiver must check against the handover, not the registration
+    lines = row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal_text(latest)}", now_ms, 2)
     for give in pending:
         text = _("{time}: {unit} gave it to {taker}; NOT TAKEN YET")
         time = clock_time(give["time_ms"], now_ms)

@@ -25,7 +25,7 @@ from node.app.submission.answers import (
     split_line,
 )
 from node.cli.terminal.output import alarm, note, terminal_width
-from node.cli.terminal.prompt import line, yes_or_no
+from node.cli.terminal.prompt import is_no, line, yes_or_no
 from node.cli.views.form_summary import show_summary
 from node.text.formatting import fit, shorten_ids
 from node.text.i18n import _, noted, translate
@@ -50,13 +50,16 @@ def ask_all(
     session: Session, questions: Sequence[Question], answers: Answers, *, again: bool = False, readers: Readers = None
 ) -> None:
     """Ask the unanswered questions, saving a draft after each. With `again`, ask all and offer the earlier answers."""
-    index = 0
+    index, has_shown_hint = 0, False
     offers = {} if again else suggested_answers(session, answers)
     while index < len(questions):
         question = questions[index]
         must_ask = not answers.is_given(question) and (
             again or _is_left_open(question, answers) or question.name not in answers.values
         )
+        if must_ask and again and answers.lines.get(question.name) and not has_shown_hint:
+            has_shown_hint = True
+            note("  " + _("Edit the line, then press Enter. Ctrl-U clears it."))
         if must_ask and not _ask_question(session, question, answers, offers.get(question.name, ""), readers=readers):
             again, index = True, max(0, index - 1)
             continue
@@ -151,15 +154,14 @@ def _ask_question(
     while True:
         initial_text = rejected_text or (pending_lines.pop(0) if pending_lines else "")
         hint = _format_hint(question, offer) if not lines and not old_lines else ""
-        if lines and initial_text == rejected_text:
-            prompt_text = _format_repeat_question(question)
-        else:
-            prompt_text = "" if has_menu else _format_title(question) + hint
+        title = "" if has_menu else _format_title(question) + hint
+        prompt_text = _format_repeat_question(question) if lines and initial_text == rejected_text else title
         is_code = bool(question.allowed) and not rejected_text
         reply = _read_line(prompt_text, code_label(question.name, initial_text) if is_code else initial_text)
         if reply == BACK:
             return False
         reply = offer if (not reply and hint and question.needed) or (reply == _TAKE_OFFER and offer) else reply
+        reply = "" if question.many and is_no(reply) and reply not in old_lines else reply  # "Photos? no"
         more_may_follow, rejected_text = question.many and (pending_lines or not (rejected_text or once)), ""
         if not reply and initial_text and more_may_follow:
             continue  # this line was deleted; the others stay
@@ -192,7 +194,8 @@ def _ask_question(
                 answers.values[question.name] = [*new_values, *unreviewed_values]
                 answers.typed = "; ".join(parts[index + 1 :])
                 keep(session, answers, readers=readers)
-            _print_understood(session, question, answers, value, reply if picks else part, is_new=not is_unchanged)
+            typed_text = reply if picks else part
+            _print_understood(session, question, answers, value, typed_text, picks=picks, is_new=not is_unchanged)
         if (once or not question.many) and lines and not rejected_text:
             break
     answers.lines[question.name], answers.values[question.name] = lines, new_values
@@ -262,19 +265,30 @@ def _resolve_pick(text: str, picks: Sequence[tuple[str, str]]) -> str:
 
 
 def _format_hint(question: Question, offer: str) -> str:
-    """Return the hint for a default: in [ ] if Enter takes it, and in ( ) if "=" does."""
+    """Return the hint for a default: in [ ] if Enter takes it. An optional question's default is taken by "="."""
     if question.name == "record" and not offer:  # this is shown only if its menu has no seizure
         return " " + _("(its id; Enter: none)")
-    return "" if not offer else f" [{offer}]" if question.needed else f" (= {offer})"
+    if not offer:
+        return ""
+    return f" [{offer}]" if question.needed else " " + _("(type = for {value})").format(value=offer)
 
 
 def _print_understood(
-    session: Session, question: Question, answers: Answers, value: Value, typed_text: str, *, is_new: bool
+    session: Session,
+    question: Question,
+    answers: Answers,
+    value: Value,
+    typed_text: str,
+    *,
+    picks: Sequence[tuple[str, str]],
+    is_new: bool,
 ) -> None:
     """Print the earlier records of a new plate, phone or name, or else the parsed value if it differs from the text."""
     text = shorten_ids(question.describe(value))
     if question.about and is_new:  # else a record that is corrected would find itself
         note("    " + describe_prior_records(session, question.about, text))
+    elif question.name == "record" and (seizure := dict(picks).get(str(value))):
+        note("    = " + fit(seizure, terminal_width() - 8))
     elif text != typed_text and question.name != "photos":
         note("    = " + text)
     if remark := describe_plate_words(answers.type, question, typed_text):

@@ -119,7 +119,10 @@ def read_line(call: PageCall) -> Response:
     questions = {question.name: question for question in _list_questions(call, type_name)}
     if (question := questions.get(call.field("name"))) is None:
         return call.not_found()
-    line = parse_line(session, Answers(type_name), question, call.field("text"), call.field("chosen"))
+    before = Answers(type_name)
+    if question.name == "place" and (original := call.shift.typed.corrections.get(call.field(":seen"))):
+        before = current_answers(original.type, original.values, [question])  # a new place may keep the region
+    line = parse_line(session, before, question, call.field("text"), call.field("chosen"))
     if line.is_open and not call.field("finished"):
         return JSONResponse({"html": ""})
     describe = describe_point if question.name in POINT_FIELDS else question.describe
@@ -127,6 +130,8 @@ def read_line(call: PageCall) -> Response:
     known = {text: _look_up(call, question.about, text) for text in meanings if question.about}
     drugs = []
     if question.name == "record" and line.parts:
+        seizures = dict(answer_menu(session, question, before))
+        meanings = [seizures.get(str(line.parts[0][1]), meanings[0])]
         drugs = answer_menu(session, questions["object"], Answers(type_name, values={"record": [line.parts[0][1]]}))
     remarks = [remark for text, _value in line.parts if (remark := describe_plate_words(type_name, question, text))]
     html = render("reading", line=line, meaning="; ".join(meanings), known=known, drugs=drugs)
@@ -230,10 +235,10 @@ def _saved_texts(call: PageCall, draft: Answers, questions: Sequence[Question]) 
 
 def _look_up(call: PageCall, about: str, text: str) -> _KnownSubject | None:
     """Return what is on record about a plate, phone or person, or None if the text is too short to look for."""
-    records = known_as(call.session, about, text)
-    if not records:
-        return None if records is None else _KnownSubject("", "", ())
     with call.reading() as node:
+        records = known_as(call.session, about, text, node)
+        if not records:
+            return None if records is None else _KnownSubject("", "", ())
         alerts = find_alerts_about(call.session, node, about, text)
     return _KnownSubject(records, f"/found/{call.shift.searches.add(text)}", alerts)
 

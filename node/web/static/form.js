@@ -24,6 +24,7 @@ async function read(field, finished) {
   const text = field.value;
   const chosen = choicesOf(field).value;
   const fields = { name: field.name, text, chosen, finished: finished ? "1" : "" };
+  fields[":seen"] = form.elements[":seen"]?.value ?? ""; // names the record that is being corrected
   const reply = text.trim() ? await post(`/new/${form.dataset.type}/line`, new URLSearchParams(fields)) : {};
   const html = (reply.html ?? "") + (reply.remarks ?? []).map(paragraph).join("");
   return field.value === text && choicesOf(field).value === chosen ? show(field, html) : null;

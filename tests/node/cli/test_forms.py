@@ -1,11 +1,14 @@
 """Intelligence, a correction and an exhibit, by somebody who knows only the first word of each command."""
 
+import re
 import shlex
 import sys
 from contextlib import chdir
+from pathlib import Path
 
 import pytest
 
+from keys.keyfile import load_key_file
 from node.cli import main
 from tests.support.sealed_town import Town
 
@@ -90,13 +93,13 @@ def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town,
 
 def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "7").replace("Buxoro", "Navoiy"), "Karimov")["ids"][0]
-    exhibit = fields(town, sit("evidence", "1", "1", "2", "E-1", "A 004411", "2410,5", "", ""))
+    exhibit = fields(town, sit("evidence", "1", "1", "2", "E-1", "A 004411", "2410,5", "", "", "y"))
     assert (exhibit["record"], exhibit["object"], exhibit["net_mass_g"]) == (seizure, "opium 5 g powder", "2410.5")
     sit(f"evidence give {seizure}", "", "scc", "", "", "")
     assert "no exhibit is waiting" in sit("evidence take", by="Aliyev", status=2).err
     assert "2.5 g LESS" in sit("evidence take --seal А 004411", "", "some", "2.408", "2", "", by="Tosheva").err
     (row,) = town.json("evidence list")["rows"]
-    sit(f"evidence give --to lab --mass 2408 --seal B7 {row['short']}", by="Tosheva")
+    sit(f"evidence give --to lab --mass 2408 --seal B7 {row['short']}", "y", by="Tosheva")
     first, second = town.json("evidence list")["rows"][0]["moves"]
     assert (first["give"]["to"], first["difference_g"], first["seal_differs"]) == ("scc-hq", "-2.5", False)
     assert second["give"]["seal_no"] == "B7"
@@ -130,10 +133,41 @@ def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_a
     last = town.json(SEIZURE.replace("2.35", "11").replace("Buxoro", "Jizzax"), "Karimov")["ids"][0]
     for day in ("2024-01-05", "2024-02-05"):
         town.json(SEIZURE.replace("now", day), "Karimov")
-    screen = sit("evidence", "1", "1", "1", "E-9", "D 9", "35,5", "", "")
+    screen = sit("evidence", "1", "1", "1", "E-9", "D 9", "35,5", "", "", "y")
     assert fields(town, screen)["record"] == last
     exhibit = screen.out.split()[0]
     sit(f"evidence give {exhibit} --to scc-hq --seal D9 --mass 35.5")
     told = sit(f"--lang ru evidence take {exhibit}", "D9", "35,5", by="Tosheva").err
     assert "совпадают с переданными: D9, 35,5 г" in told
     assert told.index("ведомств") < told.index("пломбы")
+
+
+def test_kilograms_typed_as_grams_are_questioned_and_a_giver_hears_of_changes(town, sit):
+    seizure = town.json(SEIZURE.replace("2.35", "2.45").replace("Buxoro", "Andijon"), "Karimov")["ids"][0]
+    screen = sit("new evidence", seizure, "1", "E-20", "F 1", "2.45", "", "", "", "4", "2.45 kg", "")
+    assert f"= {seizure[:7]} mia " in screen.err
+    assert "The exhibit weighs 2.45 g, but the seizure has heroin 2.45 kg" in screen.err
+    assert fields(town, screen)["net_mass_g"] == "2450"
+    give = f"evidence give {screen.out.split()[0]} --to scc-hq --seal F2 --mass 2400"
+    told = sit(give, "", status=1).err
+    assert "the seal differs: last recorded F 1, now F2" in told
+    assert "the mass differs: last recorded 2450 g, now 2400 g" in told
+    assert "the mass differs" in town.ok(give, "Karimov"), "a script is warned, but not asked"
+    assert "seal F2, 2400 g" in " ".join(town.ok("handover", "Tosheva").split())
+
+
+def test_form_finds_a_phone_beside_a_name_in_sealed_records_or_says_that_it_did_not_look(town, sit, monkeypatch):
+    town.report("'The courier uses +998 90 123 45 67' --to Karimov", "Tosheva")
+    typed = ("now", "Termiz", "no", "Norqobilov +998 90 123 45 67", "no", "heroin 1 kg powder", "", "", "no", "")
+    assert "sealed records were NOT searched" in " ".join(sit("seizure", *typed).err.split())
+    unlocked = load_key_file(Path("Karimov.key"), b"a long pass phrase 1")
+    monkeypatch.setattr("node.app.core.session.unprotected_key", lambda _path: unlocked)
+    told = " ".join(sit("seizure", *typed).err.split())
+    assert re.search("45 67: KNOWN: [^?]*1 intelligence report", told)
+    assert "NOT searched" not in told
+
+
+def test_declining_to_seal_says_only_that_nothing_was_written(sit):
+    told = sit("add case title=Oq --to sss", "n", status=2).err
+    assert "nothing was written" in told
+    assert "--yes" not in told

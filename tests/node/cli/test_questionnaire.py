@@ -132,6 +132,17 @@ def test_back_leads_to_the_answers_as_they_stand(desk):
     assert ("Denov" in [typed for _prompt, typed in desk.prompts]) is True
 
 
+def test_going_back_says_how_to_clear_the_line(desk, capsys):
+    desk.run("22:40", "<")
+    assert "Ctrl-U clears it" in capsys.readouterr().err
+
+
+def test_a_single_option_is_not_called_a_range(desk, capsys):
+    desk.typed = ["2", "1"]
+    assert TerminalPrompter().choose("Which?", ["bag"]) == 0
+    assert "the only choice is 1" in capsys.readouterr().err
+
+
 def test_line_that_is_emptied_goes_and_the_others_stay(desk):
     assert desk.run(*SEIZURE, "<", "KEEP", "KEEP", "KEEP", "", "", "KEEP", "", *["KEEP"] * 3, *[""] * 4, "") == 0
     assert desk.sent[0]["suspects"] == ["Karimov Olim"]

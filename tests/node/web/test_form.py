@@ -174,6 +174,29 @@ def test_typed_text_and_photos_outlast_the_key_in_memory_only(units: Units, wind
     assert not any(b"says" in path.read_bytes() for path in units.key("tosheva").parent.iterdir())
 
 
+def test_corrected_place_keeps_its_region_unless_it_lies_elsewhere(units: Units, window: Window) -> None:
+    address = window.send("/new/seizure", SEIZURE | {"place": "Termiz"})
+    for place, region in (("warehouse 4", "UZ-SU"), ("G‘ijduvon", "UZ-BU")):
+        form = form_inputs(window.get(f"{address}/correct"))
+        line = {"name": "place", "text": place, "finished": "1", ":seen": form[":seen"]}
+        assert "in which region" not in window.post("/new/seizure/line", line).json["html"]
+        window.send(f"{address}/correct", form | {"place": place})
+        assert show(units, address)["fields"]["region"] == region
+
+
+def test_exhibit_far_lighter_than_its_seizure_is_questioned(window: Window) -> None:
+    seizure_id = window.send("/new/seizure", SEIZURE).removeprefix("/r/")
+    form = {"record": seizure_id[:10], "object": "bag", "net_mass_g": "2"}
+    assert "The exhibit weighs 2 g" in window.post("/new/evidence", form).json["dialog"]
+    window.send("/new/evidence", form, press=["Yes"])
+
+
+def test_form_finds_a_phone_beside_a_name_in_a_sealed_record(window: Window) -> None:
+    window.send("/new/intel", INTEL | {"narrative": "Call +998 93 765 43 21", ":readers": "oct"}, press=["Yes"])
+    line = {"name": "suspects", "text": "Norqobilov +998 93 765 43 21", "finished": "1"}
+    assert "1 intelligence report" in window.post("/new/seizure/line", line).json["html"]
+
+
 def test_next_steps_carry_a_seizure_along(units: Units, window: Window) -> None:
     seizure = window.send("/new/seizure", SEIZURE | {"vehicles": "30K923EN", "suspects": "Kim Oleg"})
     exhibit = show(units, window.send("/new/evidence", form_inputs(window.follow(f"{seizure}/new/evidence"))))["fields"]

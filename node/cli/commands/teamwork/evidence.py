@@ -9,14 +9,7 @@ from node.api.row_duties import pending_gives
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.teamwork.exhibits import (
-    begin_taking,
-    find_held_exhibit,
-    give_exhibit,
-    last_condition,
-    move_warnings,
-    take_exhibit,
-)
+from node.app.teamwork.exhibits import begin_taking, find_held_exhibit, give_exhibit, move_warnings, take_exhibit
 from node.cli.commands.teamwork.boards import (
     OPEN_ROWS_MAX,
     SHORT_ROWS_MAX,
@@ -28,7 +21,6 @@ from node.cli.commands.teamwork.boards import (
     settled_max_of_all,
 )
 from node.cli.commands.teamwork.exhibit_questions import (
-    NO_DEFAULTS,
     ask_condition,
     ask_receiver,
     choose_exhibit,
@@ -118,12 +110,11 @@ def evidence_give(
     """Hand an exhibit over. If anything had to be asked for, show a summary before signing."""
     id_, seal, mass = split_trailing_id(session, id_, seal, mass)
     is_incomplete = None in (id_, to, seal, mass)
-    exhibit = find_held_exhibit(session, choose_exhibit(session, id_, giving=True))
-    defaults = last_condition(session, exhibit) if is_incomplete else NO_DEFAULTS
+    held = find_held_exhibit(session, choose_exhibit(session, id_, giving=True))
     receiver = ask_receiver(session) if to is None else to
-    condition = ask_condition(seal, mass, defaults)
+    condition = ask_condition(seal, mass, held.last_condition)
     more_fields = option_fields(fields, reason=reason)
-    return give_exhibit(session, exhibit, condition, to=receiver, fields=more_fields, must_confirm=is_incomplete)
+    return give_exhibit(session, held, condition, to=receiver, fields=more_fields, must_confirm=is_incomplete)
 
 
 def evidence_take(

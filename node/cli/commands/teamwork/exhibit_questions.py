@@ -109,7 +109,7 @@ def _ask_mass(default_g: str) -> str:
     """Ask until the answer is a mass, and return it in grams."""
     default_text = amount_text(default_g, "g") if default_g else ""
     while True:
-        answer = _ask_line(_("Net mass in grams?"), default_text)
+        answer = _ask_line(_("Net mass? (in grams, or add kg)"), default_text)
         try:
             return default_g if answer == default_text else parse_grams(answer)
         except UsageError as error:

@@ -16,6 +16,7 @@ from node.app.forms.normalize import fill_record
 from node.app.forms.questions import Answers, Question, photo_of, questions_of, summarize_answers
 from node.app.records.drafts import drop, keep, list_drafts, may_be_saved
 from node.app.records.write import check_named_fields
+from node.app.submission.exhibit_mass import confirm_exhibit_mass
 from node.app.submission.readers import choose_readers, complete_readers, describe_readers
 from node.app.submission.submit import FormFile, SubmittedRecord, check_form, submit_fields, submit_form
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
@@ -125,9 +126,9 @@ def write_form(session: Session, answers: Answers, *, readers: Readers = None) -
     )
     note(who_reads if is_secret or type_ == "intel" else f"{who_reads}\n{hint}")
     _print_wrapped(
-        _("Enter: use [value] or skip.  =: use (value).  <: back.  Ctrl-C: stop; a sealed draft is not saved.")
+        _("Enter: use [value] or skip.  <: back.  Ctrl-C: stop; a sealed draft is not saved.")
         if not is_saved
-        else _("Enter: use [value] or skip.  =: use (value).  <: back.  Ctrl-C: save and stop.")
+        else _("Enter: use [value] or skip.  <: back.  Ctrl-C: save and stop.")
     )
     try:
         fill_in(session, questions, answers, readers=readers)
@@ -156,7 +157,8 @@ def _review_until_valid(session: Session, questions: Sequence[Question], answers
     while True:
         review(session, questions, answers, show_readers, readers=readers)
         try:
-            return check_form(answers)
+            check_form(answers)
+            return confirm_exhibit_mass(session, answers.type, answers.fields(questions))
         except UsageError as error:
             alarm(translate(error.told))
 

@@ -156,7 +156,7 @@ def test_a_search_says_at_once_that_the_link_is_dead(sit, office):
 
 def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, office):
     screen = sit(0, "ask", typed=["UNIT 1", "Whose Damas?"])
-    assert "To unit-1. Every agency can read it. For these units only: hamkor ask unit-1 --sealed" in screen
+    assert "To unit-1. Every agency will read it. For these units only: hamkor ask unit-1 --sealed" in screen
     asked = id_in(screen)
     assert "erases" not in sit(1, "reply", asked, "Ours")
     sit(1, "news")
@@ -208,7 +208,10 @@ def test_who_does_not_want_all_to_read_it_seals_the_same_text(sit, office, monke
     text = f"Informer of {words[0]}"
     assert "nothing was written" in sit(0, *words, text, typed=["n"], secrets=(), status=1)
     screen = sit(0, *words, text, typed=["n", "y", "y"], secrets=())
-    assert re.search("Every agency can read it.*who will be able to read it: .*unit-1", screen)
+    assert re.search(
+        "Every agency will read it. To seal it for these units only, answer no.*who will be able to read it: .*unit-1",
+        screen,
+    )
     office.indexed(1)
     [hit] = office.json(1, "find", f'"{text}"')["hits"]
     assert hit["sealed"]
