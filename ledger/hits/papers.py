@@ -100,6 +100,7 @@ class Replies:
     progress: Progress = Progress.NONE
     proofs: set[bytes] = field(default_factory=set)
     points: dict[bytes, set[bytes]] = field(default_factory=dict)
+    done_ms: int | None = None  # the time of the earliest reply that says "done"
 
 
 @dataclass(slots=True)
@@ -111,6 +112,7 @@ class TargetResults:
     hits: dict[tuple[str, bytes], int] = field(default_factory=dict)
     asked: dict[tuple[str, bytes], int] = field(default_factory=dict)
     inquiries: set[Inquiry] = field(default_factory=set)
+    done_ms: dict[str, int] = field(default_factory=dict)  # by agency, the time of the earliest report of "done"
 
 
 class HitMessages:
@@ -222,6 +224,8 @@ class HitMessages:
         for row in answer.replies:
             replies = self.replies[row.question, author_agency]
             replies.progress = max(replies.progress, row.progress)
+            if row.progress == Progress.DONE:
+                replies.done_ms = paper.time_ms if replies.done_ms is None else min(paper.time_ms, replies.done_ms)
             replies.proofs.update(filter(any, split_bytes(row.proofs, PROOF_BYTES)))
             if (
                 author_agency == self.agency and row.progress >= Progress.PARTLY
@@ -240,6 +244,8 @@ class HitMessages:
         for row in heard.responses:
             results = self._target_results[row.target, paper.readers]
             results.progress[row.agency] = max(row.progress, results.progress.get(row.agency, Progress.NONE))
+            if row.progress == Progress.DONE:
+                results.done_ms[row.agency] = min(paper.time_ms, results.done_ms.get(row.agency, paper.time_ms))
             add_mask(results.hits, (row.agency, row.words), int.from_bytes(row.mask, "little"))
         for inquiry in heard.inquiries:
             results = self._target_results[inquiry.target, paper.readers]

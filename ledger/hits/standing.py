@@ -3,11 +3,14 @@
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from ledger.hits.papers import HitMessages, OwnTarget
 from protocol.entry import EntryId
 from protocol.hit import Inquirer, Inquiry, Progress
+from protocol.limits import ASKED_MS, KEPT_MS
+
+_CLOCK_SLACK_MS: Final = 3_600_000  # an answer that is dated further in the future shows that a clock is wrong
 
 
 class CallRequest(NamedTuple):
@@ -67,6 +70,26 @@ def get_target_status(papers: HitMessages, target: OwnTarget, unreported: Iterab
     )
     progress = {agency: results.progress.get(agency, Progress.NONE) for agency in papers.desks}
     return TargetStatus(target, papers.until_ms(target), tuple(sorted(results.questions)), progress, calls, askers)
+
+
+def find_time_fault(papers: HitMessages, target: OwnTarget, agency: str, now_ms: int) -> str:
+    """Return why an agency's "done" says nothing about the day on which it was given, or "" if it does.
+
+    A question is compared only with the targets that were watched on the day that it claims (SPEC.md 20.4).
+
+    - "behind": the question had ended when it was answered, and the answer's time has not come yet on this computer.
+    - "late": the same, but that time has passed. The question was delayed, or the clock has been set since.
+    - "ahead": the question is dated more than a day after its answer.
+    """
+    results = papers.told(target)
+    if agency not in results.done_ms:
+        return ""
+    replies = (papers.replies.get((question, agency)) for question in results.questions)  # only the desk reads these
+    reply_times_ms = (reply.done_ms for reply in replies if reply is not None and reply.done_ms is not None)
+    answered_ms = min(reply_times_ms, default=results.done_ms[agency])
+    if answered_ms >= target.from_ms + (KEPT_MS if target.is_kept else ASKED_MS):
+        return "behind" if answered_ms > now_ms + _CLOCK_SLACK_MS else "late"
+    return "ahead" if target.from_ms > answered_ms + ASKED_MS else ""
 
 
 def _list_selector_texts(target: OwnTarget, mask: int) -> tuple[str, ...]:

@@ -311,7 +311,9 @@ def _agencies(
         notes.append(_("{count} reports left out: the same event is counted once").format(count=double["same"]))
     notes += uncounted_lines(double) if double else []
     if double and double.get("possibly"):
-        notes.append(_("{count} pairs may be the same seizure, counted twice").format(count=double["possibly"]))
+        notes.append(
+            _("pairs that are possibly the same seizure, counted twice: {count}").format(count=double["possibly"])
+        )
     message = "".join(f'<p class="note">{escaped(text)}</p>' for text in notes)
     return _amounts_table(_("agency"), [(str(row.get("agency") or "?"), row) for row in rows], _) + message
 

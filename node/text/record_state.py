@@ -4,7 +4,7 @@
 """
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 from ledger.records.field_values import extract_message, time_ms
 from node.api.row_state import binding_successor, cause_in
@@ -68,7 +68,7 @@ def cause_word(cause: str) -> str:
 def state_sentences(row: "RecordRow | HistoryAnswer", now_ms: int) -> list[str]:
     """Say when, by whom and why a record has ended.
 
-    If it has not, report other agencies' cancellations and updates, which do not end it.
+    If it has not, report other agencies' cancellations and updates, which do not end it. Such a cancellation says so.
     """
     sentences = []
     if (successor := binding_successor(row)) is not None:
@@ -87,7 +87,17 @@ def state_sentences(row: "RecordRow | HistoryAnswer", now_ms: int) -> list[str]:
             else _("CHANGED BY ANOTHER AGENCY, not confirmed by {unit}")
         )
         sentences.append(f"{sentence.format(unit=sender_name(row))}; {_quote_alert(alert, now_ms)}")
-    return sentences
+    return sentences + _describe_foreign_cancellation(cast("RecordRow", row))
+
+
+def _describe_foreign_cancellation(row: "RecordRow") -> list[str]:
+    """Say that a cancellation does not end the alerts of other agencies that it names."""
+    foreign = [alert for alert in row.get("follows") or () if alert["author"]["agency"] != row["author"]["agency"]]
+    own_keys = cast("Mapping[str, FieldValue]", row)  # a board's row has the fields among its own keys
+    if not foreign or "cancel" not in (own_keys.get("alert_kind"), (fields_of(row) or own_keys).get("kind")):
+        return []
+    text = _("DOES NOT END alert {id}: only {agency}, which sent it, can cancel it")
+    return [text.format(id=alert["short"], agency=alert["author"]["agency"]) for alert in foreign]
 
 
 def clock_notices(entry: "EntryView") -> list[Notice]:

@@ -30,6 +30,7 @@ class HitAgencyRow(TypedDict):
     phone: str
     nodes: list[str]  # the keys of the nodes at that desk
     calls: list[HitCallRow]
+    time_fault: NotRequired[str]  # "late", or "behind" or "ahead", which make the progress "partly"
 
 
 class HitAskerRow(TypedDict):

@@ -4,9 +4,10 @@ import copy
 import json
 import re
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from functools import lru_cache
+from itertools import takewhile
 from pathlib import Path
 from typing import BinaryIO, Final
 
@@ -221,8 +222,17 @@ def put_field(fields: dict[str, Value], name: str, value: Value) -> None:
         _set_in_place(fields, name, value)
 
 
+def check_quotes(words: Sequence[str]) -> None:
+    """Raise UsageError if a FIELD=VALUE word is followed by what seems to be the rest of its value."""
+    for index, word in enumerate(words):
+        if "=" in word and (rest := list(takewhile(lambda later: "=" not in later, words[index + 1 : index + 20]))):
+            hint = translatable('if a value has spaces, put it in quotes: "{text}"', text=" ".join([word, *rest]))
+            raise UsageError("{word} is not FIELD=VALUE", hint=hint, word=repr(rest[0]))
+
+
 def _parse_assignments(words: list[str]) -> Iterator[tuple[str, Value]]:
     """Yield (name, value) for each `name=text` or `name:=JSON` word. Raises UsageError."""
+    check_quotes(words)
     for word in words:
         name, equals, text = word.partition("=")
         if not equals or not name.strip(":"):

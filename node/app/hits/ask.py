@@ -15,8 +15,15 @@ from node.app.core.session import Session
 from node.app.core.typed_text import text_of
 from node.app.hits.news import callback_phone, mark_seen
 from node.app.hits.on_record import OnRecord, find_on_record
-from node.app.hits.queries import await_answers, pack_targets, read_hits, write_targets
-from node.app.hits.summaries import AgencyAnswer, agency_answers, has_call, is_answered, is_kept_by_colleague
+from node.app.hits.queries import await_answers, check_own_desk, pack_targets, read_hits, write_targets
+from node.app.hits.summaries import (
+    AgencyAnswer,
+    agency_answers,
+    has_call,
+    is_answered,
+    is_kept_by_colleague,
+    list_time_faults,
+)
 from node.client import Node
 from node.text.formatting import when
 from node.text.i18n import _
@@ -99,7 +106,9 @@ def ask_agencies(
             "a reason is required: your desk reads it, and so does anyone who watches the same target",
             hint=translatable("give it with --why"),
         )
-    why = why or text_of([], _("Why are you asking?"))
+    if not why:
+        check_own_desk(session)
+        why = text_of([], _("Why are you asking?"))
     targets = pack_targets(selectors, mode, why, callback_phone(session, phone))
     with session.node() as node:
         ids = write_targets(session, node, targets)
@@ -149,9 +158,13 @@ def _make_report(
     if rows and rows[0]["mode"] != ONCE and any(agency["progress"] == "done" for agency in rows[0]["answers"]):
         text = _("Watched until {day}").format(day=when(rows[0]["until_ms"])[:10])
         advice.append(Notice(text, _("to see who asks about it: hamkor hits")))
-    if not is_complete:
+    time_faults = {fault for row in rows for fault in list_time_faults(row)}
+    if time_faults - {"late"}:
+        text = _("A match may have been missed. Check this computer's date and ask again, or call your desk.")
+        advice.append(Notice(text))
+    elif not is_complete:
         advice.append(Notice(_("Not all agencies have answered. Later answers will appear in your news.")))
-    elif not any(map(has_call, rows)) and rows[0]["mode"] != "silent":
+    elif not any(map(has_call, rows)) and rows[0]["mode"] != "silent" and not time_faults:
         is_known_here = on_record.has_alert or any(row.get("kept_here") for row in rows)
         all_clear = _("No agency reported a match. An agency may have reasons not to report one.")
         advice.append(Notice(_("No desk reported a match, but see above.") if is_known_here else all_clear))

@@ -234,7 +234,13 @@ def _expects_answer_soon(row: HitTargetRow) -> bool:
     """Return whether some desk has still to answer, and the target is not held up at the agency's own desk."""
     if any(answer["own"] and answer["progress"] == "waits" for answer in row["answers"]):
         return False
-    return any(answer["progress"] in ("none", "partly") for answer in row["answers"])
+    return any(answer["progress"] in ("none", "partly") and "time_fault" not in answer for answer in row["answers"])
+
+
+def check_own_desk(session: Session) -> None:
+    """Raise LocalError if the officer's agency has no desk."""
+    with session.node() as node:
+        _find_own_desk(session, node, fetch(session.home, node, ()))
 
 
 def _find_own_desk(session: Session, node: Node, sealed: Sealed) -> AgencyDesk:

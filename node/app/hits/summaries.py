@@ -46,6 +46,11 @@ def is_answered(row: HitTargetRow) -> bool:
     return all(answer["progress"] == "done" for answer in row["answers"])
 
 
+def list_time_faults(row: HitTargetRow) -> set[str]:
+    """Return the reasons why some answers are about another day than the one on which they were given."""
+    return {answer["time_fault"] for answer in row["answers"] if "time_fault" in answer}
+
+
 def has_call(row: HitTargetRow) -> bool:
     """Return whether a target had a hit, so that some agency says "call us"."""
     return any(answer["calls"] for answer in row["answers"])
@@ -82,6 +87,10 @@ def agency_answers(
             text = _("call its desk, {phone}, and say: {words}").format(phone=phone, words=call["words"])
             about = "" if has_one_selector else ", ".join(call["selectors"]) + ": "
             calls.append(AgencyAnswer(agency, about + text, is_call=True))
+        fault = min((answer["time_fault"] for answer in answers if "time_fault" in answer), default="")
+        if fault and not (fault == "late" and (progress != "done" or agency_calls or is_own or is_silent)):
+            states.append(AgencyAnswer(agency, _describe_time_fault(fault, rows[0]["time_ms"])))
+            continue
         needs_no_state = progress == "done" and (agency_calls or briefly or is_own or is_silent)
         was_dropped_unasked = progress == "none" and rows[0]["mode"] != "once" and rows[0]["until_ms"] <= now_ms
         if needs_no_state or was_dropped_unasked or not (has_left_desk or is_own):
@@ -113,6 +122,7 @@ def target_text(row: HitTargetRow, now_ms: int) -> TargetText:
     head = f"{abbreviate_list(row['selectors'])} — {state}; {row['author']['name']}, {why}"
     askers = [_describe_asker(row, asker, now_ms) for asker in row["askers"]]
     is_clear = row["mode"] == "once" and is_answered(row) and not has_call(row) and not row.get("kept_here")
+    is_clear = is_clear and not list_time_faults(row)
     return TargetText(head, askers, _("all have answered; no agency reported a match") if is_clear else "")
 
 
@@ -141,6 +151,16 @@ def _describe_progress(progress: str, *, is_own: bool, is_silent: bool) -> str:
     if progress == "waits":
         return _("over your agency's daily limit: waiting for approval at that desk")
     return _("has not finished comparing") if progress == "partly" else _("reported no match")
+
+
+def _describe_time_fault(fault: str, asked_ms: int) -> str:
+    """Say that a desk has compared a target only with those of the day that the question claims."""
+    texts = {
+        "behind": _("not all compared: this computer's clock is behind the desk's, and dated the question {day}"),
+        "ahead": _("not all compared: the question is dated {day}, which is ahead of the desk's clock"),
+        "late": _("reported no match as of {day}; ask again for a current answer"),
+    }
+    return texts[fault].format(day=when(asked_ms)[:10])
 
 
 def _describe_asker(row: HitTargetRow, asker: HitAskerRow, now_ms: int) -> str:

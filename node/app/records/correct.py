@@ -3,17 +3,19 @@
 from collections.abc import Collection, Mapping, Sequence
 
 from keys.errors import UsageError
+from keys.translatable import translatable
 from node.app.core.interaction import can_ask, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.amounts import confirm_large_changes
 from node.app.forms.questions import Answers, Question
 from node.app.merging.list_edits import check_conflicts_answered, plain_field_names
-from node.app.records.write import Target, warn_of_plain_step, write_changes
+from node.app.records.write import Target, check_named_fields, warn_of_plain_step, write_changes
 from node.text.changes import change_lines
 from node.text.labels import is_bookkeeping
 from node.text.notices import Notice
 from protocol.codec import Value
+from protocol.schema import resolve, type_names, type_schema
 
 
 def correct_record(
@@ -31,6 +33,7 @@ def correct_record(
     form, which edits lists and maps. Raises UsageError if nothing is left to sign, or a conflict must be settled first.
     """
     check_conflicts_answered(target, changed, plain_field_names(changed) if assigned is None else assigned)
+    _check_field_names(target, changed)
     must_ask = can_ask() and not is_reviewed
     if not changed or (must_ask and not confirm_large_changes(target.values, changed)):
         raise UsageError("nothing was changed; nothing was written")
@@ -38,6 +41,25 @@ def correct_record(
         show_changes(target, changed)
         warn_of_plain_step(session, target)
     return write_changes(session, target, "amend", changed)
+
+
+def _check_field_names(target: Target, changed: Mapping[str, Value]) -> None:
+    """Raise UsageError for a field that the type lacks. If it is part of another field, say how to write that."""
+    if target.type not in type_names():
+        return
+    properties = type_schema(target.type)["properties"]
+    unknown = {name: value for name, value in changed.items() if name not in properties and value is not None}
+    for name in unknown:
+        paths = [
+            f"{parent}[0].{name}" if "items" in schema else f"{parent}.{name}"
+            for parent, schema in ((parent, resolve(properties[parent])) for parent in properties)
+            if parent in target.values and name in resolve(schema.get("items", schema)).get("properties", {})
+        ]
+        if paths:
+            hint = translatable("did you mean {names}?", names=", ".join(paths))
+            raise UsageError("nothing was written: there is no field {name}", hint=hint, name=name)
+    if unknown:
+        check_named_fields(target.type, unknown, unknown)
 
 
 def show_changes(target: Target, changed: Mapping[str, Value]) -> None:

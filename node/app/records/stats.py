@@ -54,7 +54,7 @@ def double_count_notices(answer: StatsAnswer) -> list[Notice]:
         notices.append(Notice(_("{count} reports left out: the same event is counted once").format(count=count)))
     notices += uncounted_notices(answer)
     pairs = [*answer["possibly"], *answer.get("alike", ())]
-    text = _("possibly the same, counted twice: {one} and {other}")
+    text = _("possibly the same seizure, counted twice: {one} and {other}")
     notices += [Notice(text.format(one=first, other=second)) for first, second in pairs[:_PAIRS_LISTED_MAX]]
     if len(pairs) > _PAIRS_LISTED_MAX:
         notices.append(Notice(_("and {count} more").format(count=len(pairs) - _PAIRS_LISTED_MAX)))

@@ -29,6 +29,7 @@ from node.app.tables.importing.json_rows import as_sheet, is_exported_json, is_j
 from node.app.tables.importing.map_choice import (
     MapChoice,
     ask_about_guesses,
+    ask_about_vague_columns,
     choose_map,
     refuse_doubtful_guesses,
     remember_map,
@@ -254,7 +255,8 @@ def _import_table(session: Session, opened: _OpenTable, options: ImportOptions) 
         table = complete_map(session, table.with_map(changed_map), is_users_map=choice.is_users_map)
         plan, preview = _plan_table(session, table, (), options, may_ask=True)
         show_preview(preview)
-    result = sign_plan(session, plan, preview, header=table.names, total_line=table.total)
+    shown_count = _ROWS_BEFORE_CONFIRMING if is_asking and not (is_confirmed or options.dry_run) else 0
+    result = sign_plan(session, plan, preview, header=table.names, total_line=table.total, shown_count=shown_count)
     if not options.dry_run and not choice.is_users_map and (result.refused or not is_confirmed):
         was_asked = is_asking or (choice.is_remembered and not choice.guesses)
         remember_map(session, opened.header, table, was_asked=was_asked, has_refused_rows=bool(result.refused))
@@ -275,6 +277,8 @@ def _preview_and_ask(
     if not can_ask():
         return table, plan, preview
     answered = table if guesses else ask_about_guesses(table, choice.guesses)
+    if not (choice.is_users_map or choice.is_remembered or session.yes):
+        answered = ask_about_vague_columns(answered)
     answered = complete_map(session, answered, is_users_map=choice.is_users_map)
     if answered.regions is not None and not (choice.is_users_map or session.yes):
         if answered is not table:  # other columns may have other places

@@ -105,9 +105,18 @@ def show_preview(preview: ImportPreview, *, is_whole: bool = True) -> None:
 
 
 def sign_plan(
-    session: Session, plan: ImportPlan, preview: ImportPreview, *, header: Sequence[str] = (), total_line: int = 0
+    session: Session,
+    plan: ImportPlan,
+    preview: ImportPreview,
+    *,
+    header: Sequence[str] = (),
+    total_line: int = 0,
+    shown_count: int = 0,
 ) -> ImportResult:
-    """Carry out a plan whose preview has been shown. A person is first asked about changed rows and retractions."""
+    """Carry out a plan whose preview has been shown. A person is first asked about changed rows and retractions.
+
+    The first `shown_count` refused rows have just been shown, and are not named again.
+    """
     options = plan.options
     if not options.dry_run:
         _ask_about_lookalikes(session, plan)
@@ -117,7 +126,7 @@ def sign_plan(
     written, counts = carry_out(session, plan), plan.counts()
     if not options.dry_run:  # another import may have written some rows meanwhile
         counts = replace(counts, new=written, known=counts.known + counts.new - written)
-    notices = [*_set_aside_notices(plan), *_refusal_notices(plan)]
+    notices = [*_set_aside_notices(plan), *_refusal_notices(plan, shown_count)]
     if total_line:
         notices.append(Notice(_("line {line} is a total of other rows, and was left out").format(line=total_line)))
     return ImportResult(
@@ -179,9 +188,9 @@ def _set_aside_notices(plan: ImportPlan) -> list[Notice]:
     return notices
 
 
-def _refusal_notices(plan: ImportPlan) -> list[Notice]:
+def _refusal_notices(plan: ImportPlan, shown_count: int) -> list[Notice]:
     """Say why the first rows were refused, and where to find all of them."""
-    notices = [problem_notice(line, reason) for line, reason in plan.problems[:_NOTICES_MAX]]
+    notices = [problem_notice(line, reason) for line, reason in plan.problems[shown_count:_NOTICES_MAX]]
     refused_count, path = plan.counts().refused, plan.options.refused
     if refused_count > _NOTICES_MAX:
         notices.append(Notice(_("and {count} more").format(count=refused_count - _NOTICES_MAX)))

@@ -51,6 +51,16 @@ class ShiftSummary:
     now_ms: int
     since_ms: int
 
+    @property
+    def open_alerts(self) -> list[AlertRow]:
+        """The alerts without the cancellations."""
+        return [row for row in self.alerts if row["kind"] != "cancel"]
+
+    @property
+    def cancellations(self) -> list[AlertRow]:
+        """The cancellations that some unit has yet to acknowledge."""
+        return [row for row in self.alerts if row["kind"] == "cancel"]
+
 
 def load_shift_summary(
     session: Session, node: Node, status: StatusAnswer, since: str, limits: ScreenLimits | None = None

@@ -36,6 +36,8 @@ class Words(argparse.Action):
 class Parser(argparse.ArgumentParser):
     """A parser whose errors are one sentence that points to the help, and which accepts no abbreviated options."""
 
+    unknown_subcommand_message = ""  # if set, it replaces argparse's "invalid choice"
+
     def __init__(self, **settings: Any) -> None:
         super().__init__(**{"allow_abbrev": False, **settings})
 
@@ -58,6 +60,8 @@ class Parser(argparse.ArgumentParser):
         if message.endswith(_COMMAND):  # then say which there are
             groups = (action.choices for action in self._actions if action.metavar == _COMMAND and action.choices)
             message += "".join(f" ({', '.join(names)})" for names in groups)
+        elif f"{_COMMAND}:" in message:
+            message = self.unknown_subcommand_message or message
         from node.cli.terminal.output import flowing  # not above: few commands are misused
 
         text = _("{fault}; see: {command} --help").format(fault=message, command=f"{self.prog} {typed}".strip())

@@ -19,7 +19,14 @@ from node.text.changes import describe_step, describe_take_differences
 from node.text.field_lines import fields_of
 from node.text.formatting import fit, format_author_unit, when
 from node.text.i18n import _
-from node.text.record_state import clock_time, event_and_writing_days, message_text, sender_name, state_sentences
+from node.text.record_state import (
+    clock_time,
+    event_and_writing_days,
+    is_alert_in_force,
+    message_text,
+    sender_name,
+    state_sentences,
+)
 from node.text.summaries import detail_lines, row_marks, row_text
 
 if TYPE_CHECKING:
@@ -30,10 +37,10 @@ _PLACE_CHARS: Final = 24
 _REPORT_CHARS_MAX: Final = 600  # a third of a screen
 
 
-def row_lines(row: RecordRow, text: str, now_ms: int, indent: int = 0) -> list[str]:
-    """Lay out a row: its id, its state in red if it has one, and the whole of `text`."""
+def row_lines(row: RecordRow, text: str, now_ms: int, indent: int = 0, *, warning: str = "") -> list[str]:
+    """Lay out a row: its id, `warning` and its state in red if it has any, and the whole of `text`."""
     start, text_indent = " " * indent + bold(str(row["short"])) + "  ", indent + 4
-    states = state_sentences(row, now_ms)
+    states = [*filter(None, [warning]), *state_sentences(row, now_ms)]
     if not sys.stdout.isatty():
         return hanging_lines(start, "".join(f"[{state}] " for state in states) + text, text_indent)
     lines: list[str] = []
@@ -90,7 +97,8 @@ def hit_line(hit: SearchMatch, query: str = "") -> None:
         text += ("\n" if needs_own_line else "  ") + tail
     elif not (report or message_text(hit)) and width >= _TEXT_CHARS_MIN:
         text = fit(text, width)
-    say_lines(row_lines(hit, start + text, now_ms))
+    warning = _("Alert in force").upper() if is_terminal and fields and is_alert_in_force(hit) else ""
+    say_lines(row_lines(hit, start + text, now_ms, warning=warning))
     if not is_terminal:
         return
     say_lines(line for detail in detail_lines(fields, query, text) for line in hanging_lines("    ", detail, 6))

@@ -7,7 +7,7 @@ from node.cli.parsing.table import COMMANDS
 
 _NAMES: Final = {
     "news": "новости новое yangiliklar yangilik",
-    "find": "найти поиск qidirish qidiruv topish",
+    "find": "search lookup найти поиск qidirish qidiruv topish",
     "seizure": "изъятие musodara",
     "ask": "спросить вопрос so‘rash savol",
     "reply": "ответить ответ javob",

@@ -24,12 +24,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     _refuse_glued_options(parser, words)
     if word is not None and word not in (commands := names_of(parser)):
         if not alone(words, word) and not _is_search(words[words.index(word) :]):
-            from difflib import get_close_matches  # not above: it is needed for mistakes only
-
-            begun = [name for name in commands if name.startswith(word)]
-            nearest = (begun or get_close_matches(word, commands, 1, 0.0))[0]
-            message = _("there is no command {word}; the closest is: hamkor {name}")
-            parser.error(message.format(word=repr(word), name=nearest))
+            parser.error(_suggest_command(word, list(commands)))
         at = len(words) - 1 - words[::-1].index(word) if alone(words, word) else words.index(word)
         args = parse([*words[:at], "find", *words[at:]])  # an unknown first word starts a search
         if not any(later_word.startswith("-") for later_word in words[at + 1 :]) or alone(words, word):
@@ -43,6 +38,21 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
         name, kind = more
         setattr(args, name, [*getattr(args, name), *map(kind, rest)])
     return args
+
+
+def _suggest_command(word: str, commands: Sequence[str]) -> str:
+    """Say that `word` is no command, and which one was probably meant."""
+    from difflib import get_close_matches  # not above: these are needed for mistakes only
+
+    from node.cli.toplevel.command_words import commands_called
+
+    if word in ("seal", "encrypt"):
+        return _(
+            "there is no command {word}; a record can be sealed only when it is written: hamkor new TYPE --to AGENCY"
+        ).format(word=repr(word))
+    begun = [name for name in commands if name.startswith(word)]
+    nearest = (commands_called(word) or begun or get_close_matches(word, commands, 1, 0.0))[0]
+    return _("there is no command {word}; the closest is: hamkor {name}").format(word=repr(word), name=nearest)
 
 
 def _is_search(words: Sequence[str]) -> bool:

@@ -11,7 +11,7 @@ from ledger.hits.clerk import OFFICER_QUOTA, DeskWorker
 from ledger.hits.forms import forms_of
 from ledger.hits.keeping import list_standing
 from ledger.hits.papers import HitMessages, OwnTarget
-from ledger.hits.standing import TargetStatus, get_target_status, list_target_statuses
+from ledger.hits.standing import TargetStatus, find_time_fault, get_target_status, list_target_statuses
 from node.api.arguments import Request, ids_in
 from node.api.calls.hits import (
     HitAgencyRow,
@@ -131,6 +131,10 @@ class _TargetView:
     def target_row(self, standing: TargetStatus) -> HitTargetRow:
         target = standing.target
         row = _target_row(self._papers, standing, self.texts(target), self.records.mark(target))
+        for answer in row["answers"]:
+            if fault := find_time_fault(self._papers, target, answer["agency"], self._now_ms):
+                answer["time_fault"] = fault
+                answer["progress"] = "done" if fault == "late" else "partly"
         if not self.is_masked(target):
             if target.body.record is None and not (target.is_kept and standing.until_ms <= self._now_ms):
                 row["kept_here"] = self._list_keepers(target)

@@ -3,6 +3,7 @@
 import io
 import sys
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -154,3 +155,35 @@ def test_the_debrief_blames_nobody_for_what_was_never_sent(
     words = (FactSpread(case.facts[0], None, (TeamKnowledge("oct", None, None, None),)),)
     tell_scores(Debrief(case, "net", 1, (), came, words, {"verdict": "sound"}), "en")
     assert ("nobody recorded it" in capsys.readouterr().out) == is_blamed
+
+
+def test_a_guessed_command_is_answered_with_the_right_one(capsys: pytest.CaptureFixture[str]) -> None:
+    for words, advice in (
+        (["search", "Karimov"], "the closest is: hamkor find"),
+        (["seal", "3fa9c1d"], "sealed only when it is written"),
+        (["alert", "Stop white Nexia"], "hamkor alert send --to UNIT"),
+    ):
+        with suppress(SystemExit):
+            main(words)
+        assert advice in capsys.readouterr().err
+
+
+def test_mistakes_are_named_before_anything_is_asked(
+    town: Town, typing: Typing, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    record = town.json(SEIZURE, "Karimov")["ids"][0]
+    monkeypatch.setenv("HAMKOR_KEY", "Karimov.key")
+    assert 'in quotes: "place=Boysun posti"' in town.refused(f"fix {record} place=Boysun posti", "Karimov")
+    screen = typing(f"--home mia-hq fix {record} amount=2.45", status=2)
+    assert ("items[0].amount" in screen, "Every agency" in screen) == (True, False)
+    assert "mia has no desk yet" in typing("--home mia-hq hit 75K482MA", status=3)
+
+
+def test_an_alert_comes_first_and_outlives_a_foreign_cancellation(town: Town, typing: Typing) -> None:
+    town.ok("alert send --to imt-4 --target 75D555DD 'Stop the Cobalt'", "Karimov")
+    alert = town.json("alert list")["rows"][0]["short"]
+    town.ok("ask scc-hq 'Who owns 75D555DD?'", "Karimov")
+    assert typing("--home mia-hq 75D555DD").splitlines()[1] == f"{alert}  ALERT IN FORCE"
+    town.ok(f"alert cancel {alert} found --yes", "Tosheva")
+    for command in ("alert list", "find type:alert", "handover"):
+        assert f"DOES NOT END alert {alert}: only mia" in typing(f"--home mia-hq {command}"), command

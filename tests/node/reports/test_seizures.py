@@ -110,7 +110,7 @@ def test_figures_and_marks_are_shown() -> None:
     expected = (
         "500 tablet", "1.23 t", "24.35 kg", "OVERDUE", "[conflict, disputed]", "1 of 5 records", "removed",
         "imt-6 last heard from 2026-", "imt-2: not heard from yet", "12 earlier months", "2 reports left out",
-        "1 pairs may be the same seizure", "Unanswered requests; OVERDUE: 1", "A joint seizure counts once",
+        "same seizure, counted twice: 1", "Unanswered requests; OVERDUE: 1", "A joint seizure counts once",
     )  # fmt: skip
     assert [told for told in expected if told not in words] == []
 

@@ -75,6 +75,8 @@ def test_acknowledged_alert_stays_in_the_summary_for_the_next_shift(units: Units
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "Stop the grey Cobalt")
     window.send(f"/r/{alert}/step/ack")
     assert f"standing-{alert[:7]}" in window.get("/handover")
+    cancellation = units.write("karimov", "alert", "cancel", alert, "found")
+    assert f"open-{cancellation[:7]}" in window.get("/handover").partition("cancellations not acknowledged")[2]
 
 
 def test_sealed_reply_leaves_only_a_pointer_in_plain(units: Units, window: Window) -> None:

@@ -4,10 +4,11 @@ The ids include the agency, so two agencies that import the same table each get 
 """
 
 import json
-from collections.abc import Sequence
+import re
+from collections.abc import Mapping, Sequence
 from functools import cache, partial
 from hashlib import sha256
-from typing import Any, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from keys.errors import FormatError, UsageError
 from ledger.records.imported import content_digest
@@ -23,7 +24,10 @@ from node.text.i18n import _, translate
 from node.text.notices import Notice, notice_of
 from protocol.body import encode_record
 from protocol.codec import Value
-from protocol.schema import record_problems
+from protocol.schema import Problem, record_problems
+
+_ITEM_UNIT: Final = re.compile(r"items\[(\d+)\]\.unit")
+_DAY_AND_MONTH: Final = re.compile(r"(0?[1-9]|[12]\d|3[01])[./](0?[1-9]|1[0-2])\.?")
 
 
 class RowIdentity(NamedTuple):
@@ -82,7 +86,7 @@ class RowChecker:
                     _("TLP {tlp} cannot be written unencrypted:").format(tlp=tlp), _("write it with hamkor add")
                 )
             if problems := record_problems(type_name, fields):
-                return Notice("; ".join(translate(problem.told) for problem in problems))
+                return Notice("; ".join(_describe_problem(problem, fields) for problem in problems))
             body = encode_record(type_name, fields)
         except (UsageError, FormatError) as error:
             return notice_of(error)
@@ -119,3 +123,14 @@ class RowChecker:
         if key not in choices:
             choices[key] = choose(question, options)
         return choices[key]
+
+
+def _describe_problem(problem: Problem, fields: Mapping[str, Any]) -> str:
+    """Word a row's problem. The two commonest, a missing unit and a missing year, are told in terms of the cell."""
+    if unit_match := _ITEM_UNIT.fullmatch(problem.field):
+        drug = fields["items"][int(unit_match[1])]
+        if "unit" not in drug and "amount" in drug:
+            return _('the amount "{text}" has no unit, such as g or kg').format(text=str(drug["amount"])[:20])
+    elif problem.field.endswith("_at") and _DAY_AND_MONTH.fullmatch(text := str(fields.get(problem.field))):
+        return _('the date "{text}" has no year').format(text=text)
+    return translate(problem.told)

@@ -10,8 +10,9 @@ from keys.translatable import translatable
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
-from node.app.tables.column_maps import Map, parse_map, written_map
-from node.app.tables.headers.column_samples import Samples, sample_columns
+from node.app.tables.column_maps import FieldSource, Map, parse_map, written_map
+from node.app.tables.headers.column_samples import Samples, fits, sample_columns
+from node.app.tables.headers.header_names import normalize
 from node.app.tables.importing.preview_text import field_label, guess_notice
 from node.app.tables.propose_map import Guess, Proposal, likeliest, proposed
 from node.app.tables.sheet import Row, Sheet
@@ -21,6 +22,11 @@ from node.text.labels import type_label
 
 _REMEMBERED_MAPS_MAX: Final = 100
 _ONE_FILE_OPTIONS: Final = ("sheet", "encoding", "delimiter", "hidden")  # these are not remembered
+# In a table of seizures, these names often mean the field, but "Car" may hold a make, and "Name" an officer or a drug.
+_VAGUE_NAMES: Final = {
+    "vehicles": ("car", "cars", "truck", "машина", "moshina"),
+    "suspects": ("name", "names", "full name", "person", "driver", "имя", "водитель", "ism", "haydovchi"),
+}
 
 
 class TypeChoiceError(UsageError):
@@ -160,9 +166,7 @@ def ask_about_guesses(table: Table, guesses: Sequence[Guess]) -> Table:
             question = _("Which column is the field «{field}»?").format(field=field_label(guess.field))
             options = Unranked([*guess.columns, _("none of these")])
         else:
-            question = _("Is column «{column}» the field «{field}»?")
-            question = question.format(column=guess.columns[0], field=field_label(guess.field))
-            options = Unranked([_("yes"), _("no, leave it out")])
+            question, options = _column_question(guess.columns[0], guess.field)
         chosen = guess.columns[choose(question, options) :][:1]
         accepted.update(chosen)
         if rejected := {table.index_of(column) for column in guess.columns if column not in chosen}:
@@ -172,3 +176,30 @@ def ask_about_guesses(table: Table, guesses: Sequence[Guess]) -> Table:
             ignore = [f"#{index + 1}" for index in sorted(left_out)]
             column_map, guesses = proposal.map.with_options(**{**table.map.options, "ignore": ignore}), proposal.guesses
     return table.with_map(column_map)
+
+
+def ask_about_vague_columns(table: Table) -> Table:
+    """Ask whether unread columns such as "Car" and "Name" hold a seizure's plates and suspects. There is no default."""
+    taken = {table.index_of(name) for name in table.map.wanted()} | set(table.layout.hidden_columns)
+    ignored = {same_name(name) for name in table.map.options.get("ignore", ())}
+    candidates = [
+        (field, index)
+        for field, names in (_VAGUE_NAMES.items() if table.type == "seizure" else ())
+        for index, name in enumerate(table.names)
+        if index not in taken and normalize(name) in map(normalize, names)
+        if ignored.isdisjoint((f"#{index + 1}", same_name(name)))
+    ]
+    samples = sample_columns(table.sheet.rows(), Row(table.header, table.names)) if candidates else {}
+    for field, index in candidates:
+        is_free = not any(source.field.startswith(field) for source in table.map.sources)
+        name = table.names[index].strip()
+        is_possible = is_free and index in samples and fits(field, samples[index]) is not False
+        if is_possible and choose(*_column_question(name, field)) == 0:
+            column = name if [*map(same_name, table.names)].count(same_name(name)) == 1 else f"#{index + 1}"
+            table = table.with_map(replace(table.map, sources=(*table.map.sources, FieldSource(field, (column,)))))
+    return table
+
+
+def _column_question(column: str, field: str) -> tuple[str, Unranked]:
+    question = _("Is column «{column}» the field «{field}»?").format(column=column, field=field_label(field))
+    return question, Unranked([_("yes"), _("no, leave it out")])

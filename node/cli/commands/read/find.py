@@ -104,11 +104,11 @@ def find(
 
 
 def _print_matches(outcome: SearchResult, query: str) -> None:
-    """Print the full matches, or say that there are none."""
+    """Print the full matches, or say that there are none. At a terminal, alerts in force come first."""
     if outcome.matches:
         if sys.stdout.isatty():
             say_lines(hanging_lines("", _format_heading(outcome.matches, outcome.answer.get("total", 0)), 2, bold))
-        for match in outcome.matches:
+        for match in _alerts_first(outcome.matches) if sys.stdout.isatty() else outcome.matches:
             hit_line(match, query)
         print_masked_notice(outcome.matches)
         if outcome.older_alerts:
@@ -120,6 +120,10 @@ def _print_matches(outcome: SearchResult, query: str) -> None:
     else:
         print_notices([outcome.empty_notice])
         print_unheard_nodes(outcome.answer["not_heard"])
+
+
+def _alerts_first(matches: Sequence[SearchMatch]) -> list[SearchMatch]:
+    return sorted(matches, key=lambda match: not is_alert_in_force(match))
 
 
 def _print_partial_matches(outcome: SearchResult, limit: int, *, to_stdout: bool) -> None:
@@ -147,7 +151,11 @@ def _print_caveats(outcome: SearchResult, *, is_for_person: bool) -> None:
     print_left_out_notice(answer)
     print_notices(outcome.skipped_notices)
     if rows and is_for_person:
-        say(_("to read the whole record: {command}").format(command=f"hamkor show {rows[0]['short']}"))
+        say(
+            _("to read the whole record: {command}").format(
+                command=f"hamkor show {(_alerts_first(outcome.matches) or rows)[0]['short']}"
+            )
+        )
 
 
 def _format_heading(matches: Sequence[SearchMatch], total: int) -> str:

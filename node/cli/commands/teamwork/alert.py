@@ -49,6 +49,9 @@ from node.text.i18n import _
 
 def declare(parser: Parser) -> None:
     commands = subcommands(parser)
+    parser.unknown_subcommand_message = _(
+        'type send, cancel, ack or list after alert. To send an alert: hamkor alert send --to UNIT "TEXT"'
+    )
     if can_ask():
         commands.required = False
         parser.set_defaults(run=Adapter(alert_dialogue), typed="alert send")

@@ -85,7 +85,7 @@ def handover(session: Session, *, since: str) -> int:
     if not fits:
         counts = _("open alerts: {alerts}, open questions: {questions}, exhibits: {exhibits}; the list begins above")
         unlisted = summary.unlisted_work
-        alert_count = len(standing) + more_standing + sum(alert["kind"] != "cancel" for alert in summary.alerts)
+        alert_count = len(standing) + more_standing + len(summary.open_alerts)
         alert_count += unlisted["owed_alerts"] + unlisted["awaited_alerts"]
         question_count = len(summary.questions) + unlisted["owed_questions"] + unlisted["awaited_questions"]
         exhibit_count = len(summary.exhibits) + len(summary.to_take) + unlisted["held_exhibits"]
@@ -105,9 +105,9 @@ def _build_sections(
 ) -> list[tuple[str, list[list[str]]]]:
     """Return each section's title with the lines of each of its rows. Rare sections are left out if they are empty."""
     now_ms, unlisted = summary.now_ms, summary.unlisted_work
-    alerts = [_open_row_lines(row, summary) for row in summary.alerts if row["kind"] != "cancel"]
+    alerts = [_open_row_lines(row, summary) for row in summary.open_alerts]
     alerts += more_block(unlisted["owed_alerts"] + unlisted["awaited_alerts"], "hamkor alert list --all")
-    cancellations = [_open_row_lines(row, summary) for row in summary.alerts if row["kind"] == "cancel"]
+    cancellations = [_open_row_lines(row, summary) for row in summary.cancellations]
     in_force = [news_lines(inbox_row(row), now_ms, named=False) for row in standing]
     in_force += more_block(more_standing, "hamkor alert list")
     to_take = [exhibit_lines(row, now_ms) for row in summary.to_take]

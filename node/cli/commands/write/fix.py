@@ -15,7 +15,7 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.core.typed_text import keep_unsigned, kept_until_signed, unsigned
 from node.app.forms.amounts import confirm_large_changes
-from node.app.forms.fields import amended_fields
+from node.app.forms.fields import amended_fields, check_quotes
 from node.app.forms.normalize import fit
 from node.app.forms.questions import questions_of
 from node.app.merging.list_edits import assigned_names
@@ -123,6 +123,7 @@ def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> d
 
     Raises UsageError if an item to remove is not there.
     """
+    check_quotes(words)
     changed: dict[str, Value] = {}
     for word in words:
         match = _LIST_EDIT.fullmatch(word)

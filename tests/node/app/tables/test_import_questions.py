@@ -68,3 +68,13 @@ def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) 
         screen = town.refused("import t.csv", "Karimov")
     assert 'region = "Place"' in screen
     assert "Every agency will read it." in screen  # though nothing came to be signed
+
+
+def test_vague_columns_are_asked_about_and_errors_are_told_once(town: Town) -> None:  # noqa: F811
+    rows = "10.03.2026,Termez,heroin,120 g,75 A 111 AA,Aliyev Vali\n13.03,Boysun,marihuana,300,,\n"
+    Path("t.csv").write_text("Date,Place,Drug,Weight,Car,Name\n" + rows, "utf-8")
+    assert "left out: Car, Name" in town.refused("import t.csv --yes --dry-run", "Karimov")
+    with saying("yes", "no, leave it out", "yes"):
+        screen = town.refused("import t.csv", "Karimov")
+    assert (written(town, "vehicles"), written(town, "suspects")) == ({"Termez": ["75A111AA"]}, {"Termez": None})
+    assert screen.count('line 3: the amount "300" has no unit, such as g or kg; the date "13.03" has no year') == 1

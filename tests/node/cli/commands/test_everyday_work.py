@@ -427,7 +427,7 @@ def test_joint_seizure_is_counted_once_when_both_agencies_have_said_so(office: O
     assert stats() == (2, "14500")
     office.ok(0, "same", ours, theirs, by=0)
     assert stats() == (2, "14500")
-    assert "possibly the same, counted twice" in office.run(0, "stats", "since:2011", "until:2011")[2]
+    assert "possibly the same seizure, counted twice" in office.run(0, "stats", "since:2011", "until:2011")[2]
     office.ok(0, "same", theirs, ours, by=1)
     assert stats() == (1, "7250")
     _, out, err = office.run(0, "stats", "--by", "region", "since:2011", "until:2011")
