@@ -79,6 +79,16 @@ def compare(sources: Sequence[Compared]) -> Comparison:
     return Comparison(faults, notes, findings.fault_count, findings.note_count)
 
 
+def count_missing(sources: Sequence[Compared]) -> dict[str, int]:
+    """Return how many entries each source lacks that another has. Complete sources are left out."""
+    missing = dict.fromkeys((source.name for source in sources), 0)
+    for key in {key for source in sources for key in source.audited.held}:
+        sizes = {source.name: _get_verified_log(source, key).size for source in sources}
+        for name, size in sizes.items():
+            missing[name] += max(sizes.values()) - size
+    return {name: count for name, count in missing.items() if count}
+
+
 def _group_by_longest(
     sources: Sequence[Compared],
 ) -> dict[int, tuple[Compared, list[tuple[PublicKey, list[Compared]]]]]:

@@ -20,6 +20,7 @@ from node.api.incomplete import Coverage
 from node.api.known_arguments import warn_of_unknown_arguments
 from node.api.request import as_value, send
 from node.home import Home, open_home
+from node.home.command_lines import start_hint
 from node.home.layout import CONNECT_WAIT_S, is_alive, is_closed, socket_address
 from node.system.clock import mono_ns
 from protocol.codec import Value
@@ -137,6 +138,7 @@ class _Direct:
 
         self.running = home.past is not None  # a view of the past must not be reported as a stopped node
         self._readings = _RemoteReadings(home.past.of) if home.past is not None else None
+        self._home = home
         self._direct = open_direct(home, self._readings)
         self.coverage = coverage
 
@@ -148,7 +150,7 @@ class _Direct:
         return self._direct.answer(_run_request(run))
 
     def follow(self, op: str, **fields: Value) -> Iterator[Value]:
-        raise BusyError("nothing new arrives while the node is stopped", hint=translatable("start it with: hamkor run"))
+        raise BusyError("nothing new arrives while the node is stopped", hint=start_hint(self._home.path))
 
     def close(self) -> None:
         if self._readings is not None:

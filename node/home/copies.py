@@ -31,6 +31,13 @@ _ORIGIN: Final = "copied-from"
 _CHUNKS: Final = "??/[!.]*"  # leaves out unfinished files
 
 
+def newest_backup(folder: Path) -> Path | None:
+    """Return the newest complete copy that `hamkor backup` put into a folder, or None if it is no folder of backups."""
+    if (folder / SETTINGS).exists():
+        return None
+    return max((settings.parent for settings in folder.glob(f"hamkor-*/{SETTINGS}")), default=None)
+
+
 def origin_of(home: Home) -> PublicKey | None:
     """Return the key of a home's node or, for a copy, of the node that it was taken from. None if that is unknown."""
     with suppress(OSError, HamkorError, ValueError):

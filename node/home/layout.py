@@ -340,7 +340,9 @@ def open_home(path: Path) -> Home:
             raise HomeError(
                 "this machine has no node yet; create it as root with: hamkor setup, or hamkor found"
             ) from None
-        raise HomeError("{path} is not a node folder: create one with hamkor init, or give --home", path=path) from None
+        raise HomeError(
+            "{path} is not a node folder: create one with hamkor setup or hamkor found, or give --home", path=path
+        ) from None
     except OSError as error:
         if isinstance(error, PermissionError):
             with suppress(OSError):  # the folders above it may be closed too

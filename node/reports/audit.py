@@ -44,7 +44,7 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "alarm": noted("alarm"),
     "time": noted("dated before the previous entry"),
     "index": noted("the store's own tables are wrong"),
-    "void": noted("void: after a cutoff"),
+    "void": noted("entries made void by a revocation"),
     "disputed": noted("disputed: after a fork"),
     "clock": noted("dated later than its checkpoint"),
     "malformed": noted("malformed"),

@@ -67,11 +67,6 @@ def passphrase_file() -> Path | None:
     return Path(folder, _CREDENTIAL) if folder and os.path.lexists(Path(folder, _CREDENTIAL)) else None
 
 
-def start_command(home: Path) -> str:
-    """Return the command that starts the stopped node of a home."""
-    return systemctl_line("start") if is_service_home(home) else "hamkor run"
-
-
 def systemctl_line(verb: str) -> str:
     """Return the `systemctl` command for the service as this user must type it, with sudo if needed."""
     return f"{_sudo()}systemctl {verb} hamkor"

@@ -216,7 +216,6 @@ class Transport:
         if self._is_linked(peer):
             return
         if not self._allowed(peer):
-            self._refuse(peer, "not certified")
             raise DialError(f"{address} is not dialled: no certificate held here reaches the key it names")
         if len(self._links) >= self._limits.peers_max:
             raise DialError(f"{address} is not dialled: {len(self._links)} links are open, the most allowed")

@@ -149,13 +149,13 @@ def test_the_pager_misses_nothing_while_it_or_the_node_restarts(office, tmp_path
     messages.touch()
     pager = command_for("pager.py", tmp_path, node.home.path, tmp_path / "pager.db", "sh", "-c", f"cat >> {messages}")
 
-    def send(plate, *more):
+    def send(plate, *more, status="actual"):
         return office.write(
             0,
             "add",
             "alert",
             "kind=alert",
-            "status=actual",
+            f"status={status}",
             "to[]=unit-0",
             "instruction=Stop",
             f"targets[]={plate}",
@@ -167,6 +167,7 @@ def test_the_pager_misses_nothing_while_it_or_the_node_restarts(office, tmp_path
         until(lambda: len(set(messages.read_text().splitlines())) >= count, HANGS_S, f"{count} messages")
 
     office.cluster.start()
+    send("01A000AA", status="test")
     first = send("01A111AA")
     with running(pager):
         wait_for(1)
@@ -179,10 +180,10 @@ def test_the_pager_misses_nothing_while_it_or_the_node_restarts(office, tmp_path
         office.ok(0, "fix", marked, "instruction=Armed", "--why=to correct it", by=0)
         wait_for(4)
     assert set(messages.read_text().splitlines()) == {
-        f"{first[:7]}: Stop ['01A111AA']",
+        f"{first[:7]}: to unit-0: Stop 01A111AA",
         f"{first[:7]}: no longer in force",
-        f"{marked[:7]}: Stop ['01A222AA']",
-        f"{marked[:7]}: Armed ['01A222AA']",
+        f"{marked[:7]}: to unit-0: Stop 01A222AA",
+        f"{marked[:7]}: to unit-0: Armed 01A222AA",
     }
 
 

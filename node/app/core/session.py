@@ -24,7 +24,7 @@ from node.app.core.passphrase import (
     try_passphrases,
     unprotected_key,
 )
-from node.app.core.plain_notice import tell_plain
+from node.app.core.plain_notice import remember_warning, tell_plain
 from node.client import Node, open_node
 from node.home import Home, open_home
 from node.home.layout import find_home
@@ -119,11 +119,15 @@ class Session:
     def write(self, kind: str, drafts: "Sequence[Draft]", *, show_progress: bool = True) -> list[EntryId]:
         """Sign unencrypted entries with the officer's key and submit them. Return their ids once they are durable."""
         path, owner = self.key
-        if owner.rank == "officer":  # any other key is refused below
-            tell_plain(self.home, owner.public, already_said=bool(self.memory.readers_shown))
+        has_warned = owner.rank == "officer" and tell_plain(  # any other key is refused below
+            self.home, owner.public, already_said=bool(self.memory.readers_shown), remember=False
+        )
         signer, _owner = self.signer(path)
         with self.node() as node, progress(is_shown=show_progress and len(drafts) > 1) as bar:
-            return self.sign(node, signer, path, kind, drafts, lambda done: bar.count(done, len(drafts)))
+            ids = self.sign(node, signer, path, kind, drafts, lambda done: bar.count(done, len(drafts)))
+        if has_warned:  # a refused write must not use the warning up
+            remember_warning(self.home, owner.public)
+        return ids
 
     @property
     def home_path(self) -> Path:

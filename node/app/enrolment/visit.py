@@ -20,6 +20,10 @@ _POLLS_MAX: Final = 600
 _FAILED_MAX: Final = 5  # consecutive failed polls
 
 
+class WrongWordsError(LocalError):
+    """The host does not know the code that the guest has typed."""
+
+
 class Visit:
     """The connection of this machine, as a guest, to the host whose address and code are in `words`.
 
@@ -51,7 +55,7 @@ class Visit:
         visited = visit(self.host, self.port, question, self._proxy)
         self.own_host = visited.own_host
         if not visited.answer:
-            raise LocalError(
+            raise WrongWordsError(
                 "{host} does not recognise these words. Check them: the code still works, unless it was used before",
                 host=self.host,
             )

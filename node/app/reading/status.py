@@ -5,10 +5,10 @@ from shlex import join
 
 from keys.translatable import split_advice
 from node.api.calls.status import StatusAnswer
+from node.home.command_lines import start_command
 from node.home.layout import Home, is_closed, is_copy
 from node.requests.status.checkpoint_lines import held_back_entries
 from node.requests.status.facts import requires_attention, status_notices
-from node.system.systemd import start_command
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.transfers import describe_download

@@ -94,6 +94,8 @@ def _describe_changes(row: HistoryRow) -> list[str]:
         value = None if change.get("removed") else change.get("value")
         if isinstance(value, dict) and "chunks" in value:
             return [f"{_('file')}: {value.get('name')}"]
+        if name == "retracted" and value is None:
+            return [_("no longer retracted")]
         kind, blank, tie = name.partition(" ")
         if blank and kind in ("tag", "link"):
             tie_lines.append(describe_tag_or_link(kind, tie, gone=value is None))

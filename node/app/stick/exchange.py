@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 from pathlib import Path
+from shlex import join
 from typing import Final
 
 from keys.errors import HamkorError, LocalError
@@ -13,6 +14,7 @@ from node.app.core.interaction import progress
 from node.app.core.passphrase import unprotected_key
 from node.app.core.session import Session
 from node.app.stick.sync import ExchangeReport, StickExchange
+from node.home.command_lines import command_for
 from node.home.layout import is_alive
 
 _ANSWER_STEPS: Final = ("reply", "refuse", "delay")
@@ -29,6 +31,9 @@ def exchange_with_stick(session: Session, folder: Path) -> StickResult:
     """Import what is in a stick's folder, and write there what other nodes lack. See also `StopReport.failure`."""
     home = session.home
     check_own(home)
+    if folder.is_file():
+        command = command_for(home.path, join(["stick", str(folder.parent)]))
+        raise LocalError("{path} is a file; give the folder that contains it: {command}", path=folder, command=command)
     if not folder.is_dir():
         raise LocalError(
             "there is no folder {folder}: plug in the USB drive, and give the path of its folder", folder=folder

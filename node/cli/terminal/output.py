@@ -203,7 +203,7 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
     say(_dim(line(head)) + "".join(f"\n{line(row)}" for row in cells))
 
 
-_COMMAND: Final = re.compile(r"hamkor [a-z][a-z-]*(?: --?[a-z-]+)*")
+_COMMAND: Final = re.compile(r"hamkor (?:--home \S+ )?[a-z][a-z-]*(?: --?[a-z-]+)*")
 
 
 def print_zone_note(*, quiet: bool = False) -> None:

@@ -15,11 +15,12 @@ from node.app.core.officer_files import officer_of, own_file, read_own, write_ow
 from node.app.core.session import Session
 from node.app.reading.local_cleanup import forget_erased_locally
 from node.cli.parsing.table import COMMANDS
-from node.cli.terminal.output import bold, hanging_lines, red, say, say_lines, screen_height, terminal_width
+from node.cli.terminal.output import bold, hanging_lines, note, red, say, say_lines, screen_height, terminal_width
 from node.cli.terminal.prompter import print_notices
 from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.errors import near
 from node.cli.toplevel.parser import parse
+from node.home.command_lines import command_for
 from node.home.layout import SETTINGS, Home
 from node.system.clock import wall_ms
 from node.text.formatting import when
@@ -193,4 +194,10 @@ def handle_unknown_word(session: Session, *, words: list[str]) -> int:
     if plate is not None and any(map(str.isalpha, word)):
         path = own_file(session, "seen")
         write_own(path, read_own(path) | {"plate": plate, "plate_about": []})  # offered when a seizure is written
+    if word.casefold() in ("health", "healthcheck"):
+        note(
+            _("searching the records; to check the node itself: {command}").format(
+                command=command_for(session.home_path, "status")
+            )
+        )
     return dispatch(parse([*home, "find", word]), session)

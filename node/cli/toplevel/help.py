@@ -41,7 +41,7 @@ _BEGINNINGS: Final = {
     "writing": noted(
         "Create your key, which signs everything you write:\n"
         "  hamkor officer new\n"
-        "It asks for your name and a passphrase. Agency: {agency}; unit: {unit}.\n"
+        "It asks for your name and a passphrase.{place}\n"
         "Call your agency's admin. The admin runs:\n"
         "  hamkor invite --key {agency}.key\n"
         "and tells you an address and five words, which you type when asked.\n"
@@ -68,7 +68,8 @@ def tell(*, about: list[str], home: Path | None = None) -> int:
         from node.app.enrolment.new_key import node_place  # not above: other help needs no node
 
         agency, unit = node_place(Session(home_option=home))
-        text = _(_BEGINNINGS[topic]).format(agency=agency or _("AGENCY"), unit=unit or "-")
+        place = " " + _("Agency: {agency}; unit: {unit}.").format(agency=agency, unit=unit or "-") if agency else ""
+        text = _(_BEGINNINGS[topic]).format(agency=agency or _("AGENCY"), place=place)
     elif topic in _BEGINNINGS:
         text = _(_BEGINNINGS[topic])
     elif topic in group_names():

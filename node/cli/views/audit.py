@@ -20,8 +20,11 @@ from node.text.i18n import _, translate
 _LISTED: Final = 5  # findings of each kind
 
 
-def print_audit(found: Mapping[str, Any], network: str) -> None:
-    """Print an audit's verdict, what was checked, and the findings by kind, the most serious first."""
+def print_audit(found: Mapping[str, Any], network: str, missing: Mapping[str, int] | None = None) -> None:
+    """Print an audit's verdict, what was checked, and the findings by kind, the most serious first.
+
+    `missing` says for each source how many entries it lacks that another source has.
+    """
     for part in audit_parts(found):
         if part.name is not None:
             say(f"{part.name}: {verdict_text(part.report)}")
@@ -48,7 +51,17 @@ def print_audit(found: Mapping[str, Any], network: str) -> None:
                     say("    " + message.format(count=len(group) - _LISTED))
         say()
     if "sources" in found:
+        if missing and _only_lacks_entries(found):
+            text = _("Each source is sound, but some lack entries that another has, as an older copy does: {counts}.")
+            counts = (_("{source} lacks {count}").format(source=name, count=count) for name, count in missing.items())
+            say(text.format(counts=", ".join(counts)))
         say(f"{_('all together')}: {verdict_text(found)}")
+
+
+def _only_lacks_entries(found: Mapping[str, Any]) -> bool:
+    """Return whether every source is sound, and they differ only in how much of each log they have."""
+    kinds = {finding["kind"] for finding in (*found["faults"], *found["notes"])}
+    return kinds == {"held-back"} and all(source["verdict"] == "sound" for source in found["sources"])
 
 
 def _print_first(rows: Sequence[str]) -> None:

@@ -57,5 +57,8 @@ def key_name_error(name: str, *, several: bool) -> UsageError:
     """Return the error for a name that matches no key, or several."""
     what = translatable("several keys") if several else translatable("no key")
     return UsageError(
-        "{name} matches {what}", name=repr(name), what=what, hint=translatable("give a key's first digits (hamkor who)")
+        "{name} matches {what}",
+        name=repr(name),
+        what=what,
+        hint=translatable("give a name or a key's first digits; hamkor who AGENCY lists them"),
     )

@@ -20,8 +20,8 @@ from node.app.stick.summary import (
     exchange_notes,
     exchange_warnings,
 )
+from node.home.command_lines import start_command
 from node.home.layout import is_closed
-from node.system.systemd import start_command
 from node.text.i18n import _, translate
 from node.text.labels import amount_text
 from node.web.core.request import PageCall, Responder

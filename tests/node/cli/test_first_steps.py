@@ -76,8 +76,8 @@ def test_a_paper_is_of_the_period_that_was_said_and_replaces_none(town: Town, ty
     assert all("Toshkent." in typing(f"--home mia-hq {words}") for words in ("find truck", "news"))
 
     screen = typing("--home mia-hq stolen imt-4")
-    assert screen.endswith("  hamkor stolen imt-4 --key scc.key\n")
-    assert ("hamkor revoke" in screen, "  is revoked" in screen) == (False, False)
+    assert screen.endswith("  hamkor --home mia-hq stolen imt-4 --key scc.key\n")
+    assert (" revoke imt-4" in screen, "be revoked" in screen) == (False, False)
     assert "NOTHING IS REVOKED YET" in "".join(screen.splitlines()[-5:])
     assert typing("--home mia-hq stolen", "", "imt-4").endswith(screen)
     town.ok("stolen imt-4 --yes", "scc")

@@ -186,7 +186,7 @@ async def test_a_node_that_is_not_certified_is_not_dialled() -> None:
     async with node(SMALL, allowed=lambda _key: False) as a, node(LARGE) as b:
         with pytest.raises(DialError, match="no certificate"):
             await a.dial(b.addresses[0])
-        assert await told(a) == Refused(b.public, "not certified")
+        await silence(a)  # the peer has not tried to connect, so it was not refused
         await silence(b)
 
 

@@ -41,7 +41,8 @@ from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import alarm, note, print_json, say
 from node.home import Home, open_home
 from node.home.bundle_import import commit_bundle
-from node.home.copies import CARRIED_FILES, origin_of, restore_files, settings_for_this_machine
+from node.home.command_lines import command_for
+from node.home.copies import CARRIED_FILES, newest_backup, origin_of, restore_files, settings_for_this_machine
 from node.home.layout import SETTINGS, Settings, create_home, is_copy, write_settings
 from node.system.accounts import group_of
 from node.system.proxy import parse_proxy
@@ -71,7 +72,7 @@ def restore(session: Session, *, copy: Path, plan: NodePlan) -> int:
 
     Exits with 1 if the node was made but part of the copy was damaged.
     """
-    source, path = _open_copy(copy), session.new_home_path
+    source, path = _open_copy(copy, session.new_home_path), session.new_home_path
     is_in_place = path.exists() and path.samefile(source.path)
     if is_in_place:
         check_new_node(plan)
@@ -98,14 +99,13 @@ def restore(session: Session, *, copy: Path, plan: NodePlan) -> int:
     return int(bool(restored.warnings))
 
 
-def _open_copy(path: Path) -> Home:
-    """Open a copy. Raises HomeError, with what to do instead, for any other folder."""
+def _open_copy(path: Path, new_home: Path) -> Home:
+    """Open a copy to restore into `new_home`. Raises HomeError, with what to do instead, for any other folder."""
     if not (path / SETTINGS).exists():
-        if dated := sorted(settings.parent for settings in path.glob(f"hamkor-*/{SETTINGS}")):
+        if newest := newest_backup(path):
+            command = command_for(new_home, join(["restore", str(newest)]))
             raise HomeError(
-                "{path} contains dated copies; to restore the newest: hamkor restore {newest}",
-                path=path,
-                newest=dated[-1],
+                "{path} contains dated copies; to restore the newest: {command}", path=path, command=command
             )
         raise HomeError("{path} is not a complete copy made by hamkor copy or hamkor backup", path=path)
     source = open_home(path)
@@ -258,8 +258,10 @@ def _warn_of_settings(copied: Settings, home: Home, plan: NodePlan) -> None:
 def _print_result(session: Session, home: Home, plan: NodePlan, restored: _Restored, lost: Standing | None) -> None:
     """Print what was made and the agency's step. `lost` is the replaced node, if it is still certified."""
     key_option = ["--key", f"{plan.agency}.key"]
-    certify = join(["hamkor", "certify", str(home.card_path), *key_option])
-    revoke = join(["hamkor", "revoke", lost.key.hex()[:12], "--reason", "replaced", *key_option]) if lost else None
+    certify = command_for(home.path, join(["certify", str(home.card_path), *key_option]))
+    revoke = None
+    if lost is not None:
+        revoke = command_for(home.path, join(["revoke", lost.key.hex()[:12], "--reason", "replaced", *key_option]))
     if session.json:
         paths = {"home": str(home.path), "card": str(home.card_path)}
         steps = {"certify": certify, "revoke": revoke}

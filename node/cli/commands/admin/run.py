@@ -3,7 +3,7 @@
 import sys
 from functools import partial
 
-from keys.errors import HamkorError, LocalError, PassphraseError, UsageError
+from keys.errors import HamkorError, HomeInUseError, LocalError, PassphraseError, UsageError
 from keys.keyfile import load_key_file
 from keys.signing import SigningKey
 from keys.translatable import translatable
@@ -13,7 +13,7 @@ from node.app.enrolment.new_home import NO_PASSPHRASE_COST
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import note
 from node.home import Home
-from node.home.layout import refuse_copy
+from node.home.layout import is_alive, refuse_copy
 from node.home.write_check import is_read_only, why_unwritable
 from node.system.systemd import (
     is_service_home,
@@ -64,6 +64,11 @@ def _run(session: Session) -> int:
         trio.run(partial(run_daemon, home, signer, clock_is_right=session.clock_is_right))
     except BaseExceptionGroup as group:
         raise _only_error(group) from None
+    except HomeInUseError as error:
+        if not is_alive(home):
+            raise
+        pid = error.told.values.get("pid", "?")
+        raise HomeInUseError("the node in {path} is already running (pid {pid})", path=home.path, pid=pid) from None
     return 0
 
 

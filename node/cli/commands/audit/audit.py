@@ -8,13 +8,13 @@ from pathlib import Path
 from time import perf_counter
 from typing import Final
 
-from keys.errors import FormatError, HamkorError, KeyFileError, LocalError, StorageError
+from keys.errors import FormatError, HamkorError, HomeError, KeyFileError, LocalError, StorageError
 from keys.files import replace_file
 from keys.keyfile import load_key_file, read_owner
 from keys.signing import SigningKey
 from keys.translatable import translatable
 from ledger.audit import audit_source
-from ledger.audit.compare import Compared, Comparison, compare
+from ledger.audit.compare import Compared, Comparison, compare, count_missing
 from ledger.audit.earlier_audit import CheckpointName
 from ledger.audit.finding import Finding
 from ledger.audit.resume_file import JOURNAL_BYTES_MAX, Journal, read_journal
@@ -35,6 +35,7 @@ from node.cli.terminal.progress import ProgressBar
 from node.cli.views.audit import print_audit
 from node.home import Home
 from node.home.bundle_import import DAMAGED
+from node.home.copies import newest_backup
 from node.home.layout import SETTINGS
 from node.reports.audit import audit_csv, audit_page
 from node.system.subprocesses import python
@@ -113,7 +114,7 @@ def audit(
     if session.json:
         print_json(report)
     else:
-        print_audit(report, trusted.network)
+        print_audit(report, trusted.network, audit_run.missing)
     return 0 if report["verdict"] == "sound" else 1
 
 
@@ -147,6 +148,7 @@ class _AuditRun:
             )
         self._bar, self._name = ProgressBar(), ""
         self._damaged: dict[str, str] = {}  # source -> the cause of its damage, if that is nobody's fault
+        self.missing: dict[str, int] = {}  # source -> how many entries it lacks that another source has
         self._saved = perf_counter()
         reader = None if key is None else _unlock_reader_key(session, key=key)
         self._options = Options(on_all_cores, self._journal, _parse_since(since), self._show_progress, reader)
@@ -171,6 +173,7 @@ class _AuditRun:
             # what a damaged source lacks is not a fault
             intact = [source for source in compared if source.name not in self._damaged]
             together = compare(intact) if len(intact) > 1 else Comparison((), (), 0, 0)
+            self.missing = count_missing(intact)
         self._bar.clear()
         if self._is_own_resume_file():
             with suppress(OSError):
@@ -275,6 +278,12 @@ def _why_damaged(path: Path) -> str:
 def _open_source(path: Path, charter: Charter, stack: ExitStack) -> BundleSource | StoreSource:
     """Open a home, a store's folder or a bundle for auditing. Raises LocalError, FormatError or HomeError."""
     if path.is_dir():
+        if newest := newest_backup(path):
+            raise HomeError(
+                "{path} contains dated copies; audit one of them, such as the newest: {newest}",
+                path=path,
+                newest=newest,
+            )
         storage = open_lmdb(_store_path(path), readonly=True)
         stack.callback(storage.close)
         view, _settled = stack.enter_context(settled_view(Home(path), storage))  # a home whose node runs may be behind

@@ -98,7 +98,7 @@ def certify(
                 )
             )
         if any(act.rank == "node" for act in acts):
-            say(_("new nodes need an invitation: hamkor invite"))
+            say(_("a node made by hamkor init also needs an invitation (hamkor invite); others connect by themselves"))
     return 0
 
 

@@ -40,15 +40,16 @@ from node.app.enrolment.new_home import (
     refuse_home,
     take_in,
 )
-from node.app.enrolment.visit import Visit
+from node.app.enrolment.visit import Visit, WrongWordsError
 from node.cli.commands.enrol.certify import certify_own_node
 from node.cli.commands.enrol.invite import invitation_of
 from node.cli.commands.enrol.new_node import add_node_options, ask_unattended, confirm_own_node, say_where_it_listens
 from node.cli.commands.enrol.reachability import warn_if_unreachable
-from node.cli.commands.enrol.setup import ask_names, ask_option, say_how_to_run, say_words
+from node.cli.commands.enrol.setup import ask_names, ask_option, is_code, say_how_to_run, say_words
 from node.cli.commands.enrol.threshold import ask_threshold, is_unanimous, warn_if_unanimous
 from node.cli.parsing.arguments import Parser, add_clock, list_of, runs
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.prompt import needed
 from node.client.enrolment import hosting
 from node.client.writing import lock_key_file
 from node.daemon.links.enrolment_host import Meeting
@@ -71,7 +72,7 @@ from protocol.charter import (
     verify_charter,
 )
 from protocol.invitation import decode_invitation, encode_invitation
-from protocol.limits import AGENCIES_MAX, INVITATION_ADDRESSES_MAX
+from protocol.limits import AGENCIES_MAX, CODE_CHARS_MAX, INVITATION_ADDRESSES_MAX
 from protocol.spoken_words import to_words
 from protocol.text_form import to_text
 from protocol.visit import SECRET_BYTES
@@ -149,7 +150,7 @@ def found(session: Session, *, code: list[str], mail: bool, join: bool, plan: Fo
     """Run `hamkor found`. Return 1 if the founders did not all see the same words."""
     refuse_home(session, plan=plan)
     confirm_own_node(session)
-    visit = Visit(code, plan.proxy) if code else None
+    visit = _open_visit(code, plan.proxy) if code else None
     hosts = visit is None and not (mail and join)
     _ask_agency(hosts=hosts, plan=plan)
     _check_plan(session, plan, hosts=hosts)
@@ -483,10 +484,40 @@ def _print_for_sending(file: bytes, instruction: str) -> None:
 # -- what is asked for --------------------------------------------------------------------------------------------
 
 
+def _open_visit(code: list[str], proxy: str | None) -> Visit:
+    """Return the visit to the host. At a terminal wrong words are noticed at once and asked for again."""
+    visit = Visit(code, proxy)
+    while can_ask():
+        try:
+            visit.ask()  # a question without a file takes no seat
+            break
+        except WrongWordsError as error:
+            note(f"hamkor: {translate(error.told)}")
+            visit = _ask_words(code[0], proxy)
+    return visit
+
+
+def _ask_words(address: str, proxy: str | None) -> Visit:
+    """Ask for the words of a code until they have the right form."""
+    while True:
+        try:
+            return Visit([address, needed(_("Type the five words again:"))], proxy)
+        except UsageError as error:
+            note(f"  {translate(error.told)}")
+
+
+def _ask_short_name() -> str:
+    """Ask for the agency's short name until it is a valid one."""
+    while not is_code(name := ask_option("agency", _("Your agency's short name, such as scc?"))):
+        text = _("use up to {count} small Latin letters, digits and '-', such as scc or customs")
+        note("  " + text.format(count=CODE_CHARS_MAX))
+    return name
+
+
 def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
     """Ask for the parts of the plan that no option gave. The network's details are asked only if `hosts` is true."""
     if plan.agency is None:
-        plan.agency = ask_option("agency", _("Your agency's short name, such as scc?"))
+        plan.agency = _ask_short_name()
     if plan.title is None and not (plan.key or Path(f"{plan.agency}.key")).exists():  # else the key knows it
         plan.title = ask_option("title", _("Its full name?"))
     if hosts:

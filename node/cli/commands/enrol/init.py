@@ -5,7 +5,13 @@ from pathlib import Path
 from node.app.core.file_input import handed
 from node.app.core.session import Session
 from node.app.enrolment.new_home import NodePlan, make_node, own_key, refuse_home
-from node.cli.commands.enrol.new_node import add_proxy_option, ask_unattended, confirm_own_node, say_where_it_listens
+from node.cli.commands.enrol.new_node import (
+    add_proxy_option,
+    ask_unattended,
+    confirm_own_node,
+    parse_address,
+    say_where_it_listens,
+)
 from node.cli.parsing.arguments import Parser, add_passphrase, runs
 from node.cli.terminal.output import print_json, say
 from node.text.i18n import _
@@ -19,12 +25,14 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--unit", default="", help=_("the unit that the node belongs to"))
     parser.add_argument(
         "--listen",
+        type=parse_address,
         action="append",
         metavar="ADDRESS",
         help=_("the address to listen on (default: /ip4/0.0.0.0/tcp/4090)"),
     )
     parser.add_argument(
         "--announce",
+        type=parse_address,
         action="append",
         default=[],
         metavar="ADDRESS",

@@ -1,6 +1,7 @@
 """The options, questions and warnings of the commands that create a node: `init`, `setup`, `found`, `restore`."""
 
 import argparse
+from ipaddress import ip_address
 
 from keys.errors import UsageError
 from node.app.core.interaction import agreed, can_ask
@@ -8,8 +9,9 @@ from node.app.core.session import Session
 from node.app.enrolment.new_home import NodePlan
 from node.cli.parsing.arguments import add_passphrase
 from node.cli.terminal.output import note, say
+from node.client.enrolment import split_address
 from node.home import Home
-from node.home.addresses import PORT, host_and_port
+from node.home.addresses import PORT, address_of, host_and_port
 from node.system.systemd import is_service_home
 from node.text.i18n import _
 
@@ -20,12 +22,14 @@ def add_node_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--unit", help=_("the unit that the node belongs to"))
     parser.add_argument(
         "--listen",
+        type=parse_address,
         action="append",
         metavar="ADDRESS",
         help=_("the address to listen on (default: /ip4/0.0.0.0/tcp/4090)"),
     )
     parser.add_argument(
         "--announce",
+        type=parse_address,
         action="append",
         default=[],
         metavar="ADDRESS",
@@ -36,6 +40,16 @@ def add_node_options(parser: argparse.ArgumentParser) -> None:
         "--no-passphrase", action="store_true", help=_("use no passphrase, for a machine that must start unattended")
     )
     add_passphrase(parser, creates=True)
+
+
+def parse_address(text: str) -> str:
+    """Convert "192.0.2.7:4091", as `found` prints it, to a multiaddr. Other text is left for `check_new_node`."""
+    try:
+        host, port = split_address(text)
+        ip_address(host)
+    except (UsageError, ValueError):
+        return text
+    return address_of(host, port)
 
 
 def add_proxy_option(parser: argparse.ArgumentParser) -> None:

@@ -28,6 +28,7 @@ from node.cli.terminal.prompt import line, needed
 from node.client.writing import lock_key_file
 from node.home import Home
 from node.home.addresses import address_of
+from node.home.command_lines import command_for
 from node.system.systemd import is_service_home, passphrase_lines, systemctl_line
 from node.text.i18n import _, translate
 from protocol.charter import Charter, decode_charter_file, verify_charter
@@ -236,18 +237,19 @@ def _ask_unit(node_name: str) -> str:
 
     The default is the node's name, since a node without a unit gets nothing sealed for one.
     """
-    offered = node_name.lower() if _is_code(node_name.lower()) else ""
+    offered = node_name.lower() if is_code(node_name.lower()) else ""
     question = _("Which unit is this machine for?") + (f" [{offered}]" if offered and can_ask() else "")
     while True:
         unit = ask_option("unit", question, may_be_empty=True).lower() or offered
         if unit == "-":
             return ""
-        if _is_code(unit):
+        if is_code(unit):
             return unit
         note("  " + _("use Latin letters and digits, such as imt-4; for no unit, type -"))
 
 
-def _is_code(text: str) -> bool:
+def is_code(text: str) -> bool:
+    """Return whether a text can be the short name of a unit or an agency."""
     try:
         code({"unit": text}, "unit")
     except FormatError:
@@ -294,7 +296,7 @@ def run_command(session: Session) -> str:
     """Return the command that starts the new node."""
     if is_service_home(session.home_path):
         return systemctl_line("enable --now")
-    return f"hamkor --home {session.home_path} run" if session.home_option else "hamkor run"
+    return command_for(session.home_path, "run")
 
 
 def is_theirs(charter: Charter) -> bool:

@@ -6,8 +6,10 @@ import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from shlex import join
 
 from keys.errors import LocalError, UsageError
+from keys.translatable import translatable
 from node.app.core.session import Session
 from node.app.tables.column_maps import written_map
 from node.app.tables.import_file import import_records, retract_import
@@ -17,6 +19,7 @@ from node.cli.parsing.options import add_import_options
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.prompter import print_notices
 from node.cli.views.bundles import print_admitted
+from node.home.command_lines import command_for
 from node.text.i18n import _
 from protocol.codec import Value
 
@@ -44,7 +47,22 @@ def import_file(session: Session, *, file: Path | None, undo: str | None, option
             raise UsageError("a bundle is imported as it was signed, so it cannot be sealed")
         return import_bundle(session, file=file)
     with named_file(file) as (path, file_name):
-        return print_import(session, import_records(session, path, file_name, options), options)
+        try:
+            result = import_records(session, path, file_name, options)
+        except LocalError as error:
+            raise _explain_stick_file(session, file, error) from None
+        return print_import(session, result, options)
+
+
+def _explain_stick_file(session: Session, file: Path, error: LocalError) -> LocalError:
+    """Return `error`, or better advice with the same exit status if `hamkor stick` wrote the file."""
+    from node.app.stick.folder import has_stick_name  # imported late: only a failed import needs it
+
+    if not has_stick_name(file):
+        return error
+    command = command_for(session.home_path, join(["stick", str(file.parent)]))
+    text = translatable("{file} was written by hamkor stick; to import it: {command}", file=file, command=command)
+    return UsageError(text) if isinstance(error, UsageError) else LocalError(text)
 
 
 def import_bundle(session: Session, *, file: Path) -> int:

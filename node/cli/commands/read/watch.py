@@ -23,8 +23,8 @@ from node.cli.terminal.output import alarm, note, print_json, say_lines, screen_
 from node.cli.views.change_lines import change_lines
 from node.cli.views.news_lines import describe_unopened, news_line, news_lines, pressing_sections, print_sections
 from node.client import Node
+from node.home.command_lines import start_command
 from node.system.clock import wall_ms
-from node.system.systemd import start_command
 from node.text.coverage import told_behind
 from node.text.i18n import _
 

@@ -338,13 +338,20 @@ def say_returning(people: Sequence[Author]) -> None:
         )
 
 
+def describe_cutoff(last_id: bytes | None) -> str:
+    """Say where a log will end. The entry is named by its id, because its number counts from 0."""
+    if last_id is None:
+        return _("no entry stays valid")
+    return _("its last valid entry is {id}").format(id=last_id.hex()[:12])
+
+
 def say_moved(losses: Sequence[ChangedLogRow], *, supposed: bool = False) -> None:
     """Print what becomes of each log. With `supposed`, say what would happen, for a command that signs nothing."""
     if not losses:
         say("  " + _("this ends no logs"))
         return
     falls, ends = (
-        (_("would be invalid"), _("would be revoked")) if supposed else (_("becomes invalid"), _("is revoked"))
+        (_("would be invalid"), _("would be revoked")) if supposed else (_("becomes invalid"), _("will be revoked"))
     )
     table(
         (_("key"), _("rank"), _("who"), _("stays"), _("becomes void"), _("certificate")),
@@ -522,8 +529,7 @@ def _print_effects(change: Change) -> None:
         )
     cutoffs = change.cutoffs if isinstance(change, Remove) else ()
     for cutoff in cutoffs:
-        extent = _("no entry stays valid") if cutoff.id is None else _("valid up to entry {seq}").format(seq=cutoff.seq)
-        say(f"  {cutoff.key.hex()[:12]}: {extent}" + (f"  {cutoff.id.hex()[:12]}" if cutoff.id is not None else ""))
+        say(f"  {cutoff.key.hex()[:12]}: {describe_cutoff(cutoff.id)}")
 
 
 def approve(session: Session, *, id_: str, key: Path) -> int:

@@ -15,6 +15,7 @@ from node.app.core.session import Session
 from node.app.reading.store import open_reader
 from node.cli.commands.trust.council import (
     NoEffectError,
+    describe_cutoff,
     entry_of,
     moved_view,
     returning_view,
@@ -65,7 +66,7 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
         log = ledger.log(subject.key)
         endorses = log is not None and log.forked_at is not None and last_id is not None and seq >= log.forked_at
     if not session.json:
-        extent = _("no entry stays valid") if last_id is None else _("valid up to entry {seq}").format(seq=seq)
+        extent = describe_cutoff(last_id)
         say(
             _("{name} ({rank}, {agency}), key {key}: {where}").format(
                 name=subject.name, rank=_(subject.rank), agency=subject.agency, key=subject.key.hex()[:12], where=extent
@@ -100,18 +101,20 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
             key=subject.key.hex()[:12]
         )
     )
-    if subject.rank == "node":
-        say(
-            _("create a new key on that node (hamkor rekey); then: hamkor certify NEW.card --key {key}").format(key=key)
-        )
-    else:
-        say(
-            _(
-                "create a new key: hamkor rekey --key OLD.key -o NEW.key; then: hamkor certify NEW.card --key {key}"
-            ).format(key=key)
-        )
+    if reason != "replaced":  # the reason that `rekey` and `restore` suggest, once the new key exists
+        say(_advise_new_key(subject).format(key=key))
     print_delivery(session, WriteResult((act_id,)))
     return 0
+
+
+def _advise_new_key(subject: Standing) -> str:
+    """Return how to replace a revoked key, with a placeholder for the certifier's key file."""
+    if subject.rank == "node":
+        return _(
+            "if that node is still in use, create a new key on it (hamkor rekey); then: hamkor certify NEW.card "
+            "--key {key}"
+        )
+    return _("create a new key: hamkor rekey --key OLD.key -o NEW.key; then: hamkor certify NEW.card --key {key}")
 
 
 def find_key_by_name(ledger: Ledger, name: str) -> Standing:

@@ -52,6 +52,7 @@ from node.cli.terminal.output import alarm, note, print_json, say, say_row, tabl
 from node.cli.views.entry_page import entry_line
 from node.cli.views.gaps import print_masked_notice
 from node.client.offline import up_to_date
+from node.home.command_lines import command_for
 from node.requests.views.rows import entry_row, standing_row
 from node.system.clock import wall_ms
 from node.text.formatting import when
@@ -179,7 +180,10 @@ def stolen(
             text = _("NOTHING IS REVOKED YET. A thief can still use these keys: {names}")
             alarm(text.format(names=keys_text([standing for standing in keys if standing.ended is None])))
         say(_("To revoke all keys on that machine at once:") if subject.rank == "node" else _("To revoke the key:"))
-        say("  " + shlex.join(["hamkor", "stolen", name, *words, "--key", f"{subject.agency}.key"]))
+        say(
+            "  "
+            + command_for(session.home_path, shlex.join(["stolen", name, *words, "--key", f"{subject.agency}.key"]))
+        )
     return 0
 
 
@@ -339,7 +343,7 @@ def _print_report(
     if session.json:
         print_json(answer)
     else:
-        _print_findings(answer, keys)
+        _print_findings(answer, keys, session.home_path)
         print_masked_notice([row for _record_id, row in rows if row["marked"]])
 
 
@@ -434,7 +438,7 @@ def _revocation_command(subject: Standing, last: EntryId | None) -> str:
     return f"hamkor revoke {subject.key.hex()} {end} --reason {shlex.quote('stolen')} --key {subject.agency}.key"
 
 
-def _print_findings(answer: LossReport, keys: Sequence[Standing]) -> None:
+def _print_findings(answer: LossReport, keys: Sequence[Standing], home: Path) -> None:
     """Print the report as text."""
     key, is_brief = answer["key"], _is_brief(keys[0])
     digits = key["key"][:12] if is_brief else key["key"]
@@ -466,7 +470,7 @@ def _print_findings(answer: LossReport, keys: Sequence[Standing]) -> None:
         _print_changed_records(answer)
     if not is_brief:
         say(_("Nothing was signed. To revoke the key as shown:"))
-        say("  " + answer["command"])
+        say("  " + command_for(home, answer["command"].removeprefix("hamkor ")))
 
 
 def _print_changed_records(answer: LossReport) -> None:

@@ -25,7 +25,10 @@ def ended_words(ended: KeyEnd | None) -> str:
     revoker = ended["by"]["name"] if ended["by"] is not None else _("the council")
     if ended["seq"] is None:
         return _("no entry is valid (by {who}, {time})").format(who=revoker, time=when(ended["time_ms"]))
-    return _("after entry {seq} (by {who}, {time})").format(seq=ended["seq"], who=revoker, time=when(ended["time_ms"]))
+    if ended["seq"] == 0:
+        return _("after its first entry (by {who}, {time})").format(who=revoker, time=when(ended["time_ms"]))
+    text = _("after its first {count} entries (by {who}, {time})")
+    return text.format(count=ended["seq"] + 1, who=revoker, time=when(ended["time_ms"]))
 
 
 def who(session: Session, *, name: str) -> int:

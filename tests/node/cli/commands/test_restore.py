@@ -149,11 +149,29 @@ def test_restore_never_touches_a_node_or_its_remains(network: Network, shell: Sh
 
 
 def test_backups_into_one_folder_are_dated_and_restore_names_the_newest(network: Network, shell: Shell) -> None:
-    (shell.folder / "usb").mkdir()
     commands = [shell.ok("--home", network.folder / "mia", "backup", "usb").splitlines()[-1].strip() for _ in range(2)]
     assert len(set(commands)) == 2
-    assert commands[-1] in shell.here("--home", "new", "restore", "usb")[2]
-    assert "mia-hq-2" in shell.ok("--home", "new", *commands[-1].split()[1:], "--no-passphrase")
+    newest = commands[-1].split()[-1]
+    assert f"hamkor --home new restore {newest}" in shell.here("--home", "new", "restore", "usb")[2]
+    assert newest in shell.here("audit", "usb", "--charter", "copy/charter")[2]
+    printed = shell.ok("--home", "new", "restore", newest, "--no-passphrase", "--listen", "127.0.0.1:27311")
+    assert "mia-hq-2" in printed
+    assert "hamkor --home new certify new/node.card" in printed
+    assert open_home(shell.folder / "new").settings.listen == ("/ip4/127.0.0.1/tcp/27311",)
+
+
+def test_audit_says_which_sound_source_lacks_entries(network: Network, shell: Shell) -> None:
+    status, printed, _error = shell.here("audit", "copy", network.folder / "mia", "--charter", "copy/charter")
+    assert status == 1
+    assert "Each source is sound" in printed
+    assert "mia lacks" in printed.splitlines()[-2]
+
+
+def test_file_from_a_usb_drive_leads_to_the_stick_command(network: Network, shell: Shell) -> None:
+    (shell.folder / "0123456789abcdef.bin").write_bytes(PHOTO)
+    home = network.folder / "scc"
+    for command in ("stick", "import"):
+        assert f"hamkor --home {home} stick ." in shell.here("--home", home, command, "0123456789abcdef.bin")[2]
 
 
 def test_addresses_and_group_of_another_machine_are_replaced() -> None:
@@ -165,3 +183,14 @@ def test_addresses_and_group_of_another_machine_are_replaced() -> None:
 def test_version_needs_no_node(tmp_path: Path) -> None:
     shell = Shell(tmp_path)
     assert shell.ok("--home", "none", "version") == shell.ok("--version")
+
+
+def test_refused_write_keeps_the_warning_and_an_undone_retraction_says_so(network: Network) -> None:
+    words = ("--home", "scc", "add", "case", "title=x", "--key", "karimov.key")
+    assert "is unencrypted" in network.shell.here(*words, secret="wrong")[2]
+    assert "is unencrypted" in network.shell.here(*words, secret=SECRET)[2]
+    assert "is unencrypted" not in network.shell.here(*words, secret=SECRET)[2]
+    record = network.write("karimov", "add", "case", "title=y")
+    network.write("karimov", "retract", record, "mistake")
+    network.write("karimov", "retract", record, "--undo")
+    assert "mistake removed" not in network.text("--home", "scc", "history", record)

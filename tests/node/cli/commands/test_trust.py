@@ -42,7 +42,9 @@ def test_revoked_key_is_void_after_its_cutoff_and_shown_so_everywhere(network: N
     network.write("karimov", "comment", bad, "is this right?")
     said = network.text("--home", "scc", "revoke", "tosheva", "--last", good[:10], "--reason", "laptop stolen", "--key",
                         "scc.key", secret=SECRET)  # fmt: skip
-    assert "valid up to entry 0" in said
+    assert f"its last valid entry is {good[:12]}" in said
+    assert "will be revoked" in said
+    assert "revoked, after its first entry" in network.text("--home", "scc", "who", "tosheva")
     assert "hamkor rekey --key OLD.key -o NEW.key" in said
     hits = network.run("--home", "scc", "find", "work", secret=None)["hits"]
     assert {(hit["id"], hit["status"]) for hit in hits} == {(good, "ok"), (bad, "void")}
