@@ -6,6 +6,7 @@ It has no ids, codes or words about nodes. `seizures.py` has the working page, w
 from collections.abc import Sequence
 from datetime import datetime, time, timedelta
 from decimal import Decimal
+from operator import itemgetter
 from typing import Final
 
 from node.reports.content import ReportContent, ReportTotals
@@ -165,8 +166,9 @@ def _signature(report: ReportContent) -> str:
 def _records_table(report: ReportContent) -> str:
     """Return the records as a numbered table, in the order in which the events happened."""
     cells = []
-    for number, row in enumerate(sorted(report["records"], key=record_time), 1):
-        day = f"{local(record_time(row)[0]):%d.%m.%Y %H:%M}".removesuffix(" 00:00")
+    timed_rows = sorted(((record_time(row), row) for row in report["records"]), key=itemgetter(0))
+    for number, ((time_ms, _text), row) in enumerate(timed_rows, 1):
+        day = f"{local(time_ms):%d.%m.%Y %H:%M}".removesuffix(" 00:00")
         marks = [marked_words(row["marked"], sealed=False, translate=_), row["state"]]
         marks += [_("SEALED, only for: {readers}").format(readers=row["readers"])] if row["sealed"] else []
         marks += [_("possibly reported twice")] if row["doubtful"] else []

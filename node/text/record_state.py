@@ -51,7 +51,7 @@ def match_mark(match: "AnyRecordRow") -> str:
 
 def state_word(row: "Validity") -> str:
     """Return CANCELLED, REPLACED, RETRACTED or EXPIRED, translated; "" while the record is in force."""
-    return cause_word(cause_in(row))
+    return cause_word(cause) if (cause := cause_in(row)) else ""
 
 
 def cause_word(cause: str) -> str:

@@ -160,6 +160,8 @@ def concepts(words: str | Sequence[str]) -> list[str]:
 
 def named(words: Sequence[str]) -> Iterator[tuple[int, int, Sequence[str]]]:
     """Yield (index of the first word, index after the last, concepts) for each known name among the folded words."""
+    if not words:  # a query of filters alone need not wait for the table of names
+        return
     forms = [_FORMS[word] if word.isalpha() else None for word in words]  # no name has digits in it
     starts = _index_first_words()
     name_end = 0  # where the last name ended

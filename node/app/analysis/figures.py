@@ -59,7 +59,7 @@ class PeriodFigures:
 
 
 def load_figures(session: Session, node: Node, period: Period, today: date) -> PeriodFigures:
-    """Return the figures of a period that has begun. It costs ten requests, each for the days that it shows."""
+    """Return the figures of a period that has begun. It costs about ten requests, each for the days that it shows."""
     days, compared_days = period.up_to(today), period.compared_days(today)
     regions = count_seizures(session, node, days.query, by="region")
     tables: dict[str, list[ComparedRow]] = {}
@@ -128,5 +128,9 @@ def _load_largest(session: Session, node: Node, days: Period) -> list[StateRow]:
         words=words, order="amount", limit=3 * _LARGEST_SHOWN, heaviest=True, **session.purpose()
     )
     ids = [match["id"] for match in send(node, request)["matches"] if match["key"] and not match["rank"]]
-    rows = [row for row in load_linked(session, node, ids) if row["status"] == "ok" and "counted_as" not in row]
+    rows: list[StateRow] = []
+    for some_ids in (ids[:_LARGEST_SHOWN], ids[_LARGEST_SHOWN:]):  # the others are read only if one must be replaced
+        if len(rows) < _LARGEST_SHOWN:
+            loaded = load_linked(session, node, some_ids)
+            rows += [row for row in loaded if row["status"] == "ok" and "counted_as" not in row]
     return sorted(rows, key=lambda row: ids.index(row["id"]))[:_LARGEST_SHOWN]

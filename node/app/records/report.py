@@ -40,11 +40,14 @@ class _Scope(Purpose, total=False):
     plain: bool
 
 
-def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> ReportContent:
+def gather_report(
+    session: Session, words: str, *, sealed: bool, full: bool, counts_all_types: bool = True
+) -> ReportContent:
     """Return the figures and records that match the query `words`.
 
     `sealed` includes sealed records. `full` is for the working page: it adds conflicts and open requests, and lists
-    every matching record, not only the seizures that count.
+    every matching record, not only the seizures that count. Without `counts_all_types`, records that the paper does
+    not list are not read, so "match_count" may lack them.
     """
     words = with_period(words, wall_ms())
     query = parse_query(words, wall_ms())
@@ -53,15 +56,19 @@ def gather_report(session: Session, words: str, *, sealed: bool, full: bool) -> 
         scope["plain"] = True
     with open_reading(session) as node:
         status, titles = send(node, StatusRequest()), agency_titles(node)
-        search = _find(node, words or "since:1970", scope)
+        lists_seizures = not full and not query.types
+        is_narrowed = lists_seizures and bool(words) and not counts_all_types
+        search = _find(node, f"type:seizure {words}" if is_narrowed else words or "since:1970", scope)
         stats = {by: send(node, StatsRequest(words=words, by=by, twins=by == "region", **scope)) for by in COUNTED_BY}
         conflicts = send(node, ConflictsRequest(**scope)) if full else []
         rfis = send(node, RfisRequest(due=True, **scope))["rows"] if full else []
         doubles = stats["region"]  # an older node sends none of the keys that `twins` adds
         repeated_ids = set(doubles.get("repeated", ()))
         match_count = len(search["hits"] if full else _counted_matches(search["hits"], repeated_ids))
-        if not full and not query.types:
-            search = _only_seizures(search, node, words, scope)
+        if lists_seizures and not _is_cut(search):
+            search = _only_seizures(search)
+        elif lists_seizures and not is_narrowed:  # other records may have crowded seizures out of the list
+            search = _find(node, f"type:seizure {words}", scope)
         matches = search["hits"]
         listed = matches if full else _counted_matches(matches, repeated_ids)
         # The paper names the drugs of these second reports, so their marks apply to it, too.
@@ -130,10 +137,11 @@ def _find(node: Node, words: str, scope: _Scope) -> FindAnswer:
     return send(node, FindRequest(words=words, limit=_REPORT_ROWS_MAX, total=True, earlier=False, **scope))
 
 
-def _only_seizures(search: FindAnswer, node: Node, words: str, scope: _Scope) -> FindAnswer:
-    """Return only the seizures of a search. If its list was cut, some may be missing, so search again."""
-    if search.get("total", 0) > len(search["hits"]):
-        return _find(node, f"type:seizure {words}", scope)
+def _is_cut(search: FindAnswer) -> bool:
+    return search.get("total", 0) > len(search["hits"])
+
+
+def _only_seizures(search: FindAnswer) -> FindAnswer:
     seizures = [match for match in search["hits"] if match["type"] == "seizure"]
     return {**search, "hits": seizures, "total": len(seizures)}
 

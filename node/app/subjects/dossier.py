@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import chain
 from typing import Final, NamedTuple
 
 from ledger.search.language import name_words
@@ -11,7 +12,7 @@ from node.app.core.session import Session
 from node.app.records.find import SearchResult, search
 from node.app.subjects.associates import Associate, count_associates, describe_subject
 from node.app.subjects.events import RecordEvent, describe_event
-from node.app.subjects.identity import Likeness, Subject, mentions_in, read_subject
+from node.app.subjects.identity import Likeness, Mention, Subject, mentions_in, read_subject
 from node.client import Node
 from node.text.field_lines import lines_of
 from node.text.i18n import _
@@ -25,6 +26,8 @@ _FACT_FIELDS: Final = {
     "Phone": ("owner", "operator", "imei", "imsi"),
     "Person": ("names", "aliases", "date_of_birth", "citizenship", "role", "region"),
 }
+
+_Mentions = Mapping[str, Sequence[Mention]]  # by the id of a match
 
 
 class StatedValue(NamedTuple):
@@ -72,18 +75,19 @@ def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
         return None
     found = search(session, node, subject.query, limit=_RECORDS_MAX, partly=False, links=True)
     matches = [*found.matches, *found.older_alerts]
-    if subject.kind == "Person" and not _is_recorded_name(words, subject, matches):
+    mentions = {match["id"]: [*mentions_in(match["fields"])] for match in matches}  # names are slow to read
+    if subject.kind == "Person" and not _is_recorded_name(words, subject, mentions):
         return None
-    judged = [SubjectEvent(describe_event(match), _judge(subject, match)) for match in matches]
+    judged = [SubjectEvent(describe_event(match), _judge(subject, match, mentions[match["id"]])) for match in matches]
     likeness = {judgement.event.row["id"]: judgement.likeness for judgement in judged}
     events = [judgement for judgement in judged if judgement.likeness != Likeness.OTHER]
     events.sort(key=lambda judgement: judgement.event.at_ms, reverse=True)
     in_force = {match["id"] for match in matches if is_alert_in_force(match)}
     standing = [match for match in matches if match["status"] == "ok" and not match.get("retracted")]
     named_in = [match for match in standing if likeness[match["id"]] >= Likeness.NAME_ONLY]
-    namesakes = _list_namesakes(subject, standing)
+    namesakes = _list_namesakes(subject, standing, mentions)
     # Without a year, the records of several namesakes would merge into one false person.
-    own_records = [] if not subject.year and len(namesakes) > 1 else _select_own_records(subject, named_in)
+    own_records = [] if not subject.year and len(namesakes) > 1 else _select_own_records(subject, named_in, mentions)
     return Dossier(
         subject=subject,
         search=found,
@@ -98,10 +102,9 @@ def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
     )
 
 
-def _is_recorded_name(words: str, subject: Subject, matches: Sequence[SearchMatch]) -> bool:
+def _is_recorded_name(words: str, subject: Subject, mentions: _Mentions) -> bool:
     """Return whether a record's field names this person, and the search has no other words than such a name."""
-    mentions = [mention for match in matches for mention in mentions_in(match["fields"])]
-    texts = [mention.text for mention in mentions if _is_same_name(subject, mention.subject)]
+    texts = [mention.text for mention in chain(*mentions.values()) if _is_same_name(subject, mention.subject)]
     known_words = {*words_of(fold(" ".join(texts))), *name_words.FILLERS}
     return bool(texts) and all(
         word in known_words or not word.isalpha() or not word[1:] for word in words_of(fold(words))
@@ -112,9 +115,9 @@ def _is_same_name(subject: Subject, other: Subject) -> bool:
     return (subject.kind, subject.key) == (other.kind, other.key)
 
 
-def _judge(subject: Subject, match: SearchMatch) -> Likeness:
+def _judge(subject: Subject, match: SearchMatch, mentions: Sequence[Mention]) -> Likeness:
     """Return how surely a match of the subject's query is about the subject."""
-    others = [mention.subject for mention in mentions_in(match["fields"])]
+    others = [mention.subject for mention in mentions]
     likeness = max(map(subject.compare, others), default=Likeness.OTHER)
     if likeness != Likeness.OTHER or any(_is_same_name(subject, other) for other in others):
         return likeness
@@ -125,19 +128,19 @@ def _judge(subject: Subject, match: SearchMatch) -> Likeness:
     return Likeness.SIMILAR if match.get("alike") and subject.kind != "Person" else Likeness.OTHER
 
 
-def _list_namesakes(subject: Subject, matches: Sequence[SearchMatch]) -> list[Subject]:
-    others = {mention.subject for match in matches for mention in mentions_in(match["fields"])}
+def _list_namesakes(subject: Subject, matches: Sequence[SearchMatch], mentions: _Mentions) -> list[Subject]:
+    others = {mention.subject for match in matches for mention in mentions[match["id"]]}
     namesakes = [other for other in others if _is_same_name(subject, other) and other.year not in ("", subject.year)]
     return sorted(namesakes, key=lambda other: other.year)
 
 
-def _select_own_records(subject: Subject, matches: Sequence[SearchMatch]) -> list[SearchMatch]:
+def _select_own_records(subject: Subject, matches: Sequence[SearchMatch], mentions: _Mentions) -> list[SearchMatch]:
     own_records = [
         match
         for match in matches
         if any(
             mention.field in _OWN_FIELDS and subject.compare(mention.subject) >= Likeness.NAME_ONLY
-            for mention in mentions_in(match["fields"])
+            for mention in mentions[match["id"]]
         )
     ]
     return sorted(own_records, key=lambda match: match["time_ms"], reverse=True)

@@ -155,7 +155,7 @@ def _match_row(
         entry, document = stored
         view = header_row(sources.ledger, entry, current.type) if current else entry_row(sources.ledger, entry)
         current = current or current_states.of_document(view["type"], document)
-        state = document_state(sources.ledger, document)
+        state = document_state(sources.ledger, document, current.fields)
         row = {
             **view,
             "arrival": hit.arrival,

@@ -61,9 +61,9 @@ def standing_row(ledger: Ledger, standing: Standing) -> KeyStanding:
     return cast("KeyStanding", view.standing_view(ledger, standing))
 
 
-def document_state(ledger: Ledger, document: Document) -> DocumentState:
-    """Return a record's agreed fields, conflicts, proposals, tags, links and files."""
-    return cast("DocumentState", view.document_view(ledger, document))
+def document_state(ledger: Ledger, document: Document, fields: Mapping[str, Value] | None = None) -> DocumentState:
+    """Return a record's agreed fields, conflicts, proposals, tags, links and files. See `view.document_view`."""
+    return cast("DocumentState", view.document_view(ledger, document, fields))
 
 
 def conflict_rows(ledger: Ledger, document: Document) -> dict[str, list[FieldVersion]]:

@@ -39,7 +39,7 @@ def state_row(ledger: Ledger, index: Index, state: RecordState, entry: Entry | N
     if state.document is None:
         row["reason"] = _find_reason_of_absence(ledger, entry)
         return row
-    content = document_state(ledger, state.document)
+    content = document_state(ledger, state.document, state.fields)
     row["summary"], row["conflicts"] = content["summary"], content["conflicts"]
     row["tags"], row["links"], row["proposals"] = content["tags"], content["links"], len(content["proposals"])
     row["reason"] = state.document.retracted or ""

@@ -83,7 +83,7 @@ def report(call: PageCall) -> Response:
     """Return the document that `hamkor report` writes for the same period. It has its own styles and no script."""
     since = call.part("since")
     words = f"since:{since}" if since in _DAYS_BACK else _read_period(call, local(wall_ms()).date()).query
-    page = render_paper(gather_report(call.session, words, sealed=False, full=False))
+    page = render_paper(gather_report(call.session, words, sealed=False, full=False, counts_all_types=False))
     return HTMLResponse(page, headers=framed(PRINTABLE_POLICY))
 
 

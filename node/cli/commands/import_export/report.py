@@ -49,7 +49,8 @@ def report(session: Session, *, words: list[str], output: Path | None, sealed: b
     is_new, output = output is None, output or _unused_file_name()
     check_target(output)
     query = _ask_period() if not words and can_ask() and not session.json else " ".join(words)
-    content = gather_report(session, query, sealed=sealed, full=full)
+    is_paper_seen = sys.stdout.isatty() and not full and not session.json
+    content = gather_report(session, query, sealed=sealed, full=full, counts_all_types=not is_paper_seen)
     page = render_report(content, _, language()) if full else render_paper(content)
     mode = 0o600 if content["marked"] or content["sealed"] else 0o666
     try:
@@ -60,7 +61,6 @@ def report(session: Session, *, words: list[str], output: Path | None, sealed: b
     if session.json:
         print_json({"file": str(output), "records": content["match_count"]})
         return 0
-    is_paper_seen = sys.stdout.isatty() and not full
     say(
         "\n".join(paper_lines(content))
         if is_paper_seen
