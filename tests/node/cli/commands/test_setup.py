@@ -261,3 +261,21 @@ def test_founder_is_asked_everything_before_the_others_are_called(tmp_path: Path
     first.reads("can be reached only from this machine")
     first.reads("hamkor found 127.0.0.1")
     first.stop()
+
+
+def test_founder_is_asked_again_after_wrong_words_or_an_invalid_short_name(tmp_path: Path) -> None:
+    host_port, guest_port = free_ports(2)
+    host = founder(tmp_path / "mia", "hamkor found", "mia", host_port, ("Uzbekistan", "2"))
+    host.reads("hamkor found")
+    host.reads("\r\n")
+    words = CODE.search(host.seen)[1]
+    mistyped = ("b" if words[0] != "b" else "d") + words[1:]
+    options = f"--no-passphrase --kdf interactive --listen 127.0.0.1:{guest_port}"
+    guest = Terminal(tmp_path / "scc", f"hamkor found 127.0.0.1:{host_port} {mistyped} {options}")
+    guest.answers("words again", words)
+    guest.answers("short name", "Customs")
+    guest.reads("small Latin letters")
+    guest.answers("short name", "scc")
+    guest.reads("full name")
+    guest.stop()
+    host.stop()
