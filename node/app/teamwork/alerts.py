@@ -74,9 +74,22 @@ def send_alert(
     if cancels or session.json or not can_ask():
         return written
     return written.with_notices(
+        *_warn_of_unlisted_plates(alert, written.ids[0].hex()[:7]),
         Notice("", _("to see who has read it: {command}").format(command="hamkor alert list")),
         Notice("", _("to cancel it: {command}").format(command=f"hamkor alert cancel {written.ids[0].hex()[:7]}")),
     )
+
+
+def _warn_of_unlisted_plates(alert: Mapping[str, Value], short_id: str) -> list[Notice]:
+    """Warn if an alert has no targets although its text names plates. Only targets reach the wanted list."""
+    from ledger.search.language.selectors import plates  # imported late: scripts that send alerts do not need it
+
+    named_plates = [] if alert.get("targets") else plates(str(alert.get("instruction", "")))
+    if not named_plates:
+        return []
+    text = _("{plates}: only in the text, so not on the wanted list for cameras.")
+    command = f"hamkor fix {short_id} targets={','.join(named_plates)}"
+    return [Notice(text.format(plates=", ".join(named_plates)), _("To add it: {command}").format(command=command))]
 
 
 def cancellable_alerts(session: Session) -> list[AlertRow]:

@@ -16,11 +16,13 @@ from node.text.notices import Notice
 
 
 def certificate_notices(session: Session, node: Node) -> list[Notice]:
-    """Warn if the officer's key has no certificate, before they fill in a form that they cannot sign."""
+    """Warn if the officer's key is uncertified or revoked, before they fill in a form that they cannot sign."""
     officer = officer_of(session)
     if officer is None:
         return []
     chains = send(node, WhoRequest(name=officer[1].public.hex()))
+    if any(chain[0]["ended"] for chain in chains):
+        return [Notice(_("YOUR KEY WAS REVOKED, so you cannot write."), _("Ask your agency's admin."), is_alarm=True)]
     if any(chain[0]["rank"] != "uncertified" for chain in chains):
         return []
     text = _("YOUR KEY IS NOT CERTIFIED YET, so you cannot write.")

@@ -79,6 +79,11 @@ def show_first_screen(session: Session) -> int:
     return 0
 
 
+def _describe_missing_officer(session: Session) -> str:
+    """Say why no officer is named: there is no key, or there are several."""
+    return _("several keys: set HAMKOR_KEY") if session.found_keys() else _("no key yet: hamkor officer new")
+
+
 def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, silent_links: int) -> list[str]:
     """Return the heading with the node, the officer and the links, and in red whatever is wrong with the node."""
     from node.app.reading.status import links, next_command, sentence, troubles
@@ -86,7 +91,7 @@ def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, si
 
     officer, own_node = officer_of(session), status["node"]
     node_name = own_node["name"] if own_node and own_node["name"] else _("node without a name")
-    officer_name = officer[1].name if officer else _("no key yet: hamkor officer new")
+    officer_name = officer[1].name if officer else _describe_missing_officer(session)
     linked, peer_count = links(status)
     linked = max(0, linked - silent_links)
     state = (

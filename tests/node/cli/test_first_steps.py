@@ -1,6 +1,8 @@
 """What somebody who is new meets at a terminal: a key, a paper, a lost laptop, help."""
 
 import io
+import re
+import shutil
 import sys
 from collections.abc import Callable
 from contextlib import suppress
@@ -11,6 +13,7 @@ import pytest
 from node.cli import main
 from node.cli.commands.enrol.setup import _ask_agency
 from node.cli.terminal.prompter import TerminalPrompter
+from node.system.accounts import account_folder
 from node.text.i18n import LANGUAGES
 from sim.exercise.command import case_of, tell_scores
 from sim.exercise.debrief import Debrief, FactSpread, TeamKnowledge
@@ -187,3 +190,24 @@ def test_an_alert_comes_first_and_outlives_a_foreign_cancellation(town: Town, ty
     town.ok(f"alert cancel {alert} found --yes", "Tosheva")
     for command in ("alert list", "find type:alert", "handover"):
         assert f"DOES NOT END alert {alert}: only mia" in typing(f"--home mia-hq {command}"), command
+
+
+def test_a_plate_that_is_only_in_an_alerts_text_is_pointed_out(town: Town, typing: Typing) -> None:
+    sending, secret = "--home mia-hq alert send --to imt-4 --key Karimov.key", "a long pass phrase 1"
+    screen = typing(f"{sending} Stop 40D999EE and 75D555DD", secret)
+    assert "40D999EE, 75D555DD: only in the text" in screen
+    town.ok(re.search(r"hamkor (fix \w+ targets=\S+)", screen)[1], "Karimov")
+    assert sorted(target["value"] for target in town.json("wanted")["targets"]) == ["40D999EE", "75D555DD"]
+    assert "only in the text" not in typing(f"{sending} --target 01A777BC Stop 01A777BC", secret)
+
+
+def test_the_first_screen_says_when_a_key_is_revoked_or_not_the_only_one(
+    town: Town, typing: Typing, monkeypatch
+) -> None:
+    for name in ("Karimov", "Tosheva"):
+        shutil.copy(f"{name}.key", account_folder())
+    assert "several keys: set HAMKOR_KEY" in typing("--home mia-hq")
+    monkeypatch.setenv("HAMKOR_KEY", "Karimov.key")
+    assert "REVOKED" not in typing("--home mia-hq")
+    town.ok("revoke Karimov --reason lost --yes", "mia")
+    assert "YOUR KEY WAS REVOKED" in typing("--home mia-hq")

@@ -514,6 +514,18 @@ def _ask_short_name() -> str:
     return name
 
 
+def _ask_founder_count() -> str:
+    """Ask for the number of founding agencies until it is a valid one."""
+    question = _("How many founding agencies are there, including yours?")
+    while not _is_founder_count(count := ask_option("count", question)):
+        note("  " + _("type a number from 1 to {count}").format(count=AGENCIES_MAX))
+    return count
+
+
+def _is_founder_count(text: str) -> bool:
+    return text.isascii() and text.isdigit() and 1 <= int(text[:4]) <= AGENCIES_MAX
+
+
 def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
     """Ask for the parts of the plan that no option gave. The network's details are asked only if `hosts` is true."""
     if plan.agency is None:
@@ -524,9 +536,8 @@ def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
         if plan.network is None:
             plan.network = ask_option("network", _("What is the network called?"))
         if plan.count is None:
-            plan.count = ask_option("count", _("How many founding agencies are there, including yours?"))
-        count = str(plan.count)
-        if not (count.isascii() and count.isdigit() and 1 <= int(count[:4]) <= AGENCIES_MAX):
+            plan.count = _ask_founder_count()
+        if not _is_founder_count(count := str(plan.count)):
             raise UsageError(
                 "a network must have 1 to {most} founding agencies, not {count}", most=AGENCIES_MAX, count=count
             )

@@ -111,6 +111,7 @@ def founder(folder: Path, command: str, agency: str, port: int, network: tuple[s
     at.answers("full name", f"Agency {agency.upper()}")
     if network:
         at.answers("network called", network[0])
+        at.answers("How many founding agencies", "two")
         at.answers("How many founding agencies", network[1])
     at.answers("node called", f"{agency}-hq")
     at.answers("Which unit", f"{agency}-hq")

@@ -111,7 +111,7 @@ def test_stolen_tells_what_would_change_and_its_command_does_just_that(network: 
     }  # fmt: skip
     text = network.text("--home", "scc", "stolen", "tosheva", "--last", first[:12])
     assert "title: forged → two" in text
-    assert told["command"] in text
+    assert told["command"].replace("hamkor ", "hamkor --home scc ", 1) in text
     assert network.run("--home", "scc", "who", "tosheva", secret=None)[0][0]["ended"] is None  # nothing was signed
     network.run("--home", "scc", *told["command"].split()[1:])
     assert network.run("--home", "scc", "show", by_other, secret=None)["fields"]["title"] == "two"
