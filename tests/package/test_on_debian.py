@@ -235,7 +235,8 @@ def test_node_starts_at_boot(machine: Debian) -> None:
 
 def test_backup_is_restored_into_the_service(machine: Debian) -> None:
     machine.runs(f"hamkor backup /srv/copy; systemctl stop hamkor; find {HOME} -mindepth 1 -delete")
-    printed = machine.runs("sudo hamkor restore /srv/copy --no-passphrase", "admin")
+    dated_copy = machine.runs("echo /srv/copy/hamkor-*").strip()
+    printed = machine.runs(f"sudo hamkor restore {dated_copy} --no-passphrase", "admin")
     assert "sudo systemctl enable --now hamkor" in printed
     assert machine.runs(f"find {HOME} ! -user hamkor") == ""
     machine.runs(f"install -o hq {HOME}/node.card ~hq/restored.card; systemctl start hamkor")
