@@ -96,7 +96,8 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
         if not isinstance(drug, dict) or not isinstance(old_drug, dict):
             yield f"+ {describe_item(drug)}"
             continue
-        changed_names = {name for name in (*old_drug, *drug) if old_drug.get(name) != drug.get(name)} - _DERIVED
+        differing_names = {name for name in (*old_drug, *drug) if old_drug.get(name) != drug.get(name)}
+        changed_names = differing_names - _DERIVED or differing_names  # a weighed mass can change by itself
         if changed_names == {"amount"}:
             unit = str(drug["unit"])
             before, after = (format_amount_for_reader(str(version["amount"]), unit) for version in (old_drug, drug))

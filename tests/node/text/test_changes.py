@@ -65,3 +65,9 @@ def test_what_a_list_loses_is_counted():
 def test_item_of_which_only_the_name_was_written_says_no_more() -> None:
     assert value_text([{"substance": "geroin"}]) == "geroin"
     assert value_text([{"form": "ампула", "unit": "флакон"}]) == "флакон ампула"
+
+
+def test_a_change_to_the_weighed_mass_alone_is_shown() -> None:
+    tablets = {"substance": "tramadol", "amount": "500", "unit": "tablet", "mass_g": "120", "mass_from": "scale"}
+    (line,) = change_lines({"items": [tablets]}, {"items": [tablets | {"mass_g": "900"}]})
+    assert line.endswith(" 120 → 900")
