@@ -22,11 +22,6 @@ _SPARE_BLOCKS: Final = 4  # the folder may grow, too
 _SPARE_SHARE: Final = 256  # one part in this many is kept free for a large file's metadata
 
 
-def has_stick_name(path: Path) -> bool:
-    """Return whether a file is named like those that `hamkor stick` writes. Their content looks random."""
-    return _NAME.fullmatch(path.name) is not None
-
-
 def has_our_name(path: Path) -> bool:
     """Return whether a file is named like those that `new_file` creates."""
     return _NAME.fullmatch(path.name) is not None

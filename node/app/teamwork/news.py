@@ -5,7 +5,7 @@ from node.api.calls.news import NewsGroup, NewsRequest, NewsRow
 from node.api.calls.sealed import UnreadForRequest
 from node.api.calls.status import StatusAnswer
 from node.api.request import send
-from node.app.core.officer_files import last_look, officer_of
+from node.app.core.officer_files import last_look, officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.teamwork.inbox import OfficerInbox, cursor_name
 from node.app.teamwork.waiting import own_unit
@@ -61,6 +61,6 @@ def own_unit_news(
     New records beyond the first `limit` are only counted, in groups. Those of colleagues are in the inbox.
     """
     unit, officer = own_unit(session, status), officer_of(session)
-    author = officer[1].public if officer else b""
+    author = public_key_of(officer) or b""
     answer = send(node, NewsRequest(since=since, brief=True, limit=limit, author=author, **session.purpose()))
     return [row for row in answer["rows"] if unit and row["author"]["unit"] == unit], answer.get("groups", [])

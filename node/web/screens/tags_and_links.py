@@ -51,9 +51,7 @@ def link(call: PageCall) -> Response:
         if other := call.field("remove"):
             return write_link(call.session, id_, other, call.field("relation"), remove=True)
         relation = parse_relation(call.field("relation"))
-        if not call.field("words"):
-            raise UsageError("{field}: this field is required", field=_("Plate, phone, name or id"))
-        other = choose_record(call.session, call.field("words"), with_cases=True)
+        other = choose_record(call.session, call.required("words", _("Plate, phone, name or id")), with_cases=True)
         return link_records(call.session, id_, other, relation)
 
     return call.run(sign, lambda: call.back(f"/r/{id_}"))

@@ -5,14 +5,8 @@ from pathlib import Path
 from node.app.core.file_input import handed
 from node.app.core.session import Session
 from node.app.enrolment.new_home import NodePlan, make_node, own_key, refuse_home
-from node.cli.commands.enrol.new_node import (
-    add_proxy_option,
-    ask_unattended,
-    confirm_own_node,
-    parse_address,
-    say_where_it_listens,
-)
-from node.cli.parsing.arguments import Parser, add_passphrase, runs
+from node.cli.commands.enrol.new_node import add_machine_options, ask_unattended, confirm_own_node, say_where_it_listens
+from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
 from node.text.i18n import _
 
@@ -23,26 +17,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--name", required=True, help=_("the node's name"))
     parser.add_argument("--agency", required=True, help=_("the agency that will certify the node"))
     parser.add_argument("--unit", default="", help=_("the unit that the node belongs to"))
-    parser.add_argument(
-        "--listen",
-        type=parse_address,
-        action="append",
-        metavar="ADDRESS",
-        help=_("the address to listen on (default: /ip4/0.0.0.0/tcp/4090)"),
-    )
-    parser.add_argument(
-        "--announce",
-        type=parse_address,
-        action="append",
-        default=[],
-        metavar="ADDRESS",
-        help=_("the address that other nodes should connect to"),
-    )
-    add_proxy_option(parser)
-    parser.add_argument(
-        "--no-passphrase", action="store_true", help=_("use no passphrase, for a machine that must start unattended")
-    )
-    add_passphrase(parser, creates=True)
+    add_machine_options(parser)
 
 
 def init(session: Session, *, charter: Path, plan: NodePlan) -> int:

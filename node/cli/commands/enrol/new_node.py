@@ -20,29 +20,36 @@ def add_node_options(parser: argparse.ArgumentParser) -> None:
     """Add the options that describe a new node."""
     parser.add_argument("--name", help=_("the node's name"))
     parser.add_argument("--unit", help=_("the unit that the node belongs to"))
+    add_machine_options(parser)
+
+
+def add_machine_options(parser: argparse.ArgumentParser) -> None:
+    """Add the options that say how a new node connects, and how its key is protected."""
     parser.add_argument(
         "--listen",
-        type=parse_address,
+        type=_to_multiaddr,
         action="append",
         metavar="ADDRESS",
         help=_("the address to listen on (default: /ip4/0.0.0.0/tcp/4090)"),
     )
     parser.add_argument(
         "--announce",
-        type=parse_address,
+        type=_to_multiaddr,
         action="append",
         default=[],
         metavar="ADDRESS",
         help=_("the address that other nodes should connect to"),
     )
-    add_proxy_option(parser)
+    parser.add_argument(
+        "--proxy", metavar="URL", help=_("connect through a proxy: http://HOST:PORT or socks5://HOST:PORT")
+    )
     parser.add_argument(
         "--no-passphrase", action="store_true", help=_("use no passphrase, for a machine that must start unattended")
     )
     add_passphrase(parser, creates=True)
 
 
-def parse_address(text: str) -> str:
+def _to_multiaddr(text: str) -> str:
     """Convert "192.0.2.7:4091", as `found` prints it, to a multiaddr. Other text is left for `check_new_node`."""
     try:
         host, port = split_address(text)
@@ -50,13 +57,6 @@ def parse_address(text: str) -> str:
     except (UsageError, ValueError):
         return text
     return address_of(host, port)
-
-
-def add_proxy_option(parser: argparse.ArgumentParser) -> None:
-    """Add --proxy, which the command uses and saves in the node's settings."""
-    parser.add_argument(
-        "--proxy", metavar="URL", help=_("connect through a proxy: http://HOST:PORT or socks5://HOST:PORT")
-    )
 
 
 def confirm_own_node(session: Session) -> None:

@@ -56,9 +56,9 @@ def import_file(session: Session, *, file: Path | None, undo: str | None, option
 
 def _explain_stick_file(session: Session, file: Path, error: LocalError) -> LocalError:
     """Return `error`, or better advice with the same exit status if `hamkor stick` wrote the file."""
-    from node.app.stick.folder import has_stick_name  # imported late: only a failed import needs it
+    from node.app.stick.folder import has_our_name  # imported late: only a failed import needs it
 
-    if not has_stick_name(file):
+    if not has_our_name(file):
         return error
     command = command_for(session.home_path, join(["stick", str(file.parent)]))
     text = translatable("{file} was written by hamkor stick; to import it: {command}", file=file, command=command)
