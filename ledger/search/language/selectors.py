@@ -45,6 +45,7 @@ _RUN: Final = re.compile(  # a digit comes first, so that a search goes from one
     rf"\d(?<!\w\d)(?:[{_SEPARATORS}]{{0,3}}\+?\d){{8,}}(?!\w)"
 )
 _PLUS: Final = re.compile(rf"\+[{_SEPARATORS}]{{0,2}}\Z")  # before a run
+_STORED_PHONE: Final = re.compile(r"\+998[0-9]{9}")  # nearly every value of a phone field; it needs no parsing
 _GROUP: Final = re.compile(r"\+?\d+")
 _GROUPS_MAX: Final = 8  # 8 10 998 90 123 45 67 has seven
 _CUT_BEFORE: Final = re.compile(r"\d[.:/]|\w-")  # a run that goes on from a time, a date or the number of a paper
@@ -141,6 +142,8 @@ def phones(text: str) -> list[str]:
 
 def phone_index_keys(text: str) -> list[str]:
     """Return the keys under which the phones in a text are indexed; see `phone_search_keys`."""
+    if _STORED_PHONE.fullmatch(text):
+        return [text[1:]]
     keys = []
     for digits, readings in _scan_phones(text):
         keys += [phone[1:] for phone in readings]
@@ -275,6 +278,8 @@ def phone_written(text: str) -> str | None:
     >>> phone_written("8 495 123-45-67"), phone_written("070 123 4567")  # the second is Afghan or Kyrgyz
     ('+74951234567', None)
     """
+    if _STORED_PHONE.fullmatch(text):
+        return text
     if (usual := usual_phone(dialled_digits(text))) is not None:
         return usual
     readings, is_certain = read_phone(text)

@@ -249,3 +249,10 @@ def test_a_national_number_is_searched_in_each_country(written: str, sought: str
 )
 def test_a_label_is_not_searched_for(query: str, rest: str) -> None:
     assert drop_labels([(word, False) for word in query.split()]) == [(word, False) for word in rest.split()]
+
+
+def test_a_stored_phone_is_read_like_the_same_phone_in_a_text() -> None:
+    for start in range(1000):
+        phone = f"+998{start:03}456789"
+        assert phone_index_keys(phone) == phone_index_keys(f"{phone} ") == [phone[1:]]
+        assert phone_key(phone) == phone_key(f"{phone} ") == phone
