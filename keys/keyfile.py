@@ -13,28 +13,28 @@ import json
 import os
 import stat
 from collections.abc import Mapping
-from contextlib import suppress
 from dataclasses import dataclass
-from hashlib import sha256
 from pathlib import Path
-from typing import Final
-
-from nacl.exceptions import CryptoError
-from nacl.pwhash import argon2id
-from nacl.secret import SecretBox
+from typing import TYPE_CHECKING, Final
 
 from keys.entropy import Entropy, system_entropy
 from keys.errors import KeyFileError, MarkError, PassphraseError
 from keys.files import create_file, has_modes
-from keys.mark import Mark, mark_path
 from keys.passphrases import normalize_passphrase, passphrase_spellings
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
+
+if TYPE_CHECKING:
+    from keys.passphrase_box import PassphraseBox
 
 MAGIC: Final = b"hamkor key 1\n"
 FILE_BYTES_MAX: Final = 64 * 1024
 TEXT_BYTES_MAX: Final = 200  # for each detail of the owner; the same limit as in a card
 OPS_MAX: Final = 20  # a file cannot ask for more work than this,
 MEM_BYTES_MAX: Final = 1024 * 1024 * 1024  # nor for more memory
+# These and `COSTS` are libsodium's values. They are written out so that reading a key's owner does not load it.
+_OPS_MIN: Final = 1
+_MEM_BYTES_MIN: Final = 8192
+_SALT_BYTES: Final = 16
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,9 +47,9 @@ class KdfCost:
 
 COSTS: Final[Mapping[str, KdfCost]] = {
     "none": KdfCost(1, 8192),  # the empty passphrase protects nothing: the file's mode does
-    "interactive": KdfCost(argon2id.OPSLIMIT_INTERACTIVE, argon2id.MEMLIMIT_INTERACTIVE),  # 64 MiB, about 0.1 s
-    "moderate": KdfCost(argon2id.OPSLIMIT_MODERATE, argon2id.MEMLIMIT_MODERATE),  # 256 MiB, about 0.5 s
-    "sensitive": KdfCost(argon2id.OPSLIMIT_SENSITIVE, argon2id.MEMLIMIT_SENSITIVE),  # 1 GiB, about 3 s
+    "interactive": KdfCost(2, 64 * 1024 * 1024),  # about 0.1 s
+    "moderate": KdfCost(3, 256 * 1024 * 1024),  # about 0.5 s
+    "sensitive": KdfCost(4, 1024 * 1024 * 1024),  # about 3 s
 }
 
 
@@ -74,6 +74,8 @@ def create_key_file(
     entropy: Entropy = system_entropy,
 ) -> None:
     """Write a new key file, mode 0600, and its mark beside it. Raises KeyFileError when `path` exists."""
+    from keys.mark import Mark, mark_path  # imported late: most commands only read a key file
+
     if path.exists():
         raise KeyFileError("{path} exists already; a key file is never overwritten", path=path)
     raw = encode_key_file(key, normalize_passphrase(passphrase), owner, cost, entropy)
@@ -92,7 +94,7 @@ def create_key_file(
 
 def encode_key_file(key: SigningKey, passphrase: bytes, owner: KeyOwner, cost: KdfCost, entropy: Entropy) -> bytes:
     """Return the content of a key file, with the seed encrypted under `passphrase`."""
-    salt = entropy(argon2id.SALTBYTES)
+    salt = entropy(_SALT_BYTES)
     public_fields = {
         "agency": owner.agency,
         "kdf": {"mem": cost.mem_bytes, "name": "argon2id13", "ops": cost.ops, "salt": salt.hex()},
@@ -101,10 +103,9 @@ def encode_key_file(key: SigningKey, passphrase: bytes, owner: KeyOwner, cost: K
         "rank": owner.rank,
         "unit": owner.unit,
     }
-    box = SecretBox(argon2id.kdf(SecretBox.KEY_SIZE, passphrase, salt, cost.ops, cost.mem_bytes))
-    sealed = box.encrypt(key.seed + _hash_fields(public_fields), entropy(SecretBox.NONCE_SIZE))
+    sealed = _derive_box(passphrase, salt, cost).encrypt(key.seed + _hash_fields(public_fields), entropy)
     raw = MAGIC + _encode_json(public_fields | {"sealed": sealed.hex()}) + b"\n"
-    return raw + sha256(raw).hexdigest().encode() + b"\n"
+    return raw + _sha256(raw).hex().encode() + b"\n"
 
 
 def load_key_file(path: Path, passphrase: bytes) -> tuple[SigningKey, KeyOwner]:
@@ -129,10 +130,15 @@ def load_key_file(path: Path, passphrase: bytes) -> tuple[SigningKey, KeyOwner]:
 def _decrypt_seed(sealed: bytes, passphrase: bytes, salt: bytes, cost: KdfCost) -> bytes | None:
     """Decrypt the `sealed` field, trying each spelling of the passphrase. Return None if none of them works."""
     for spelling in passphrase_spellings(passphrase):
-        box = SecretBox(argon2id.kdf(SecretBox.KEY_SIZE, spelling, salt, cost.ops, cost.mem_bytes))
-        with suppress(CryptoError, ValueError):
-            return box.decrypt(sealed)
+        if (plaintext := _derive_box(spelling, salt, cost).decrypt(sealed)) is not None:
+            return plaintext
     return None
+
+
+def _derive_box(passphrase: bytes, salt: bytes, cost: KdfCost) -> "PassphraseBox":
+    from keys.passphrase_box import PassphraseBox  # imported late: it loads libsodium
+
+    return PassphraseBox(passphrase, salt, cost.ops, cost.mem_bytes)
 
 
 def read_owner(path: Path) -> KeyOwner:
@@ -161,7 +167,7 @@ def _read_fields(path: Path) -> tuple[dict[str, object], KeyOwner]:
     if len(raw) > FILE_BYTES_MAX or not raw.startswith(MAGIC):
         raise KeyFileError("{path} is not a hamkor key file", path=path)
     content, checksum = raw[:-65], raw[-65:]
-    if sha256(content).hexdigest().encode() + b"\n" != checksum:
+    if _sha256(content).hex().encode() + b"\n" != checksum:
         raise KeyFileError(
             "{path} is damaged (its checksum does not match); the key must be replaced by a new one", path=path
         )
@@ -186,18 +192,18 @@ def _parse_kdf(fields: Mapping[str, object], path: Path) -> tuple[KdfCost, bytes
     ops, mem, salt = kdf.get("ops"), kdf.get("mem"), _parse_hex(kdf.get("salt"), path)
     if type(ops) is not int or type(mem) is not int or max(abs(ops), abs(mem)) >= 1 << 64:
         raise KeyFileError("{path} uses a key derivation method that this version does not support", path=path)
-    if not argon2id.OPSLIMIT_MIN <= ops <= OPS_MAX:
+    if not _OPS_MIN <= ops <= OPS_MAX:
         raise KeyFileError(
             "{path} asks for {ops} passes of Argon2id; 1 to {ops_max} are accepted", path=path, ops=ops, ops_max=OPS_MAX
         )
-    if not argon2id.MEMLIMIT_MIN <= mem <= MEM_BYTES_MAX:
+    if not _MEM_BYTES_MIN <= mem <= MEM_BYTES_MAX:
         raise KeyFileError(
             "{path} asks for {mem} bytes of memory; at most {mem_bytes_max} are accepted",
             path=path,
             mem=mem,
             mem_bytes_max=MEM_BYTES_MAX,
         )
-    if len(salt) != argon2id.SALTBYTES:
+    if len(salt) != _SALT_BYTES:
         raise KeyFileError("{path} is damaged: its salt has the wrong size", path=path)
     return KdfCost(ops, mem), salt
 
@@ -223,4 +229,10 @@ def _encode_json(fields: Mapping[str, object]) -> bytes:
 
 
 def _hash_fields(fields: Mapping[str, object]) -> bytes:
-    return sha256(_encode_json(fields)).digest()
+    return _sha256(_encode_json(fields))
+
+
+def _sha256(raw: bytes) -> bytes:
+    from hashlib import sha256  # imported late: it loads OpenSSL, which a command without a key does not need
+
+    return sha256(raw).digest()

@@ -8,8 +8,7 @@ import time
 from mmap import PAGESIZE, mmap
 from typing import Any
 
-from nacl._sodium import ffi, lib
-
+from keys.sodium import ffi, lib
 from keys.translatable import translatable
 
 _PR_SET_DUMPABLE = 4

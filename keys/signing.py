@@ -2,24 +2,14 @@
 
 One verifier decides everywhere, because verifiers that disagree would split the ledger. libsodium refuses
 small-order and non-canonical public keys and R, and non-canonical S; which of the published edge cases it
-accepts is pinned in tests/keys/test_signing.py, and the decisive ones are tried when this is imported
-(`edge_signatures.py`).
+accepts is pinned in tests/keys/test_signing.py, and the decisive ones are tried when the library is loaded
+(`sodium.py`).
 """
 
 from collections.abc import Callable, Iterable
+from functools import cache
+from types import ModuleType
 from typing import NewType
-
-from nacl._sodium import ffi, lib
-from nacl.bindings import (
-    crypto_box_seal_open,
-    crypto_sign_ed25519_pk_to_curve25519,
-    crypto_sign_ed25519_sk_to_curve25519,
-    crypto_sign_open,
-    crypto_sign_seed_keypair,
-)
-from nacl.exceptions import BadSignatureError, CryptoError
-
-from keys.edge_signatures import check_verifier
 
 PublicKey = NewType("PublicKey", bytes)  # 32 bytes
 Signature = NewType("Signature", bytes)  # 64 bytes
@@ -27,7 +17,14 @@ Signature = NewType("Signature", bytes)  # 64 bytes
 SEED_BYTES = 32
 PUBLIC_BYTES = 32
 SIGNATURE_BYTES = 64
-_BUFFER = ffi.typeof("unsigned char[]")
+
+
+@cache
+def _load_sodium() -> ModuleType:
+    """Return `keys.sodium`. Commands that only read need the types in this file, but never the library."""
+    from keys import sodium
+
+    return sodium
 
 
 class SigningKey:
@@ -36,7 +33,7 @@ class SigningKey:
     __slots__ = ("_secret", "public", "seed")
 
     def __init__(self, seed: bytes) -> None:
-        public, self._secret = crypto_sign_seed_keypair(seed)
+        public, self._secret = _load_sodium().crypto_sign_seed_keypair(seed)
         self.public = PublicKey(public)
         self.seed = seed  # 32 bytes; the node's libp2p identity is made from it
 
@@ -56,15 +53,17 @@ class SigningKey:
 
         It calls the same libsodium function as PyNaCl's wrapper, whose copies cost 1 us.
         """
+        sodium = _load_sodium()
+        ffi, lib = sodium.ffi, sodium.lib
         secret, size = self._secret, 1024
-        signed = ffi.new(_BUFFER, size)  # the signature, then a copy of the message
+        signed = ffi.new(sodium.BUFFER, size)  # the signature, then a copy of the message
         signature = ffi.buffer(signed, SIGNATURE_BYTES)
 
         def sign(message: bytes) -> Signature:
             nonlocal signed, signature, size
             if SIGNATURE_BYTES + len(message) > size:
                 size = SIGNATURE_BYTES + 2 * len(message)
-                signed = ffi.new(_BUFFER, size)
+                signed = ffi.new(sodium.BUFFER, size)
                 signature = ffi.buffer(signed, SIGNATURE_BYTES)
             if lib.crypto_sign(signed, ffi.NULL, message, len(message), secret) != 0:
                 raise RuntimeError("libsodium does not sign")
@@ -75,11 +74,8 @@ class SigningKey:
 
     def unseal(self, box: bytes) -> bytes | None:
         """Open a libsodium sealed box with this key's X25519 pair; None if it does not open."""
-        own = crypto_sign_ed25519_pk_to_curve25519(self.public)
-        try:
-            return bytes(crypto_box_seal_open(box, own, crypto_sign_ed25519_sk_to_curve25519(self._secret)))
-        except CryptoError:
-            return None
+        plaintext: bytes | None = _load_sodium().open_sealed_box(box, self.public, self._secret)
+        return plaintext
 
     def __repr__(self) -> str:
         return f"SigningKey(public={self.public.hex()[:12]})"
@@ -89,11 +85,7 @@ def verify(public: bytes, message: bytes, signature: bytes) -> bool:
     """Return whether `signature` is `public`'s signature on `message`; False if malformed. Cost: about 55 us."""
     if len(public) != PUBLIC_BYTES or len(signature) != SIGNATURE_BYTES:
         return False
-    try:
-        crypto_sign_open(signature + message, public)
-    except BadSignatureError:
-        return False
-    return True
+    return bool(_load_sodium().is_signed(public, message, signature))
 
 
 def all_hold(public: bytes, signed: Iterable[bytes]) -> bool:
@@ -104,7 +96,8 @@ def all_hold(public: bytes, signed: Iterable[bytes]) -> bool:
     """
     if len(public) != PUBLIC_BYTES:
         return False
-    sign_open, size = lib.crypto_sign_open, 0
+    sodium = _load_sodium()
+    ffi, sign_open, size = sodium.ffi, sodium.lib.crypto_sign_open, 0
     message, length = ffi.NULL, ffi.new("unsigned long long *")
     for signed_message in signed:
         if len(signed_message) > size:
@@ -116,6 +109,3 @@ def all_hold(public: bytes, signed: Iterable[bytes]) -> bool:
         ):
             return False
     return True
-
-
-check_verifier(verify)

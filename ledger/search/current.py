@@ -12,10 +12,11 @@ from itertools import islice
 from typing import Final
 
 from ledger.entries.ledger import Ledger
+from ledger.records.causes import cause_of_end
 from ledger.records.document import LINK, Document
 from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
-from ledger.records.state import RecordState, cause_of_end
+from ledger.records.state import RecordState
 from ledger.search.alert_chain import find_later_alerts, relation_of
 from ledger.search.index import Index
 from ledger.search.likeness import SAME_EVENT

@@ -1,8 +1,8 @@
-"""Reads from any row of an answer why its record is no longer in force (`ledger/records/state.py`)."""
+"""Reads from any row of an answer why its record is no longer in force (`ledger/records/causes.py`)."""
 
 from typing import TYPE_CHECKING
 
-from ledger.records.state import cause_of_end, status_of_cause
+from ledger.records.causes import cause_of_end, status_of_cause
 
 if TYPE_CHECKING:
     from node.api.calls.rows import RelatedAlert, Validity

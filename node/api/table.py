@@ -8,18 +8,17 @@ marked record.
 The arguments and answers are in `node/api/calls/`. The functions that answer are in `node/requests/handlers/table.py`.
 """
 
-from dataclasses import dataclass
-from typing import Final
+from typing import Final, NamedTuple
 
 
-@dataclass(frozen=True, slots=True)
-class RequestSpec:
+class RequestSpec(NamedTuple):
     """How one kind of request is treated."""
 
     # Where the answer has rows whose "marked" says whether they may be shown: the key of their list; "" if the answer
     # is one row; "[]" if it is a list of rows; None if it has no content of any single record.
     content: str | None = None
-    index: bool = True  # it is looked up in the search index, which may lack entries
+    # It is looked up in the search index, which may lack entries.
+    index: bool = True  # type: ignore[assignment]  # it hides `tuple.index`
     whole: bool = False  # it needs a complete index, or a record that is not found would be written twice
     answers: bool = True  # a person reads the answer; False if it only helps to write
     counts: bool = False  # the answer itself says how many entries were not searched

@@ -26,11 +26,12 @@ def main(argv: Sequence[str] | None = None) -> int:
     if argv is None:
         _restart_in_utf8_mode()
     _prepare_output()
-    if argv is None and (word := command_in(sys.argv[1:])) not in (None, "run", "demo", "sim"):
-        from node.cli.toplevel.hide_arguments import hide_words
-
-        hide_words(f"hamkor {word}")
+    if argv is None and (word := command_in(sys.argv[1:])) not in ("run", "demo", "sim"):
         _reduce_garbage_collection()
+        if word is not None:
+            from node.cli.toplevel.hide_arguments import hide_words
+
+            hide_words(f"hamkor {word}")
     status = 0
     try:
         status = _run_command(list(sys.argv[1:] if argv is None else argv))

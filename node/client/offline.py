@@ -46,6 +46,7 @@ from protocol.codec import Value
 
 if TYPE_CHECKING:
     from node.api.calls.checkpoints import NoteRequest
+    from node.api.calls.heard import HeardAnswer, HeardRequest
     from node.api.calls.hits import HitsAnswer, HitsRequest
     from node.api.calls.imports import (
         ImportAnswer,
@@ -55,7 +56,7 @@ if TYPE_CHECKING:
         NoteImportsRequest,
         StickRequest,
     )
-    from node.api.calls.operating import HeardAnswer, HeardRequest, UnlinkAnswer, UnlinkRequest
+    from node.api.calls.operating import UnlinkAnswer, UnlinkRequest
     from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
     from node.api.calls.status import StatusAnswer, StatusRequest
     from node.api.calls.writing import SentAnswer, SentRequest, SubmitAnswer, SubmitRequest
@@ -284,12 +285,12 @@ class StoppedNode:
 @cache
 def _load_actions() -> dict[str, Handler[StoppedNode]]:
     """Return the actions that a stopped node can carry out."""
-    from node.api.calls import checkpoints, hits, imports, operating, sealed, status, writing
+    from node.api.calls import checkpoints, heard, hits, imports, operating, sealed, status, writing
 
     return dict(
         [
             status.StatusRequest.answered_by(StoppedNode.on_status),
-            operating.HeardRequest.answered_by(StoppedNode.on_heard),
+            heard.HeardRequest.answered_by(StoppedNode.on_heard),
             operating.UnlinkRequest.answered_by(StoppedNode.on_unlink),
             writing.SubmitRequest.answered_by(StoppedNode.on_submit),
             writing.SentRequest.answered_by(StoppedNode.on_sent),

@@ -29,12 +29,12 @@ import tomllib
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from keys.errors import HamkorError, HomeError, UsageError
 from keys.files import owned_folder, replace_file
-from keys.mark import Mark, mark_path
 from keys.signing import PublicKey
 from node.system.accounts import (
     account_folder,
@@ -52,6 +52,7 @@ from protocol.ids import EXERCISE
 from protocol.limits import ADDRESS_BYTES_MAX, CHARTER_BYTES_MAX
 
 if TYPE_CHECKING:
+    from keys.mark import Mark
     from ledger.storage.lmdb_store import LmdbStorage
     from protocol.charter import Charter
 
@@ -162,10 +163,14 @@ class Home:
     @property
     def mark_path(self) -> Path:
         """The high-water mark of the node's key."""
+        from keys.mark import mark_path  # not above: most commands sign nothing
+
         return mark_path(self.key_path)
 
-    def open_mark(self, key: PublicKey) -> Mark:
+    def open_mark(self, key: PublicKey) -> "Mark":
         """Read the high-water mark of the node's key. Raises MarkError."""
+        from keys.mark import Mark
+
         return Mark.open(self.mark_path, key, of_node=True)
 
     @property
@@ -309,8 +314,7 @@ def dialable(settings: Settings, key: PublicKey) -> tuple[str, ...]:
     return tuple(whole_address(address, key) for address in specific if not address.endswith("/tcp/0"))
 
 
-@dataclass(frozen=True, slots=True)
-class FoundHome:
+class FoundHome(NamedTuple):
     """The location of a command's home. `of_machine` means that it defaulted to that of the installed service."""
 
     path: Path
@@ -352,7 +356,7 @@ def open_home(path: Path) -> Home:
     if text is None:
         raise HomeError("{path} is not UTF-8 text", path=path / SETTINGS)
     try:
-        values = tomllib.loads(text)
+        values = _parse_toml(text)
     except tomllib.TOMLDecodeError as error:
         raise HomeError("{path} is not valid TOML: {error}", path=path / SETTINGS, error=error) from None
     parent = path.resolve().parent
@@ -363,6 +367,11 @@ def open_home(path: Path) -> Home:
     exercise = _exercise_name(home)
     follow_clock_file(parent / CLOCK_FILE if exercise else None)
     return replace(home, exercise=exercise)
+
+
+@lru_cache(maxsize=1)  # one command opens its home several times
+def _parse_toml(text: str) -> Mapping[str, object]:
+    return tomllib.loads(text)
 
 
 def _exercise_name(home: Home) -> str:

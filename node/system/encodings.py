@@ -15,7 +15,7 @@ _MARKS: Final = (  # longer marks first, because UTF-32 begins like UTF-16
 _SAMPLE_BYTES: Final = 4096
 _CYRILLIC: Final = "cp1251"
 # what Windows-1251 is used for here
-_EXPECTED_CYRILLIC: Final = re.compile(r"[А-Яа-яЁёЎўЄєІіЇїҐґ№«»“”„‘’–—…°§±·\u00a0]")
+_EXPECTED_CYRILLIC: Final = r"[А-Яа-яЁёЎўЄєІіЇїҐґ№«»“”„‘’–—…°§±·\u00a0]"
 _EXPECTED_SHARE_MIN: Final = 0.9  # of the letters beyond ASCII
 
 
@@ -47,7 +47,7 @@ def encoding_of(parts: Iterable[bytes]) -> str | None:
                 valid = False
         non_ascii = re.sub(rb"[\x00-\x7f]+", b"", part).decode(_CYRILLIC, "replace")
         non_ascii_count += len(non_ascii)
-        cyrillic_count += len(_EXPECTED_CYRILLIC.findall(non_ascii))
+        cyrillic_count += len(re.findall(_EXPECTED_CYRILLIC, non_ascii))
     if valid:
         try:
             decoder.decode(b"", final=True)

@@ -11,9 +11,7 @@ _DASHES: Final = "-\u2010-\u2015\u2043\u2212\u2500\u2e3a\u2e3b\ufe58\ufe63\uff0d
 _INVISIBLE: Final = "[\xad\u200b-\u200f\u2060\ufeff]"
 _WORD: Final = rf"([{_DASHES}]+)([A-Za-z][{_DASHES}A-Za-z]*)(?:=.*|[.,;!?]*)"
 # Whitespace other than ASCII, and characters that are shown as a blank or as nothing.
-_ODD_SPACE: Final = re.compile(
-    r"[^\S\x00-\x7f]|[\u115f\u180e\u200b-\u200f\u202a-\u202e\u2060-\u2069\u2800\u3164\ufeff]"
-)
+_ODD_SPACE: Final = r"[^\S\x00-\x7f]|[\u115f\u180e\u200b-\u200f\u202a-\u202e\u2060-\u2069\u2800\u3164\ufeff]"
 
 
 class DashedWord(NamedTuple):
@@ -39,6 +37,6 @@ def dashed_words(text: str) -> Iterator[DashedWord]:
 def glued_words(text: str) -> Iterator[DashedWord]:
     """Yield the dashed words that have a no-break space, or another unusual space, directly before or after them."""
     for run in re.split(r"[ \t\r\n]", text):
-        parts = _ODD_SPACE.split(run)
+        parts = re.split(_ODD_SPACE, run)
         for part in parts if len(parts) > 1 else ():
             yield from dashed_words(part)

@@ -11,7 +11,7 @@ from protocol.zone import written
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyAuthoredRow
-    from node.api.calls.operating import QuietLink
+    from node.api.calls.heard import QuietLink
     from node.api.calls.rows import EntryView, Maskable, SilentNode
     from node.api.calls.teamwork import RfiUnit
     from protocol.codec import Value  # help uses this module, so it must load nothing slow
@@ -56,14 +56,14 @@ def fit(text: str, width: int) -> str:
     return line if len(line) <= width else line[: max(0, width - 1)].rstrip() + "…"
 
 
-_SPACES: Final = re.compile(r"[\t\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000]")
+_SPACES: Final = r"[\t\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000]"
 
 
 def safe(text: str) -> str:
     """Replace the control characters in a text, except line breaks. Spaces of every kind become plain spaces."""
     if text.isprintable():  # of all the spaces, only the plain one counts as printable
         return text
-    letters = _SPACES.sub(" ", text)
+    letters = re.sub(_SPACES, " ", text)
     return "".join(letter if letter.isprintable() or letter == "\n" else "\ufffd" for letter in letters)
 
 

@@ -8,7 +8,9 @@ from pathlib import Path
 from unicodedata import normalize
 
 import pytest
+from nacl.pwhash import argon2id
 
+from keys import keyfile
 from keys.errors import KeyFileError
 from keys.files import create_file, replace_file
 from keys.keyfile import COSTS, MAGIC, KdfCost, KeyOwner, create_key_file, encode_key_file, load_key_file, read_owner
@@ -24,6 +26,14 @@ def key_file(tmp_path: Path) -> Path:
     path = tmp_path / "officer.key"
     create_key_file(path, KEY, b"secret", OWNER, cost=CHEAP)
     return path
+
+
+def test_costs_and_bounds_are_those_of_libsodium() -> None:
+    for name in COSTS:
+        level = "MIN" if name == "none" else name.upper()
+        assert COSTS[name] == KdfCost(getattr(argon2id, f"OPSLIMIT_{level}"), getattr(argon2id, f"MEMLIMIT_{level}"))
+    assert KdfCost(keyfile._OPS_MIN, keyfile._MEM_BYTES_MIN) == COSTS["none"]
+    assert keyfile._SALT_BYTES == argon2id.SALTBYTES
 
 
 def test_key_comes_back_with_its_owner(key_file: Path) -> None:

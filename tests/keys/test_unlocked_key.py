@@ -20,7 +20,7 @@ from keys.sealing import SealingPair, Secret, seal_secret, sealing_public
 from keys.signing import PublicKey, SigningKey
 from keys.unlocked_key import SOCKET, OpenedKey, find_unlocked_key, own_folder
 from node.cli import main
-from node.cli.commands.trust.unlock import opened_rows, opened_view
+from node.cli.views.unlocked_key import opened_rows, opened_view
 from tests.support.cluster import CHEAP
 
 WORDS = b"sir"

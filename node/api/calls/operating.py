@@ -4,7 +4,6 @@ from typing import Annotated, NotRequired, TypedDict
 
 from node.api.arguments import Truthy
 from node.api.calls.checkpoints import EntryBacklog
-from node.api.calls.rows import SilentNode
 from node.api.request import NodeRequest
 
 
@@ -73,24 +72,6 @@ class PeersRequest(NodeRequest[PeersAnswer]):
     """Get the state of the running node's link to every other node."""
 
     op = "peers"
-
-
-class QuietLink(TypedDict):
-    name: str
-    heard_ms: int
-
-
-class HeardAnswer(TypedDict):
-    answering: int
-    silent: list[QuietLink]  # linked, but it did not answer
-    resting: list[QuietLink]  # not asked, because its traffic is paid for
-    not_heard: list[SilentNode]
-
-
-class HeardRequest(NodeRequest[HeardAnswer]):
-    """Have the node check which of its links work right now."""
-
-    op = "heard"
 
 
 class LinksAnswer(TypedDict):

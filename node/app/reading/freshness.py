@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
-from node.api.calls.operating import HeardRequest, QuietLink
+from node.api.calls.heard import HeardRequest, QuietLink
 from node.api.calls.rows import SilentNode
 from node.api.request import send
 from node.app.core.interaction import notify

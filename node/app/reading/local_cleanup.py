@@ -8,8 +8,6 @@ from collections.abc import Sequence
 from typing import Final
 
 from keys.errors import HamkorError, UsageError
-from keys.mark import mark_path
-from node.api.calls.erasures import GoneRequest
 from node.api.calls.search import SearchMatch
 from node.api.request import send
 from node.app.core.interaction import notify
@@ -50,6 +48,8 @@ def note_subjects(session: Session, query: str, matches: Sequence[SearchMatch]) 
 
 def clean_mark(session: Session, node: Node) -> None:
     """Remove from the mark file beside the officer's key any text that was erased since they signed it."""
+    from keys.mark import mark_path  # imported late: a search does not need it
+
     officer = officer_of(session)
     if officer is None or not mark_path(officer[0]).exists():
         return
@@ -96,4 +96,6 @@ def _are_erased(node: Node, hex_ids: Value) -> bool:
         ids = [bytes.fromhex(str(hex_id)) for hex_id in hex_ids[:_IDS_MAX]]
     except ValueError:
         return False
+    from node.api.calls.erasures import GoneRequest  # imported late: a search does not need it
+
     return send(node, GoneRequest(ids=ids)) == ids

@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, cast
 
 from keys.errors import UsageError
 from node.api.calls.rows import SealedCoverage
-from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
 from node.api.masking import content_rows, entry_id_of
 from node.api.request import send
 from node.app.core.officer_files import officer_of
@@ -18,6 +17,7 @@ from node.text.i18n import _
 from protocol.codec import Value
 
 if TYPE_CHECKING:
+    from node.api.calls.sealed import UnreadForAnswer
     from node.api.calls.search import FindAnswer, SearchMatch
     from protocol.frame import Run
 
@@ -134,7 +134,7 @@ def describe_partial_match(match: "SearchMatch") -> str:
     return _("matches «{words}»").format(words=" ".join(match["fits"]))
 
 
-def fetch_officer_sealed_facts(session: Session, node: Node) -> UnreadForAnswer:
+def fetch_officer_sealed_facts(session: Session, node: Node) -> "UnreadForAnswer":
     """Return what the node knows about the officer's sealed entries without having their key.
 
     That is whether there are any ("arrivals" has at most one), which keys the officer awaits, and how their lists of
@@ -143,6 +143,8 @@ def fetch_officer_sealed_facts(session: Session, node: Node) -> UnreadForAnswer:
     officer = officer_of(session)
     if officer is None:
         return {"arrivals": []}
+    from node.api.calls.sealed import UnreadForRequest  # imported late: most searches meet no sealed entries
+
     return send(node, UnreadForRequest(key=officer[1].public, brief=True))
 
 

@@ -12,7 +12,6 @@ from node.app.core.session import Session
 from node.app.reading.gaps import not_found_notices
 from node.app.reading.purpose import read_one
 from node.client import Node, open_node
-from node.files.store import FileStore
 from node.home import Home, open_home
 from node.home.layout import Past, is_closed
 from node.text.i18n import _
@@ -95,6 +94,10 @@ def _load_later_erasure(past: Past, entry_id: str) -> ErasedState:
 
 def _note_stored_files(home: Home, entry: ShowAnswer) -> None:
     """Set "here" in the row of each attached file."""
+    if not entry.get("files"):
+        return
+    from node.files.store import FileStore  # imported late: it loads libsodium and the formats of entries
+
     store = FileStore(home.files_path)
-    for file in entry.get("files", ()):
+    for file in entry["files"]:
         file["here"] = None if is_closed(home) else store.is_whole(bytes.fromhex(file["chunks"]))

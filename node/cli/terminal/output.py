@@ -32,7 +32,7 @@ _CELL_CHARS_MIN: Final = 10  # no column is narrowed below this
 _TEXT_CHARS: Final = 24  # a wider cell is taken to be free text, which may be cut
 _PIPE_CHARS: Final = 1000  # the width of a line in a pipe, which scripts search
 # Characters that json.dumps does not escape, although a terminal may act on them or hide them.
-_INVISIBLE: Final = re.compile("[\x7f-\x9f\xad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]")
+_INVISIBLE: Final = "[\x7f-\x9f\xad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]"
 _STYLES: Final = re.compile("\x1b\\[[0-9]*m")
 _BOLD, _DIM, _RED, _END = "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[0m"
 
@@ -76,7 +76,7 @@ def print_json(value: object) -> None:
     """Print a value as one line of JSON, with byte strings as hexadecimal."""
     ascii_only = (getattr(sys.stdout, "encoding", None) or "utf-8").lower().replace("-", "") != "utf8"
     text = json.dumps(value, ensure_ascii=ascii_only, sort_keys=True, default=bytes_as_hex)
-    _write(_INVISIBLE.sub(lambda match: f"\\u{ord(match[0]):04x}", text))
+    _write(re.sub(_INVISIBLE, lambda match: f"\\u{ord(match[0]):04x}", text))
 
 
 def say(text: str = "") -> None:

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from node.app.core.session import Session
 
 _HEX: Final = frozenset("0123456789abcdef")
-_UNDECODED: Final = re.compile("[\ud800-\udfff]")  # how Python keeps bytes that it could not decode
+_UNDECODED: Final = "[\ud800-\udfff]"  # how Python keeps bytes that it could not decode
 
 
 def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
@@ -77,9 +77,9 @@ def _check_encoding(args: argparse.Namespace) -> None:
     """Refuse arguments that could not be decoded, because they would be signed or searched for as something else."""
     for value in vars(args).values():
         for text in value if isinstance(value, list | tuple) else (value,):
-            if isinstance(text, str) and _UNDECODED.search(text):
+            if isinstance(text, str) and not text.isascii() and re.search(_UNDECODED, text):
                 raise UsageError(
                     "{text} is not UTF-8: this terminal or program uses another encoding; set it to UTF-8, or convert "
                     "the text with: iconv -f CP1251 -t UTF-8",
-                    text=_UNDECODED.sub("\ufffd", text),
+                    text=re.sub(_UNDECODED, "\ufffd", text),
                 )

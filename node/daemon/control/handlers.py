@@ -13,6 +13,7 @@ from keys.translatable import translatable
 from node.api.arguments import Request
 from node.api.calls.checkpoints import AttestAnswer, AttestRequest, NoteRequest
 from node.api.calls.files import ChunkRequest, FetchAnswer, FetchRequest
+from node.api.calls.heard import HeardAnswer, HeardRequest, QuietLink
 from node.api.calls.hits import HitsAnswer, HitsRequest
 from node.api.calls.imports import (
     ImportAnswer,
@@ -26,13 +27,10 @@ from node.api.calls.imports import (
 from node.api.calls.logs import ArrivalsRequest, FollowLogRequest
 from node.api.calls.members import VisitAnswer, VisitRequest
 from node.api.calls.operating import (
-    HeardAnswer,
-    HeardRequest,
     LinksAnswer,
     LinksRequest,
     PeersAnswer,
     PeersRequest,
-    QuietLink,
     ReindexAnswer,
     ReindexRequest,
     UnlinkAnswer,

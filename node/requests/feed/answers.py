@@ -4,8 +4,8 @@ from collections.abc import Awaitable, Callable, Iterator
 from typing import Final, cast
 
 from keys.errors import UsageError
+from ledger.records.causes import Status
 from ledger.records.field_values import expiry_ms, extract_message
-from ledger.records.state import Status
 from ledger.search.language.targets import read_alert_target
 from node.api.arguments import Request
 from node.api.calls.changes import ChangedRecord, ChangesRequest, Page, Unchanged, Wanted, WantedRequest, WantedTarget

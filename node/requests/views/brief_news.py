@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
-from ledger.records.state import cause_of_end
+from ledger.records.causes import cause_of_end
 from ledger.search.index import Index
 from ledger.search.marked_records import late_marks
 from ledger.search.open_work import NewRecord

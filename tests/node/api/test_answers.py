@@ -15,6 +15,7 @@ from node.api.calls import (
     checkpoints,
     erasures,
     files,
+    heard,
     hits,
     imports,
     logs,
@@ -239,7 +240,7 @@ class BusyLedger:
             imports.ImportedByOldVersionRequest(),
             imports.ImportRequest(path=str(self.network.folder / "acts.bundle")),
             imports.StickRequest(heard=b"", held=b""),
-            operating.HeardRequest(),
+            heard.HeardRequest(),
             operating.UnlinkRequest(agency="ncdc", undo=True),
             status.StatusRequest(settle=True, with_sent=True),
         ]

@@ -251,6 +251,12 @@ def test_find_loads_neither_the_ledger_nor_its_index() -> None:
     assert subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True) == "set()\n"
 
 
+@pytest.mark.parametrize("command", ["read.find", "read.show", "admin.status"])
+def test_a_command_that_only_reads_does_not_load_libsodium(command: str) -> None:
+    code = f"import sys, node.cli.commands.{command}; print('nacl' in sys.modules)"
+    assert subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True) == "False\n"
+
+
 def test_help_costs_little_more_than_starting_python() -> None:
     def taken_s(*words: str) -> float:
         started = time.perf_counter()

@@ -8,9 +8,9 @@ from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.status import next_command, sentence, troubles
-from node.cli.commands.trust.unlock import opened_rows, opened_view
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say, terminal_width, wrapped
+from node.cli.views.unlocked_key import opened_rows, opened_view
 from node.client import open_node
 from node.home import Home
 from node.requests.status.facts import always_fails, lines, passes_check, requires_attention

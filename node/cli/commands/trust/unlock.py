@@ -3,23 +3,21 @@
 import json
 import re
 import subprocess
-from collections.abc import Mapping
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 from keys.errors import KeyFileError, UsageError
 from keys.keyfile import KeyOwner, read_owner
 from keys.locked_memory import close_to_others
 from keys.swap import is_swapped
 from keys.translatable import translatable
-from keys.unlocked_key import OpenedKey, find_unlocked_key
+from keys.unlocked_key import find_unlocked_key
 from node.app.core.officer_keys import SHIFT_S, other_officer
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_passphrase, runs
 from node.cli.terminal.output import note, print_json, say
-from node.system.clock import wall_ms
+from node.cli.views.unlocked_key import opened_rows, opened_view
 from node.system.subprocesses import python
-from node.text.formatting import when
 from node.text.i18n import _
 
 _FOR_S_MAX: Final = 24 * 3600
@@ -66,36 +64,6 @@ def unlock(session: Session, *, duration: str | None) -> int:
         if cache_command is None:
             note(_("this machine's swap is not encrypted, so each search has to decrypt your sealed records again"))
     return 0
-
-
-def opened_view(found: OpenedKey | None) -> dict[str, Any]:
-    """Describe whose key is unlocked for this account and until when, for `status` and `unlock`; {} if none is."""
-    if found is None:
-        return {}
-    owner = found.owner
-    return {
-        "name": owner.name,
-        "agency": owner.agency,
-        "unit": owner.unit,
-        "key": owner.public.hex(),
-        "key_file": str(found.path),
-        "until_ms": wall_ms() + round(found.left_s * 1000),
-        "warnings": list(found.why),
-    }
-
-
-def opened_rows(view: Mapping[str, Any]) -> list[tuple[str, str]]:
-    """Return (label, text) rows for an `opened_view`."""
-    return (
-        [(_("unlocked"), _describe_unlocked_key(view)), *((_("WARNING"), _(warning)) for warning in view["warnings"])]
-        if view
-        else []
-    )
-
-
-def _describe_unlocked_key(view: Mapping[str, Any]) -> str:
-    message = _("{name} ({agency}), until {time}; to lock it: hamkor lock")
-    return message.format(name=view["name"], agency=view["agency"], time=when(view["until_ms"]))
 
 
 def _seconds(duration: str | None) -> int:

@@ -1,0 +1,40 @@
+"""Why a record no longer stands, and the status that follows. This file is small because most commands import it.
+
+| status      | cause                               | meaning                                                 |
+|-------------|-------------------------------------|---------------------------------------------------------|
+| `stands`    | ""                                  | It is in force.                                         |
+| `ended`     | `cancelled`, `replaced`, `expired`  | It was true, but nobody should act on it any more.      |
+| `retracted` | `retracted`                         | Its agency has taken it back.                           |
+| `gone`      | `erased`, `closed`                  | Its text was erased, or is hidden until it is.          |
+|             | `void`, `disputed`, `uncertified`   | Its entry does not count (`Ledger.status`).             |
+|             | `withheld`                          | Its text has not been sent to this node.                |
+|             | `unreviewed`                        | It is closed to searches until it is reviewed.          |
+"""
+
+from collections.abc import Mapping
+from typing import Final, Literal
+
+Status = Literal["stands", "ended", "retracted", "gone"]
+_CAUSE_OF_RELATION: Final = {"cancels": "cancelled", "updates": "replaced"}
+_STATUS_OF_CAUSE: Final[Mapping[str, Status]] = {
+    "": "stands",
+    "cancelled": "ended",
+    "replaced": "ended",
+    "expired": "ended",
+    "retracted": "retracted",
+}
+
+
+def status_of_cause(cause: str) -> Status:
+    """Return the status of a record that has this cause."""
+    return _STATUS_OF_CAUSE.get(cause, "gone")
+
+
+def cause_of_end(*, is_retracted: bool, relation: str, has_expired: bool) -> str:
+    """Return why a readable record is no longer in force, or "" if it is.
+
+    `relation` is "cancels" or "updates" if a later alert of the record's own agency ends it, and otherwise "".
+    """
+    if is_retracted:
+        return "retracted"
+    return _CAUSE_OF_RELATION.get(relation, "expired" if has_expired else "")

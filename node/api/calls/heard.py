@@ -1,0 +1,24 @@
+"""The request by which a command learns whether what it shows is up to date."""
+
+from typing import TypedDict
+
+from node.api.calls.rows import SilentNode
+from node.api.request import NodeRequest
+
+
+class QuietLink(TypedDict):
+    name: str
+    heard_ms: int
+
+
+class HeardAnswer(TypedDict):
+    answering: int
+    silent: list[QuietLink]  # linked, but it did not answer
+    resting: list[QuietLink]  # not asked, because its traffic is paid for
+    not_heard: list[SilentNode]
+
+
+class HeardRequest(NodeRequest[HeardAnswer]):
+    """Have the node check which of its links work right now."""
+
+    op = "heard"
