@@ -5,6 +5,7 @@ it does not depend on the writers' clocks. These are pure functions of one recor
 """
 
 import re
+from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -144,6 +145,34 @@ def compute_possession(registrar: bytes, handovers: Sequence[Handover], receiver
         for handover in givers_moves
     }
     return Possession(frozenset(received - handed_on), doubts)
+
+
+def find_changes_in_custody(
+    registrar: bytes, registered: Mapping[str, Any], handovers: Sequence[Handover], receivers: Receivers
+) -> dict[EntryId, dict[str, Any]]:
+    """Return the `give` steps whose seal or mass is not what the giver's unit had recorded, each with what that was.
+
+    A unit's record is its latest earlier `take`, or else the `registered` fields. Only times of one unit are compared,
+    so it does not matter whether the clocks of different units agree.
+    """
+    takes = sorted((handover.take for handover in handovers if handover.take), key=lambda take: take.time_ms)
+    receipts: dict[str, list[tuple[int, Mapping[str, Any]]]] = {receivers.workplace(registrar): [(0, registered)]}
+    for take in takes:
+        receipts.setdefault(receivers.workplace(take.author), []).append((take.time_ms, take.fields))
+    changes = {}
+    for give in (handover.give for handover in handovers):
+        if own_receipts := receipts.get(receivers.workplace(give.author)):
+            earlier_count = bisect_right(own_receipts, give.time_ms, key=lambda receipt: receipt[0])
+            last = own_receipts[max(earlier_count - 1, 0)][1]
+            if any(compare_with_last(last, give.fields)):
+                changes[give.id] = {name: str(last.get(name) or "") for name in ("seal_no", "net_mass_g")}
+    return changes
+
+
+def compare_with_last(last: Mapping[str, Any], give_fields: Mapping[str, Any]) -> tuple[Decimal | None, bool]:
+    """Compare a `give` with what was last recorded, like `compare_handover`. A first seal is no difference."""
+    difference_g, seal_differs = compare_handover(last, give_fields)
+    return difference_g, seal_differs and bool(last.get("seal_no"))
 
 
 def compare_handover(give_fields: Mapping[str, Any], take_fields: Mapping[str, Any]) -> tuple[Decimal | None, bool]:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 from node.text.audience import shows_codes
 from node.text.i18n import _, noted
 from node.text.labels import (
+    amount_text,
     code_label,
     describe_item,
     describe_set_fields,
@@ -23,7 +24,8 @@ if TYPE_CHECKING:
     from node.api.calls.rows import EntryView, Fields, ProposedChange, RecordRow, StepCaveat
     from node.api.calls.teamwork import CustodyStep
 
-_DERIVED: Final = frozenset({"mass_g", "mass_from"})  # these fields are computed from the amount
+_MAIN_PARTS: Final = frozenset({"substance", "form", "amount", "unit"})  # of a seized drug; `describe_item` shows them
+_MASS_PARTS: Final = frozenset({"mass_g", "mass_from"})
 _CAVEATS: Final = {
     "changed_since": noted("the text has CHANGED SINCE"),
     "completes_nothing": noted("does not complete the handover"),
@@ -95,21 +97,33 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
         old_drug = old_items[position] if position < len(old_items) else None
         if not isinstance(drug, dict) or not isinstance(old_drug, dict):
             yield f"+ {describe_item(drug)}"
+            if isinstance(drug, dict):
+                for name in sorted(_stated_parts(drug).keys() - _MAIN_PARTS):
+                    yield f"{describe_item(drug)}: {label(name)} {drug[name]}"
             continue
-        differing_names = {name for name in (*old_drug, *drug) if old_drug.get(name) != drug.get(name)}
-        changed_names = differing_names - _DERIVED or differing_names  # a weighed mass can change by itself
-        if changed_names == {"amount"}:
+        changed_names = _differing_names(_stated_parts(old_drug), _stated_parts(drug))
+        changed_names = changed_names or _differing_names(old_drug, drug)
+        if changed_names & _MAIN_PARTS == {"amount"}:
             unit = str(drug["unit"])
             before, after = (format_amount_for_reader(str(version["amount"]), unit) for version in (old_drug, drug))
             if before == f"{old_drug['amount']} {after.removeprefix(str(drug['amount'])).strip()}":
                 before = str(old_drug["amount"])  # name the unit only once
             yield f"{describe_item({'substance': drug['substance']})} {before} → {after}"
-        elif changed_names & {"substance", "form", "unit", "amount"}:
+        elif changed_names & _MAIN_PARTS:
             yield f"{describe_item(old_drug)} → {describe_item(drug)}"
-        else:
-            for name in sorted(changed_names):
-                yield f"{describe_item(drug)}: {label(name)} {old_drug.get(name, '-')} → {drug.get(name, '-')}"
+        for name in sorted(changed_names - _MAIN_PARTS):
+            yield f"{describe_item(drug)}: {label(name)} {old_drug.get(name, '-')} → {drug.get(name, '-')}"
     yield from (f"− {describe_item(drug)}" for drug in old_items[len(new_items) :])
+
+
+def _stated_parts(drug: Mapping[str, Value]) -> dict[str, Value]:
+    """Return the parts of a seized drug, without its mass if that was only calculated from the amount."""
+    is_calculated = str(drug.get("mass_from", "")).startswith("amount in ")
+    return {name: part for name, part in drug.items() if not (is_calculated and name in _MASS_PARTS)}
+
+
+def _differing_names(one: Mapping[str, Value], other: Mapping[str, Value]) -> set[str]:
+    return {name for name in (*one, *other) if one.get(name) != other.get(name)}
 
 
 def _take_out(values: list[Value], value: Value) -> bool:
@@ -164,6 +178,24 @@ def describe_take_differences(step: "EntryView | NewsStep") -> list[str]:
         if isinstance(give_fields, dict) and give_fields
         else []
     )
+
+
+def describe_condition_changes(last: "Fields | None", given: "Fields | CustodyStep") -> list[str]:
+    """Say how the seal and mass in a step that gives an exhibit differ from those last recorded, if there are any."""
+    if not last:
+        return []
+    from ledger.records.exhibits import compare_with_last  # imported late: `find` has to start fast
+
+    grams, seal_differs = compare_with_last(last, given)
+    lines = []
+    if seal_differs:
+        line = _("the seal differs: last recorded {last}, now {now}")
+        lines.append(line.format(last=last["seal_no"], now=given.get("seal_no") or "-"))
+    if grams:
+        line = _("the mass differs: last recorded {last}, now {now}")
+        last_mass, mass = (amount_text(str(side["net_mass_g"]), "g") for side in (last, given))
+        lines.append(line.format(last=last_mass, now=mass))
+    return lines
 
 
 def describe_handover_differences(given: "Fields | CustodyStep", taken: "Fields | CustodyStep") -> list[str]:

@@ -20,7 +20,7 @@ from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from ledger.records.document import Document, Operation
-from ledger.records.exhibits import Receivers, compute_possession, custody
+from ledger.records.exhibits import Receivers, compute_possession, custody, find_changes_in_custody
 from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
 from ledger.records.workflow import area, compute_alert_progress, compute_request_progress
@@ -231,8 +231,10 @@ def _outline_exhibit(exhibit: WorkRecord, receivers: Receivers) -> _Outline:
         return _Outline(QUIET, [_Concern("evidence", registrar, waits=False), *takers])
     possession = compute_possession(exhibit.author, handovers, receivers)
     holders = [_Concern("evidence", unit, waits=bool(pending)) for unit in sorted(possession.holders) or [registrar]]
-    went_wrong = possession.doubts or any(
-        move.difference_g or move.seal_differs or move.other_takes for move in handovers
+    went_wrong = (
+        possession.doubts
+        or any(move.difference_g or move.seal_differs or move.other_takes for move in handovers)
+        or find_changes_in_custody(exhibit.author, exhibit.fields, handovers, receivers)
     )
     return _Outline(WAITING if pending else NOTABLE if went_wrong else QUIET, [*holders, *takers])
 

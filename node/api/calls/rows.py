@@ -119,6 +119,7 @@ class StepCaveat(TypedDict):
     # "completes_nothing": it takes an exhibit, but is not the addressee's first take.
     # "given_twice", "not_held": it gives an exhibit that its unit has also given to another, or has never held.
     caveat: NotRequired[str]
+    last_recorded: NotRequired[Fields]  # of a step that gives an exhibit; see `CustodyMove`
     replaces: NotRequired[Fields]  # of an open proposal; see `ProposedChange`
 
 

@@ -161,6 +161,7 @@ class CustodyMove(TypedDict):
     # A node of an older release leaves out the following keys.
     others: NotRequired[list[UnauthorisedStep]]  # further steps that take it, which complete nothing
     doubt: NotRequired[str]  # "given_twice", "not_held" or "": see `StepCaveat`
+    last_recorded: NotRequired[Fields]  # the seal and mass that the giver's unit had recorded; {} if "give" agrees
     taker_holds: NotRequired[bool | None]  # the unit that took it holds it now
     may_take: NotRequired[bool | None]  # the key `by` of the request may complete it; only while it is pending
 

@@ -21,7 +21,7 @@ from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
 from node.app.teamwork.exhibits import move_doubts
 from node.client import Node
-from node.text.changes import describe_handover_differences
+from node.text.changes import describe_condition_changes, describe_handover_differences
 from node.text.i18n import _
 from node.text.labels import amount_text, describe_item, step_label, value_text
 from node.text.record_state import sender_name
@@ -181,14 +181,17 @@ def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[C
     commented_ids = {step["id"] for step in steps[:last_comment]}
     for move in exhibit["moves"]:
         give, take = move["give"], move["take"]
+        differences = []
+        if give["id"] not in commented_ids:
+            differences += describe_condition_changes(move.get("last_recorded"), give)
         if take is None:
             text = _("{exhibit} has not been accepted by {taker} yet").format(
                 exhibit=exhibit["exhibit_no"], taker=give.get("to")
             )
             yield CaseTask(text, exhibit["id"])
-            continue
-        is_explained = take.get("remark") or take["id"] in commented_ids
-        if not is_explained and (differences := describe_handover_differences(give, take)):
+        elif not (take.get("remark") or take["id"] in commented_ids):
+            differences += describe_handover_differences(give, take)
+        if differences:
             text = _("No explanation yet for {exhibit}: {differences}")
             yield CaseTask(
                 text.format(exhibit=exhibit["exhibit_no"], differences="; ".join(differences)), exhibit["id"]

@@ -23,15 +23,15 @@ from protocol.entry import EntryId
 from protocol.hit import SILENT, Selector
 
 
-def follow_changed_record(session: Session, node: Node, record: EntryId) -> list[Notice]:
-    """Update the targets of a sealed record that was just corrected, retracted or restored, and say what changed.
+def follow_changed_records(session: Session, node: Node, records: Sequence[EntryId]) -> list[Notice]:
+    """Update the targets of sealed records that were just corrected, retracted, cancelled or restored, and say so.
 
-    The step is already written, so a failure is reported as a notice and not raised.
+    The change is already written, so a failure is reported as a notice and not raised.
     """
     try:
-        if not _may_have_targets(session, node, record):
+        if not any(_may_have_targets(session, node, record) for record in records):
             return []
-        return _follow_records(session, node, [record], names_record=False)
+        return _follow_records(session, node, records, names_record=False)
     except HamkorError as error:
         text = _("The record was changed, but its targets were not updated: {why}").format(why=notice_of(error).text)
         return [Notice(text, command="hamkor hits")]

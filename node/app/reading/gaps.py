@@ -5,7 +5,6 @@ from typing import Final
 
 from node.api.arguments import COUNTED_MAX, LIMIT_MAX
 from node.api.calls.rows import Maskable, SealedCoverage, SilentNode
-from node.api.calls.status import StatusRequest
 from node.api.request import send
 from node.client import Node
 from node.text.access import describe_awaited_keys
@@ -17,8 +16,8 @@ from node.text.notices import Notice
 _UNHEARD_LISTED_MAX: Final = 3  # more lines than this would push the answer off a terminal's screen
 
 
-def unread_notices(answer: SealedCoverage) -> list[Notice]:
-    """Say how many sealed entries could not be searched, and why."""
+def unread_notices(answer: SealedCoverage, *, is_list: bool = False) -> list[Notice]:
+    """Say how many sealed entries could not be searched, and why. With `is_list`, the person searched for nothing."""
     notices = []
     unread = answer.get("sealed_unread") or 0
     if awaited := answer.get("keys_awaited"):
@@ -27,6 +26,9 @@ def unread_notices(answer: SealedCoverage) -> list[Notice]:
     if unread > 0 and answer.get("must_run"):
         text = _("sealed entries: {count}; start the node to decrypt those addressed to it")
         notices.append(Notice(text.format(count=unread), command="hamkor run"))
+    elif unread > 0 and is_list:
+        text = _("this list leaves out what cannot be decrypted here (sealed entries of all types: {count})")
+        notices.append(Notice(text.format(count=unread)))
     elif unread > 0:
         notices.append(Notice(_("sealed for others, and not searched: {count}").format(count=unread)))
     return notices
@@ -79,6 +81,8 @@ def not_found_notices(node: Node) -> list[Notice]:
 
 def unheard_nodes(node: Node) -> Sequence[SilentNode]:
     """Return the nodes from which a running node has no current news."""
+    from node.api.calls.status import StatusRequest  # imported late: a search gets these nodes with its answer
+
     return send(node, StatusRequest()).get("not_heard") or () if node.running else ()
 
 

@@ -235,11 +235,19 @@ def describe_readers(sealed: Sealed, definition: Definition) -> str:
 
 
 def grantees_text(catalogue: Catalogue, grantees: Iterable[Grantee]) -> str:
-    """Describe readers in one line, with the people behind each. A person who has only one key is named once."""
-    parts = []
-    for reader in set(grantees):
+    """Describe readers in one line, with the people behind each. A person who has only one key is named once.
+
+    If a whole agency is among the readers, its people are not named again with their unit.
+    """
+    readers, parts = set(grantees), []
+    for reader in readers:
         text, names = reader_text(catalogue.people, reader), names_of(catalogue, reader)
-        parts.append(text if names == [reader.name] else f"{text} ({', '.join(names) or '-'})")
+        agency = Grantee(reader.agency)
+        listed = names_of(catalogue, agency) if reader != agency and agency in readers else []
+        further = [name for name in names if name not in listed]
+        is_complete = names == [reader.name] or (names and not further)
+        shown = ["…", *further] if further != names else further
+        parts.append(text if is_complete else f"{text} ({', '.join(shown) or '-'})")
     return "; ".join(sorted(parts))
 
 

@@ -200,7 +200,7 @@ def _describe_text(row: ErasureAnswer) -> Iterator[Notice]:
     if row["steps"]:
         yield Notice("  " + _("{count} steps are erased with it; receipts remain").format(count=row["steps"]))
     if foreign_steps := foreign_steps_text(row):
-        text = _("other agencies lose their steps on it, with attached files: {agencies}. Tell them first")
+        text = _("other agencies lose their steps on it, and any files in those steps: {agencies}. Tell them first")
         yield Notice("  " + text.format(agencies=foreign_steps))
     if row["links"]:
         names = ", ".join(f"{link['short']} ({link['relation']})" for link in row["links"])

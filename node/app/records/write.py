@@ -146,17 +146,20 @@ def write_steps(session: Session, target: Target, drafts: list[Draft]) -> WriteR
         addressees = frozenset(filter(None, units))
     if target.mine is None or target.readers is None:
         with _erasure_warning(session, target, drafts):
-            return WriteResult(tuple(session.write("step", drafts)), addressees)
+            return WriteResult(tuple(session.write("step", drafts)), addressees, steps_on=target.record)
     from node.app.reading.sealed import seal
 
     with session.node() as node:
-        written = WriteResult(tuple(seal(session, node, target.mine, target.readers, drafts)), addressees)
+        written = WriteResult(
+            tuple(seal(session, node, target.mine, target.readers, drafts)), addressees, steps_on=target.record
+        )
         is_changed = any(parse_step(body).step in _CHANGING_STEPS for _kind, body, _refs in drafts)
         if not is_changed or session.key[1].agency != target.agency:  # another agency only proposes
             return written
-        from node.app.hits.keeping import follow_changed_record
+        from node.app.hits.keeping import follow_changed_records
 
-        return written.with_notices(*follow_changed_record(session, node, target.record))
+        records = target.mine.opened.records.related_alerts(target.record)  # retracting a cancellation restores them
+        return written.with_notices(*follow_changed_records(session, node, records))
 
 
 @contextmanager
@@ -181,7 +184,8 @@ def write_sealed_step(
     """Write a step that only `readers` can read on an unsealed record. It does not change the record (SPEC.md 10.1)."""
     from node.app.sealing.seal import write_sealed  # imported late: few commands seal
 
-    return write_sealed(session, step, [({}, step_draft(target, step, fields))], readers=readers)
+    written = write_sealed(session, step, [({}, step_draft(target, step, fields))], readers=readers)
+    return replace(written, steps_on=target.record)
 
 
 def write_record(

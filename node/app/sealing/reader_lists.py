@@ -168,6 +168,9 @@ def _confirm_change(
     if added:
         text = _("These readers can then read everything for {list}, including earlier records: {readers}")
         notify(Notice(text.format(list=list_text(people, reader_list), readers=grantees_text(catalogue, added))))
+        if catalogue.used.get(reader_list.space(catalogue.network_id)):  # something was sealed for the list
+            text = _("That includes any records marked TLP RED or AMBER+STRICT. If there are any, ask their authors.")
+            notify(Notice(text, is_alarm=True))
     if removed:
         text = _(
             "These readers keep what they have, but cannot read new entries from nodes that know of the removal: "

@@ -3,7 +3,7 @@
 This process encrypts and signs them, so the node sees no plain text. The readers are derived from the node's entries.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
 from keys.errors import LocalError, UsageError
@@ -55,6 +55,9 @@ def write_sealed(
         addressees: set[str] = set()
         for audience in groups:
             warn_of_old_nodes(node, sealed, audience, "sealed")
+            levels = [never_plain(records[index][0]) for index in groups[audience]]
+            if warn_of_open_list(sealed, audience, levels) and can_ask() and not session.json:
+                _confirm_despite_warning(session, sealed, audience)
             _confirm_audience(session, sealed, audience, signer.public, readers)
             if can_ask():
                 addressees |= _other_places(session, sealed, audience)
@@ -94,6 +97,32 @@ def warn_of_old_nodes(node: Node, sealed: Sealed, audience: Definition, capabili
     old_nodes = send(node, CannotRequest(can=capability, keys=[*compartment(sealed.held, audience).people]))
     if names := ", ".join(f"{row['name']} ({row['agency']}, {row['program']})" for row in old_nodes):
         notify(Notice(_("these nodes cannot read it until they are upgraded: {names}").format(names=names)))
+
+
+def warn_of_open_list(sealed: Sealed, audience: Definition, mark_words: Collection[str]) -> bool:
+    """Warn if records that must not be shared further go to a reader list, because a list can gain readers.
+
+    `mark_words` are the words of the records' marks, such as "RED". Returns whether it has warned.
+    """
+    tlp = next((level for level in ("RED", "AMBER+STRICT") if level in mark_words), "")
+    if not tlp or audience.owner is None:
+        return False
+    text = _(
+        "TLP {tlp} is not enforced on a reader list: any officer of the agency that owns {list} can add readers, "
+        "who can then read this too."
+    )
+    notify(Notice(text.format(tlp=tlp, list=list_text(sealed.held.people, audience)), is_alarm=True))
+    return True
+
+
+def _confirm_despite_warning(session: Session, sealed: Sealed, audience: Definition) -> None:
+    """Have the readers confirmed, even if the officer has written for them before. Raises UsageError on a no."""
+    sentence = describe_audiences(sealed, [audience])
+    if sentence != session.memory.readers_shown:
+        notify(Notice(sentence))
+    if not confirmed(yes=session.yes):
+        raise UsageError("nothing was signed")
+    session.memory.readers_shown = sentence
 
 
 def unconfirmed_readers_error() -> UsageError:

@@ -21,7 +21,7 @@ from node.app.core.session import Session
 from node.app.reading.sealed import cannot_decrypt_error, share_step_keys, sign_drafts
 from node.app.reading.suggestions import no_such
 from node.app.sealing.parse_readers import build_directory
-from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error, warn_of_old_nodes
+from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error, warn_of_old_nodes, warn_of_open_list
 from node.client import Node
 from node.client.sealed_access import DecryptedView, fetch
 from node.requests.views.reader_names import compartment_text
@@ -75,6 +75,8 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
             if not compartment(sealed.held, audience).people:
                 raise UsageError("there is nobody in {readers} now; nothing was written", readers=name)
             warn_of_old_nodes(node, sealed, audience, "grant")
+            marks = [decrypted.opened.mark(access.record) for access in pending[audience]]
+            warn_of_open_list(sealed, audience, " ".join(marks).split())
         if not _confirm_sharing(session, decrypted, list(records), audiences):
             return ShareResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
         signed_ids: list[EntryId] = []

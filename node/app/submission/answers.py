@@ -11,6 +11,7 @@ from node.app.forms.defaults import implied_answers
 from node.app.forms.fields import put_field
 from node.app.forms.normalize import derive
 from node.app.forms.parse_values import place_of
+from node.app.forms.person_names import check_person_name, is_seized_drug
 from node.app.forms.questions import DAY_ONLY_FIELDS, Answers, Question
 from node.app.forms.split_answers import split_items, split_people, split_plate_and_words, split_plates
 from node.app.reading.record_ids import resolve_plate_or_phone, whole_ids
@@ -28,7 +29,7 @@ def split_line(question: Question, text: str) -> list[str]:
     if not question.many:
         return [text]
     parts = [part.strip() for part in text.replace("\n", ";").split(";")]
-    if question.name in ("suspects", "persons"):
+    if question.name in ("suspects", "persons") and not is_seized_drug(text):
         return [person for part in parts for person in split_people(part, choose)]
     if question.name == "items":
         return [drug for part in parts for drug in split_items(part)]
@@ -45,6 +46,8 @@ def read_answer(
     text, _words = _split_plate(type_name, question, text)
     if question.name == "record":
         text = resolve_plate_or_phone(session, text)
+    if question.about == "name":
+        check_person_name(text)
     value: Value
     if question.name == "items":
         value = parse_item_line(text, earlier)

@@ -21,7 +21,15 @@ from node.app.core.session import Session
 from node.app.forms.fields import read_json
 from node.app.reading.purpose import to_write
 from node.app.tables.column_maps import Map, no_fields_error, read_map
-from node.app.tables.import_rows import check_rows, has_rows_of_0_1, import_source, plan_rows, show_preview, sign_plan
+from node.app.tables.import_rows import (
+    check_rows,
+    has_rows_of_0_1,
+    import_source,
+    plan_rows,
+    reason_notices,
+    show_preview,
+    sign_plan,
+)
 from node.app.tables.importing.change_map import ask_for_change
 from node.app.tables.importing.complete_map import ask_about_places, complete_map, decide_unread_numbers
 from node.app.tables.importing.header_rows import find_header, with_one_header
@@ -38,7 +46,7 @@ from node.app.tables.importing.map_choice import (
 from node.app.tables.importing.options import ImportOptions, ImportResult
 from node.app.tables.importing.plan import ImportPlan, RowSource
 from node.app.tables.importing.preview import ImportPreview, PreviewBuilder
-from node.app.tables.importing.preview_text import guess_notice, problem_notice, set_aside_notice
+from node.app.tables.importing.preview_text import guess_notice, set_aside_notice
 from node.app.tables.importing.record_facts import RecordReader
 from node.app.tables.importing.signing import retract_records
 from node.app.tables.own_exports import exported_objects, exported_rows, is_export, with_records
@@ -53,7 +61,7 @@ from protocol.schema import type_schema
 
 _EXAMPLE_CHARS: Final = 24
 _SOURCE_CHARS_MAX: Final = 100
-_ROWS_BEFORE_CONFIRMING: Final = 3  # refused, withheld or changed rows that are shown with the question
+_ROWS_BEFORE_CONFIRMING: Final = 3  # withheld or changed rows that are shown with the question
 
 
 @dataclass(frozen=True, slots=True)
@@ -217,7 +225,8 @@ def _origin_sheet(file_name: str, sheet: str) -> str | None:
 
 def _rows_of(table: Table) -> RowSource:
     sheet = None if FROM in table.names else _origin_sheet(table.sheet.name, table.sheet.sheet)
-    return RowSource(with_records(table), table.rows, table.sheet.name, sheet, bool(table.map.option("key")))
+    has_key = bool(table.map.option("key"))
+    return RowSource(with_records(table), table.rows, table.sheet.name, sheet, has_key, table.columns_by_field())
 
 
 # -- the dialogue about a table -----------------------------------------------------------------------
@@ -255,8 +264,10 @@ def _import_table(session: Session, opened: _OpenTable, options: ImportOptions) 
         table = complete_map(session, table.with_map(changed_map), is_users_map=choice.is_users_map)
         plan, preview = _plan_table(session, table, (), options, may_ask=True)
         show_preview(preview)
-    shown_count = _ROWS_BEFORE_CONFIRMING if is_asking and not (is_confirmed or options.dry_run) else 0
-    result = sign_plan(session, plan, preview, header=table.names, total_line=table.total, shown_count=shown_count)
+    are_reasons_shown = is_asking and not (is_confirmed or options.dry_run)
+    result = sign_plan(
+        session, plan, preview, header=table.names, total_line=table.total, are_reasons_shown=are_reasons_shown
+    )
     if not options.dry_run and not choice.is_users_map and (result.refused or not is_confirmed):
         was_asked = is_asking or (choice.is_remembered and not choice.guesses)
         remember_map(session, opened.header, table, was_asked=was_asked, has_refused_rows=bool(result.refused))
@@ -301,8 +312,8 @@ def _confirm(session: Session, preview: ImportPreview, options: ImportOptions) -
     """Ask whether the preview is right. Unread columns and the readers come last, so that they stay in sight."""
     if session.yes:
         return True
-    for line, reason in preview.problems[:_ROWS_BEFORE_CONFIRMING]:
-        notify(problem_notice(line, reason))
+    for notice in reason_notices(preview.problems, preview.counts.refused):
+        notify(notice)
     for row in preview.set_aside[:_ROWS_BEFORE_CONFIRMING]:
         notify(set_aside_notice(row))
     if not can_ask():

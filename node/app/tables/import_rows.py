@@ -40,6 +40,7 @@ __all__ = [
     "import_rows",
     "import_source",
     "plan_rows",
+    "reason_notices",
     "show_first",
     "show_preview",
     "sign_plan",
@@ -111,11 +112,11 @@ def sign_plan(
     *,
     header: Sequence[str] = (),
     total_line: int = 0,
-    shown_count: int = 0,
+    are_reasons_shown: bool = False,
 ) -> ImportResult:
     """Carry out a plan whose preview has been shown. A person is first asked about changed rows and retractions.
 
-    The first `shown_count` refused rows have just been shown, and are not named again.
+    With `are_reasons_shown`, the refused rows have just been listed, and are not named again.
     """
     options = plan.options
     if not options.dry_run:
@@ -126,7 +127,8 @@ def sign_plan(
     written, counts = carry_out(session, plan), plan.counts()
     if not options.dry_run:  # another import may have written some rows meanwhile
         counts = replace(counts, new=written, known=counts.known + counts.new - written)
-    notices = [*_set_aside_notices(plan), *_refusal_notices(plan, shown_count)]
+    reasons = [] if are_reasons_shown else reason_notices(plan.problems, counts.refused)
+    notices = [*_set_aside_notices(plan), *reasons, *_refused_file_notices(plan)]
     if total_line:
         notices.append(Notice(_("line {line} is a total of other rows, and was left out").format(line=total_line)))
     return ImportResult(
@@ -188,19 +190,22 @@ def _set_aside_notices(plan: ImportPlan) -> list[Notice]:
     return notices
 
 
-def _refusal_notices(plan: ImportPlan, shown_count: int) -> list[Notice]:
-    """Say why the first rows were refused, and where to find all of them."""
-    notices = [problem_notice(line, reason) for line, reason in plan.problems[shown_count:_NOTICES_MAX]]
-    refused_count, path = plan.counts().refused, plan.options.refused
+def reason_notices(problems: Sequence[tuple[int, Notice]], refused_count: int) -> list[Notice]:
+    """Say why the first rows are refused, and how many more there are."""
+    notices = [problem_notice(line, reason) for line, reason in problems[:_NOTICES_MAX]]
     if refused_count > _NOTICES_MAX:
         notices.append(Notice(_("and {count} more").format(count=refused_count - _NOTICES_MAX)))
-    if refused_count and path is not None:
-        notices.append(Notice(_("the refused rows are in {file}").format(file=path)))
-    elif refused_count and can_ask():
-        notices.append(
-            Notice("", _("to save the refused rows as a table that you can fix, add: --refused refused.xlsx"))
-        )
     return notices
+
+
+def _refused_file_notices(plan: ImportPlan) -> list[Notice]:
+    """Say where to find all refused rows, or how to save them."""
+    if not plan.counts().refused:
+        return []
+    if plan.options.refused is not None:
+        return [Notice(_("the refused rows are in {file}").format(file=plan.options.refused))]
+    advice = _("to save the refused rows as a table that you can fix, add: --refused refused.xlsx")
+    return [Notice("", advice)] if can_ask() else []
 
 
 def show_first(session: Session, brought: Iterable[ImportedRow], name: str, *, options: ImportOptions) -> None:

@@ -21,10 +21,12 @@ from node.app.tables.rows.row_regions import RegionFinder
 from node.app.tables.rows.shown_cells import ShownRow, shown_rows
 from node.app.tables.sheet import Row, Sheet
 from node.text.i18n import _, translate
+from node.text.labels import label
 from protocol.codec import Value
 from protocol.schema import type_schema
 
 _HEADER_ROWS_MAX: Final = 50  # the header is looked for among this many rows
+_HEADER_CHARS_MAX: Final = 40  # in a message
 _GROUP_ELEMENTS_MAX: Final = 200  # in one list of a record that is made of several rows
 _KEPT_CELLS_MAX: Final = 300_000  # about 30 MB
 _KEPT_FILE_BYTES_MAX: Final = 8 << 20
@@ -117,6 +119,14 @@ class Table:
         """Return the index of the column from which a field is read, or None."""
         indexes = [index for plan in self.plans if plan.source.field == field_name for index in plan.indexes]
         return next((index for index in indexes if index < len(self.names)), None)
+
+    def columns_by_field(self) -> dict[str, list[str]]:
+        """Return the headers of the columns from which each field is read. A column without one is given as "#3"."""
+        columns: dict[str, list[str]] = {}
+        for plan in self._all_plans:
+            headers = (cell_at(self.names, index)[:_HEADER_CHARS_MAX] or f"#{index + 1}" for index in plan.indexes)
+            columns.setdefault(plan.source.field, []).extend(headers)
+        return columns
 
     def read_columns(self) -> set[int]:
         """Return the indexes of the columns that the map reads."""
@@ -326,5 +336,7 @@ def _add_fields(fields: dict[str, Value], later: dict[str, Value], *, is_merged:
             if max(len(earlier), len(value)) > _GROUP_ELEMENTS_MAX:
                 return _("more than {count} rows belong to this one record").format(count=_GROUP_ELEMENTS_MAX)
         elif is_merged and earlier != value:
-            return _("merged cells join this row to the next one, which has a different {field}").format(field=name)
+            return _("merged cells join this row to the next one, which has a different {field}").format(
+                field=label(name)
+            )
     return ""

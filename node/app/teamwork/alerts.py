@@ -49,8 +49,8 @@ def send_alert(
     alert = stated_fields(to=[*to], status=status, kind="alert") | dict(fields)
     readers: Readers = None
     is_secret = audience is Audience.ADDRESSEES
-    if earlier_id:
-        earlier = target_of(session, earlier_id, "alert", content=not to)
+    earlier = target_of(session, earlier_id, "alert", content=not to) if earlier_id else None
+    if earlier is not None:
         alert["kind"] = "update" if replaces else "cancel"
         alert["links"] = [{"to": earlier.record.hex(), "relation": "updates" if replaces else "cancels"}]
         alert.setdefault("to", earlier.values.get("to"))
@@ -71,6 +71,12 @@ def send_alert(
     with message_text(session, instruction, question, earlier_id or ",".join(to), is_secret=is_secret) as text:
         alert = stated_fields(instruction=text) | alert
         written = write_record(session, "alert", alert, to_units=True, readers=readers)
+    if cancels and earlier and earlier.mine is not None and earlier.agency == session.key[1].agency:
+        from node.app.hits.keeping import follow_changed_records  # imported late: few alerts are sealed
+
+        with session.node() as node:
+            ended_alerts = earlier.mine.opened.records.related_alerts(earlier.record)
+            return written.with_notices(*follow_changed_records(session, node, ended_alerts))
     if cancels or session.json or not can_ask():
         return written
     return written.with_notices(

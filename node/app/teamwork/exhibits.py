@@ -8,7 +8,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from keys.errors import UsageError
-from ledger.records.exhibits import compare_handover
+from node.api.calls.rows import Fields
 from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
 from node.api.request import send
 from node.api.row_duties import holders
@@ -22,7 +22,7 @@ from node.app.records.custody import check_holder, is_holder, load_moves, not_ad
 from node.app.records.write import Target, target_of, warn_of_plain_step, write_step
 from node.app.teamwork.sending import NO_FIELDS, declined, stated_fields
 from node.system.clock import wall_ms
-from node.text.changes import caveat_text, describe_handover_differences
+from node.text.changes import caveat_text, describe_condition_changes, describe_handover_differences
 from node.text.formatting import who_of
 from node.text.i18n import _
 from node.text.labels import amount_text
@@ -87,7 +87,8 @@ def give_exhibit(
     """
     give = stated_fields(to=to, seal_no=condition.seal_no, net_mass_g=condition.mass_g) | dict(fields)
     warn_of_plain_step(session, held.exhibit)
-    changes = [] if session.json else _describe_changes(held.last_condition, give)
+    last: Fields = {"seal_no": held.last_condition.seal_no, "net_mass_g": held.last_condition.mass_g}
+    changes = [] if session.json else describe_condition_changes(last, fill_step("evidence", "give", give, wall_ms()))
     for change in changes:
         notify(Notice(change, is_alarm=True))
     if must_confirm or (changes and can_ask() and not session.yes):
@@ -96,20 +97,6 @@ def give_exhibit(
         if not agreed(_("Hand it over?"), default=not changes):
             return declined()
     return write_step(session, held.exhibit, "give", give)
-
-
-def _describe_changes(last: ExhibitCondition, give: dict[str, Value]) -> list[str]:
-    """Say how the seal and the mass of a `give` step differ from those that were last recorded."""
-    give = fill_step("evidence", "give", give, wall_ms())
-    difference_g, seal_differs = compare_handover({"seal_no": last.seal_no, "net_mass_g": last.mass_g}, give)
-    changes = []
-    if seal_differs and last.seal_no:
-        change = _("the seal differs: last recorded {last}, now {now}")
-        changes.append(change.format(last=last.seal_no, now=give.get("seal_no") or "-"))
-    if difference_g:
-        change = _("the mass differs: last recorded {last}, now {now}")
-        changes.append(change.format(last=amount_text(last.mass_g, "g"), now=amount_text(str(give["net_mass_g"]), "g")))
-    return changes
 
 
 def begin_taking(session: Session, id_: str) -> PendingHandover:
@@ -185,8 +172,9 @@ def move_warnings(move: CustodyMove) -> list[str]:
 
 
 def move_doubts(move: CustodyMove) -> list[str]:
-    """Say why a handover is in doubt, and who signed for it without being its receiver."""
+    """Say why a handover is in doubt, what changed while the giver held the exhibit, and who else signed for it."""
     doubts = [caveat_text(doubt)] if (doubt := move.get("doubt")) else []
+    doubts += describe_condition_changes(move.get("last_recorded"), move["give"])
     return doubts + [
         f"{step['short']}  {_('taken')}  {who_of(step)}: {caveat_text('completes_nothing')}"
         for step in move.get("others", ())

@@ -61,6 +61,24 @@ class ShiftSummary:
         """The cancellations that some unit has yet to acknowledge."""
         return [row for row in self.alerts if row["kind"] == "cancel"]
 
+    @property
+    def unlisted_alerts(self) -> int:
+        """How many more open alerts there are than `open_alerts` has."""
+        return self.unlisted_work["owed_alerts"] + self.unlisted_work["awaited_alerts"]
+
+    @property
+    def unlisted_questions(self) -> int:
+        """How many more open questions there are than `questions` has."""
+        return self.unlisted_work["owed_questions"] + self.unlisted_work["awaited_questions"]
+
+    @property
+    def question_count(self) -> int:
+        return len(self.questions) + self.unlisted_questions
+
+    @property
+    def held_count(self) -> int:
+        return len(self.exhibits) + self.unlisted_work["held_exhibits"]
+
 
 def load_shift_summary(
     session: Session, node: Node, status: StatusAnswer, since: str, limits: ScreenLimits | None = None

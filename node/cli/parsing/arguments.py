@@ -130,7 +130,8 @@ def list_of(
     parser: argparse.ArgumentParser, name: str, kind: type, metavar: str, *, nargs: str = "+", text: str | None = None
 ) -> None:
     """Add a positional list of values of type `kind`. Options may stand between the values; `parse` collects them."""
-    parser.add_argument(name, nargs=nargs, type=kind, metavar=metavar, help=text)
+    action = parser.add_argument(name, nargs=nargs, type=kind, metavar=metavar, help=text)
+    action.required = nargs == "+"  # before Python 3.12, an error names even an optional list as missing
     parser.set_defaults(more=(name, kind))
 
 

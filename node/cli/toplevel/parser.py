@@ -32,6 +32,8 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
         return args
     args, rest = parser.parse_known_args(words)
     more: tuple[str, type] | None = getattr(args, "more", None)
+    if "--sealed" in rest and hasattr(args, "readers"):
+        parser.error(_("this command has no --sealed; to seal what it writes, name the readers: --to WHO"), args.typed)
     if rest and (more is None or any(word.startswith("-") and word != "-" for word in rest)):
         parser.error(_("unrecognized arguments: %s") % " ".join(rest), args.typed)
     if more is not None:

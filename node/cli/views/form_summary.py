@@ -5,27 +5,37 @@ from textwrap import wrap
 from typing import Final
 
 from node.app.forms.prompts import row_label
-from node.app.forms.questions import Answers, Question
+from node.app.forms.questions import Answers, Question, first_questions
 from node.cli.terminal.output import bold, note, terminal_width
 from node.text.formatting import safe, shorten_ids
 from node.text.i18n import _
 from node.text.labels import code_label, is_bookkeeping
 
-_LABEL_CHARS_MAX: Final = 24
+_LABEL_CHARS_MAX: Final = 30
 
 
-def show_summary(questions: Sequence[Question], answers: Answers, *, with_given: bool) -> list[tuple[Question, int]]:
+def show_summary(
+    questions: Sequence[Question], answers: Answers, *, with_given: bool, numbered: Sequence[tuple[Question, int]] = ()
+) -> list[tuple[Question, int]]:
     """Print the summary. Return, for each of its numbers from 1, the question and the index of the answer.
 
     An index past the last answer stands for adding one. With `with_given`, the fields of the command line are printed
-    too, without numbers.
+    too, without numbers. `numbered` is the result for the previous summary, whose numbers keep their meaning.
     """
-    targets = [
-        (question, index) for question in questions for index in range(len(answers.values.get(question.name, ())))
+    in_asked_order = dict.fromkeys([*first_questions(answers.type, questions), *questions])
+    answered = [
+        (question, index) for question in in_asked_order for index in range(len(answers.values.get(question.name, ())))
     ]
+    to_add = [
+        (question, len(answers.values.get(question.name, ())))
+        for question in questions
+        if not answers.is_given(question) and (question.many or not answers.values.get(question.name))
+    ]
+    targets = [*dict.fromkeys([*numbered, *answered, *to_add])]
     rows = [
         (str(number), row_label(question.name), question.describe(answers.values[question.name][index]))
         for number, (question, index) in enumerate(targets, 1)
+        if (question, index) in answered
     ]
     given_names = [name for name in answers.given if with_given and not is_bookkeeping(name)]
     rows += [("", row_label(name), code_label(name, answers.given[name])) for name in given_names]
@@ -36,17 +46,13 @@ def show_summary(questions: Sequence[Question], answers: Answers, *, with_given:
         for part in wrap(shorten_ids(safe(text)), max(terminal_width() - len(prefix), 20)):
             note(prefix + bold(part))
             prefix = " " * len(prefix)
-    open_questions = [
-        question
-        for question in questions
-        if not answers.is_given(question) and (question.many or not answers.values.get(question.name))
-    ]
     choices = [
         f"{number} {row_label(question.name)}".replace(" ", "\xa0")
-        for number, question in enumerate(open_questions, len(targets) + 1)
+        for number, (question, index) in enumerate(targets, 1)
+        if (question, index) in to_add
     ]
     for part in (
-        wrap(f"{_('To add:')} {', '.join(choices)}", terminal_width(), subsequent_indent="  ") if open_questions else ()
+        wrap(f"{_('To add:')} {', '.join(choices)}", terminal_width(), subsequent_indent="  ") if choices else ()
     ):
         note(part.replace("\xa0", " "))
-    return targets + [(question, len(answers.values.get(question.name, ()))) for question in open_questions]
+    return targets

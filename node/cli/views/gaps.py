@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from node.api.calls.seizures import StatsAnswer
 
 
-def print_unread_notices(answer: SealedCoverage) -> None:
-    print_notices(gaps.unread_notices(answer))
+def print_unread_notices(answer: SealedCoverage, *, is_list: bool = False) -> None:
+    print_notices(gaps.unread_notices(answer, is_list=is_list))
 
 
 def print_left_out_notice(answer: "FindAnswer | StatsAnswer") -> None:

@@ -6,7 +6,7 @@ draft, since that would put it on the disk unencrypted.
 """
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from keys.errors import HamkorError
@@ -25,7 +25,7 @@ from node.app.submission.answers import (
     split_line,
 )
 from node.cli.terminal.output import alarm, note, terminal_width
-from node.cli.terminal.prompt import is_no, line, yes_or_no
+from node.cli.terminal.prompt import line, yes_or_no
 from node.cli.views.form_summary import show_summary
 from node.text.formatting import fit, shorten_ids
 from node.text.i18n import _, noted, translate
@@ -46,6 +46,25 @@ _ANOTHER: Final = {
 }
 
 
+@dataclass(slots=True)
+class _Progress:
+    """How far the officer has come with the lines of one question."""
+
+    old_lines: list[str]  # that were understood earlier, and are not parsed again
+    old_values: list[Value]
+    pending_lines: list[str]  # earlier ones that are still to be offered for editing
+    lines: list[str] = field(default_factory=list)
+    values: list[Value] = field(default_factory=list)
+    rejected_text: str = ""  # the last reply, from its first part that was not understood
+
+    def reopen_last_line(self, offered_line: str) -> None:
+        """Offer the last accepted line again, and after it `offered_line`, which the officer has left unanswered."""
+        last_line = self.lines.pop()
+        self.old_lines.insert(0, last_line)
+        self.old_values.insert(0, self.values.pop())
+        self.pending_lines[:0] = filter(None, (last_line, offered_line))
+
+
 def ask_all(
     session: Session, questions: Sequence[Question], answers: Answers, *, again: bool = False, readers: Readers = None
 ) -> None:
@@ -61,7 +80,8 @@ def ask_all(
             has_shown_hint = True
             note("  " + _("Edit the line, then press Enter. Ctrl-U clears it."))
         if must_ask and not _ask_question(session, question, answers, offers.get(question.name, ""), readers=readers):
-            again, index = True, max(0, index - 1)
+            earlier = [at for at in range(index) if not answers.is_given(questions[at])]
+            again, index = True, max(earlier, default=index)
             continue
         index += 1
         keep(session, answers, readers=readers)
@@ -90,8 +110,9 @@ def review(
 
     `below` prints what follows the summary.
     """
+    targets: list[tuple[Question, int]] = []
     while True:
-        targets = show_summary(questions, answers, with_given=is_new)
+        targets = show_summary(questions, answers, with_given=is_new, numbered=targets)
         below()
         while True:
             reply = line(_("Sign and send? [Enter: yes, a number: change, Ctrl-C: later] ")).casefold()
@@ -143,26 +164,37 @@ def _ask_question(
 ) -> bool:
     """Ask one question line by line, and store the answers. Return False if the officer wants the previous question.
 
-    `offer` is the default answer. With `once`, stop after one line even if the question takes several.
+    After the first line, going back leads to the line before. `offer` is the default answer. With
+    `once`, stop after one line even if the question takes several.
     """
     old_lines, old_values = answers.lines.get(question.name, []), answers.values.get(question.name, [])
-    lines: list[str] = []
-    new_values: list[Value] = []
-    pending_lines, rejected_text = _lines_to_review(question, answers), ""  # the latter was not understood
+    progress = _Progress([*old_lines], [*old_values], _lines_to_review(question, answers))
     picks = answer_menu(session, question, answers)
     has_menu = _show_menu(question, picks)
     while True:
-        initial_text = rejected_text or (pending_lines.pop(0) if pending_lines else "")
-        hint = _format_hint(question, offer) if not lines and not old_lines else ""
+        lines, rejected_text = progress.lines, progress.rejected_text
+        initial_text = rejected_text or (progress.pending_lines.pop(0) if progress.pending_lines else "")
+        hint = _format_hint(question, offer) if not lines and not progress.old_lines else ""
         title = "" if has_menu else _format_title(question) + hint
         prompt_text = _format_repeat_question(question) if lines and initial_text == rejected_text else title
         is_code = bool(question.allowed) and not rejected_text
         reply = _read_line(prompt_text, code_label(question.name, initial_text) if is_code else initial_text)
-        if reply == BACK:
+        progress.rejected_text = ""
+        if reply == BACK and not lines:
             return False
+        if reply == BACK:
+            progress.reopen_last_line("" if rejected_text else initial_text)
+            answers.typed = ""
+            note("  " + _("Edit the line, then press Enter. Ctrl-U clears it."))
+            continue
         reply = offer if (not reply and hint and question.needed) or (reply == _TAKE_OFFER and offer) else reply
-        reply = "" if question.many and is_no(reply) and reply not in old_lines else reply  # "Photos? no"
-        more_may_follow, rejected_text = question.many and (pending_lines or not (rejected_text or once)), ""
+        meaning = yes_or_no(reply) if question.many and reply not in progress.old_lines else None
+        if meaning:  # "Another person? yes"
+            note("  " + _("Type the answer itself, or press Enter if there is none."))
+            progress.pending_lines[:0] = [initial_text] if initial_text and not rejected_text else []
+            continue
+        reply = "" if meaning is False else reply  # "Photos? no"
+        more_may_follow = question.many and (progress.pending_lines or not (rejected_text or once))
         if not reply and initial_text and more_may_follow:
             continue  # this line was deleted; the others stay
         if not reply and (lines or not question.needed):
@@ -170,37 +202,52 @@ def _ask_question(
         if not reply:
             alarm("  " + _("this is required"))
             continue
-        answers.unfinished, answers.typed = question.name, reply  # save it: splitting may ask a question
-        parts = _split_reply(question, reply, old_lines, picks)
-        for index, part in enumerate(parts):
-            answers.unfinished, answers.typed = question.name, "; ".join(parts[index:])  # parsing may ask a question
-            try:
-                is_unchanged = part in old_lines
-                value = (
-                    old_values[old_lines.index(part)]
-                    if is_unchanged
-                    else read_answer(session, answers.type, question, part, old_values)
-                )
-            except HamkorError as error:
-                _print_rejection(error)
-                rejected_text = "; ".join(parts[index:])  # keep the rest of the line too
-                break
-            lines.append(str(value) if question.allowed else shorten_ids(part) if picks else part)
-            new_values.append(value)
-            if question.many:  # save each line at once, with the earlier ones that are still to be reviewed
-                unreviewed = [old_line for old_line in pending_lines if old_line in old_lines]
-                unreviewed_values = [old_values[old_lines.index(old_line)] for old_line in unreviewed]
-                answers.lines[question.name] = [*lines, *unreviewed]
-                answers.values[question.name] = [*new_values, *unreviewed_values]
-                answers.typed = "; ".join(parts[index + 1 :])
-                keep(session, answers, readers=readers)
-            typed_text = reply if picks else part
-            _print_understood(session, question, answers, value, typed_text, picks=picks, is_new=not is_unchanged)
-        if (once or not question.many) and lines and not rejected_text:
+        _take_reply(session, question, answers, progress, reply, picks=picks, readers=readers)
+        if (once or not question.many) and lines and not progress.rejected_text:
             break
-    answers.lines[question.name], answers.values[question.name] = lines, new_values
+    answers.lines[question.name], answers.values[question.name] = progress.lines, progress.values
     answers.close_question(question.name)
     return True
+
+
+def _take_reply(
+    session: Session,
+    question: Question,
+    answers: Answers,
+    progress: _Progress,
+    reply: str,
+    *,
+    picks: Sequence[tuple[str, str]],
+    readers: Readers,
+) -> None:
+    """Add the answers in a reply to `progress`, up to the first one that is not understood."""
+    old_lines, old_values = progress.old_lines, progress.old_values
+    answers.unfinished, answers.typed = question.name, reply  # save it: splitting may ask a question
+    parts = _split_reply(question, reply, old_lines, picks)
+    for index, part in enumerate(parts):
+        answers.unfinished, answers.typed = question.name, "; ".join(parts[index:])  # parsing may ask a question
+        try:
+            is_unchanged = part in old_lines
+            value = (
+                old_values[old_lines.index(part)]
+                if is_unchanged
+                else read_answer(session, answers.type, question, part, old_values)
+            )
+        except HamkorError as error:
+            _print_rejection(error)
+            progress.rejected_text = "; ".join(parts[index:])  # keep the rest of the line too
+            return
+        progress.lines.append(str(value) if question.allowed else shorten_ids(part) if picks else part)
+        progress.values.append(value)
+        if question.many:  # save each line at once, with the earlier ones that are still to be reviewed
+            unreviewed = [old_line for old_line in progress.pending_lines if old_line in old_lines]
+            unreviewed_values = [old_values[old_lines.index(old_line)] for old_line in unreviewed]
+            answers.lines[question.name] = [*progress.lines, *unreviewed]
+            answers.values[question.name] = [*progress.values, *unreviewed_values]
+            answers.typed = "; ".join(parts[index + 1 :])
+            keep(session, answers, readers=readers)
+        typed_text = reply if picks else part
+        _print_understood(session, question, answers, value, typed_text, picks=picks, is_new=not is_unchanged)
 
 
 def _lines_to_review(question: Question, answers: Answers) -> list[str]:

@@ -28,9 +28,11 @@ def print_ids(session: Session, written: WriteResult) -> None:
     if session.json:
         print_json({"ids": list(written.ids)})
         return
-    template = _("Written; its id is {id}") if sys.stdout.isatty() else "{id}"
+    template, record = "{id}", written.steps_on.hex()[:7] if written.steps_on else ""
+    if sys.stdout.isatty():
+        template = _("Written on record {record}, as step {id}") if record else _("Written; its id is {id}")
     for entry_id in written.ids[:_IDS_SHOWN_MAX]:
-        say(template.format(id=entry_id.hex()[:10]))
+        say(template.format(id=entry_id.hex()[:10], record=record))
     if len(written.ids) > _IDS_SHOWN_MAX:
         say(_("and {count} more").format(count=len(written.ids) - _IDS_SHOWN_MAX))
 

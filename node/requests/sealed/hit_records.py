@@ -1,7 +1,7 @@
 """Looks up the sealed records from which targets were made: their marks, and what they name now (SPEC.md 20.3)."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cached_property
 from typing import NamedTuple, cast
@@ -13,6 +13,7 @@ from ledger.hits.keeping import NamedSelectors, TargetChanges, follow_record
 from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.record_targets import RecordVersion, mark_of_reason, read_history, read_record, reason_for_mark
 from node.api.calls.records import RecordAnswer
+from node.api.row_state import cause_in
 from node.requests.sealed.index import DecryptedIndex
 from protocol.body import parse_record, parse_step
 from protocol.entry import EntryId
@@ -34,7 +35,7 @@ class SourceRecords:
 
     def __init__(self, decrypt: Callable[[], DecryptedIndex]) -> None:
         self._decrypt = decrypt
-        self._records: dict[EntryId, tuple[int, SourceRecord | None]] = {}  # with the number of its entries
+        self._records: dict[EntryId, tuple[int, SourceRecord | None]] = {}  # with its and related alerts' entry count
         self._misread: dict[EntryId, list[Selector]] = {}
 
     @cached_property
@@ -43,9 +44,12 @@ class SourceRecords:
 
     def get(self, record: EntryId) -> SourceRecord | None:
         """Return a record, or None if this key cannot read it."""
-        thread = self._opened.records.thread(record)
-        if record not in self._records or self._records[record][0] != len(thread):
-            self._records[record] = len(thread), self._look_up(record, thread) if thread else None
+        records = self._opened.records
+        threads = {related: records.thread(related) for related in records.related_alerts(record)}
+        entry_count = sum(map(len, threads.values()))
+        if record not in self._records or self._records[record][0] != entry_count:
+            thread = threads.pop(record)
+            self._records[record] = entry_count, self._look_up(record, thread, [*threads.values()]) if thread else None
         return self._records[record][1]
 
     def mark(self, target: OwnTarget) -> str:
@@ -78,22 +82,40 @@ class SourceRecords:
                 if changes.write or changes.drop or changes.deferred:
                     yield record_id, changes
 
-    def _look_up(self, record: EntryId, thread: Sequence[Arrived]) -> SourceRecord | None:
+    def _look_up(
+        self, record: EntryId, thread: Sequence[Arrived], related: Sequence[Sequence[Arrived]]
+    ) -> SourceRecord | None:
+        """Read a record from its entries. `related` has the entries of each of its `related_alerts`."""
         try:
             answer = cast("RecordAnswer", self._opened.desk.look_up({"op": "record", "prefix": record.hex()}))
         except UsageError:  # its body is malformed
             return None
         # While a field is in conflict, each of its values may be the right one.
         versions = [{name: value} for name, rivals in answer["conflicting"].items() for _, value in rivals]
+        has_ended = answer.get("retracted") is not None or cause_in(answer) == "cancelled"
         selectors = [
             selector
-            for version in ([] if answer.get("retracted") is not None else [{}, *versions])
+            for version in ([] if has_ended else [{}, *versions])
             for selector in read_record(answer["type"], {**answer["values"], **version}).selectors
         ]
         agency_of = self._opened.ledger.authority.first_root  # another agency's steps only propose a change
-        own_entries = [arrived for arrived in thread if agency_of(arrived.entry.key) == agency_of(thread[0].entry.key)]
-        history = read_history(answer["type"], _list_versions(own_entries))
+        agency = agency_of(thread[0].entry.key)
+        own_versions, *related_versions = (
+            _list_versions([arrived for arrived in entries if agency_of(arrived.entry.key) == agency])
+            for entries in (thread, *related)
+            if entries and agency_of(entries[0].entry.key) == agency
+        )
+        history = read_history(answer["type"], own_versions)
+        if restored_ms := _find_restoration_ms(related_versions):
+            entered_ms = {form: max(time_ms, restored_ms) for form, time_ms in history.entered_ms.items()}
+            history = history._replace(entered_ms=entered_ms, has_changed=True)
         return SourceRecord(answer["marked"], history._replace(selectors=unique_selectors(selectors)))
+
+
+def _find_restoration_ms(alerts: Iterable[Sequence[RecordVersion]]) -> int:
+    """Return when the latest cancellation among the versions of these alerts was retracted, or 0 if none is."""
+    latest = (versions[-1] for versions in alerts)
+    return max((one.time_ms for one in latest if one.is_retracted and one.fields.get("kind") == "cancel"), default=0)
 
 
 def _list_versions(thread: Sequence[Arrived]) -> list[RecordVersion]:

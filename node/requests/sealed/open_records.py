@@ -1,8 +1,10 @@
 """Groups decrypted entries by record, and knows which records were withdrawn (SPEC.md 13.8, 13.10)."""
 
+import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Set
 from dataclasses import replace
+from typing import Final
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
@@ -10,6 +12,8 @@ from ledger.authority.evaluate import Authority
 from ledger.entries.ledger import Arrived
 from protocol.body import Step, encode_record, parse_record, parse_step
 from protocol.entry import EntryId
+
+_WHOLE_ID: Final = re.compile(r"[0-9a-f]{64}")
 
 
 class DecryptedRecords:
@@ -20,6 +24,7 @@ class DecryptedRecords:
         self._record_of: dict[EntryId, EntryId] = {}  # of each step
         self._steps: dict[EntryId, list[Arrived]] = defaultdict(list)
         self._sequels: dict[str, list[Arrived]] = defaultdict(list)  # the alerts that update or cancel one, by its id
+        self._related: dict[EntryId, set[EntryId]] = defaultdict(set)  # the same links, in both directions
         self._retractions: dict[EntryId, dict[EntryId, Step]] = defaultdict(dict)
 
     def add(self, entries: Iterable[Arrived]) -> None:
@@ -31,6 +36,9 @@ class DecryptedRecords:
             self.items[entry.id] = arrived
             for earlier in _replaced_alert_ids(arrived):
                 self._sequels[earlier].append(arrived)
+                if _WHOLE_ID.fullmatch(earlier):
+                    self._related[entry.id].add(earlier_id := EntryId(bytes.fromhex(earlier)))
+                    self._related[earlier_id].add(entry.id)
             if (step := _parse_step_entry(arrived)) is not None:
                 self._record_of[entry.id] = step.record
                 self._steps[step.record].append(arrived)
@@ -60,6 +68,15 @@ class DecryptedRecords:
             chain |= new_ids
             unvisited += new_ids
         return sorted(chain)
+
+    def related_alerts(self, record: EntryId) -> list[EntryId]:
+        """Return a record and all alerts that updates and cancellations connect with it, in any compartment."""
+        related, unvisited = {record}, [record]
+        while unvisited:
+            new_ids = self._related.get(unvisited.pop(), set()) - related
+            related |= new_ids
+            unvisited += new_ids
+        return sorted(related)
 
     def entries_to_share(self, authority: Authority, record: EntryId) -> list[EntryId]:
         """Return the entries that a record's audiences should get.

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple, cast
 from keys.moved import keep_moved_members
 from ledger.records.amendments import current_amendments
 from ledger.records.document import FIELD
-from ledger.records.exhibits import Receivers, compute_possession, custody
+from ledger.records.exhibits import Receivers, compute_possession, custody, find_changes_in_custody
 from ledger.records.field_values import extract_message, names
 from ledger.records.handling import document_mark
 from ledger.records.view import plain, short_id, summary
@@ -226,10 +226,12 @@ class Boards:
         """Return an exhibit's handovers, with who holds it and which of them `caller` may complete."""
         handovers = custody(self._load_steps(document), receivers)
         possession = compute_possession(document.author, handovers, receivers)
+        changes = find_changes_in_custody(document.author, document.fields(), handovers, receivers)
         moves = []
         for handover in handovers:
             move = self._move(handover)
             move["doubt"] = possession.doubts.get(handover.give.id, "")
+            move["last_recorded"] = changes.get(handover.give.id, {})
             if handover.take is not None:
                 move["taker_holds"] = receivers.workplace(handover.take.author) in possession.holders
             elif caller is not None:

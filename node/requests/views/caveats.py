@@ -11,17 +11,21 @@ from typing import cast
 from ledger.entries.ledger import Ledger
 from ledger.records.amendments import CONTENT_FIELDS, outdated_responses
 from ledger.records.document import Document
-from ledger.records.exhibits import Receivers, compute_possession, custody
+from ledger.records.exhibits import Receivers, compute_possession, custody, find_changes_in_custody
 from ledger.records.view import plain_map
 from ledger.search.index import Index
 from ledger.search.language.folding import fold
 from ledger.search.merges import replaced_by_proposals
 from ledger.search.operations import step_operations
 from node.api.calls.rows import Fields, ProposedChange, StepCaveat
+from protocol.ids import EntryId
 
 
 def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document, rows: Iterable[StepCaveat]) -> None:
-    """Set "caveat" in those of the rows of a record's steps that have one, and "replaces" in open proposals."""
+    """Set "caveat" in those of the rows of a record's steps that have one, and "replaces" in open proposals.
+
+    A step that gives an exhibit with another seal or mass than its unit had recorded gets "last_recorded".
+    """
     rows = list(rows)
     replaced = _replaced_fields(ledger, index, document) if rows else {}
     for row in rows:
@@ -35,6 +39,10 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
         handovers = custody(steps, receivers)
         caveats = {take.id: "completes_nothing" for handover in handovers for take in handover.other_takes}
         caveats |= compute_possession(document.author, handovers, receivers).doubts
+        changes = find_changes_in_custody(document.author, document.fields(), handovers, receivers)
+        for row in rows:
+            if last_recorded := changes.get(EntryId(bytes.fromhex(row["id"]))):
+                row["last_recorded"] = last_recorded
     else:
         caveats = dict.fromkeys(outdated_responses(type_name, document.agency, steps), "changed_since")
     by_hex_id = {step_id.hex(): caveat for step_id, caveat in caveats.items()}

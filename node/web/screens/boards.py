@@ -86,7 +86,7 @@ def review(call: PageCall) -> Response:
     """Show the records that this agency must review."""
     with call.reading() as node:
         answer = load_due_records(call.session, node, limit=None if call.part("all") else _PRESSING_MAX)
-    for notice in unread_notices(answer):
+    for notice in unread_notices(answer, is_list=True):
         notify(notice)
     return call.screen("review", due=_shorten(call, answer["rows"], answer["rows"], answer["count"]))
 
@@ -121,7 +121,7 @@ def _list_board(
     call: PageCall, answer: RfisAnswer | AlertsAnswer | OperationsAnswer | CustodyAnswer, pressing: Sequence[SummaryRow]
 ) -> _ShortList:
     """Return a board as a short list, and note at the foot of the screen what the answer could not cover."""
-    for notice in (*unheard_notices(answer.get("not_heard") or ()), *unread_notices(answer)):
+    for notice in (*unheard_notices(answer.get("not_heard") or ()), *unread_notices(answer, is_list=True)):
         notify(notice)
     return _shorten(call, answer["rows"], pressing, answer.get("total", len(answer["rows"])))
 

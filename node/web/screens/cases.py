@@ -17,7 +17,7 @@ def cases(call: PageCall) -> Response:
     """Show the latest cases."""
     with call.reading() as node:
         listed = list_cases(call.session, node, limit=LIMIT_MAX if call.part("all") else _ROWS)
-    for notice in unread_notices(listed.answer):
+    for notice in unread_notices(listed.answer, is_list=True):
         notify(notice)
     cut = cut_sentence(len(listed.answer["hits"]), listed.answer.get("total"))
     return call.screen("cases", cases=listed.cases, cut=cut)

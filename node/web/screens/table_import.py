@@ -1,6 +1,5 @@
 """Drop a table, check how it is read, and sign its rows. Each change gets a new address, so what was seen is signed."""
 
-import re
 from dataclasses import replace
 from pathlib import PurePath
 from typing import Final
@@ -22,26 +21,20 @@ from node.app.submission.table_review import (
 )
 from node.app.tables.headers.header_names import known_headers
 from node.app.tables.import_file import retract_import
+from node.app.tables.importing.field_names import field_label
 from node.app.tables.importing.map_choice import TypeChoiceError
 from node.app.tables.importing.options import ImportOptions
 from node.app.tables.importing.preview import Extreme
-from node.app.tables.importing.preview_text import (
-    field_label,
-    problem_notice,
-    sample_notices,
-    set_aside_notice,
-    warning_notices,
-)
+from node.app.tables.importing.preview_text import problem_notice, sample_notices, set_aside_notice, warning_notices
 from node.app.tables.read_workbook import SheetChoiceError
 from node.text.i18n import _, language
-from node.text.labels import amount_text, code_label, label
+from node.text.labels import amount_text, code_label
 from node.text.notices import Notice, notice_of
 from node.web.core.request import PageCall, Responder
 from node.web.core.tokens import Tokens
 from node.web.screens.files import new_saved_path
 
 _ROWS_LISTED_MAX: Final = 30  # of those that are refused or set aside
-_FIELD_PATH: Final = re.compile(r"^(?:[a-z_]+(?:\[[0-9]+\])?\.)*([a-z_]+)(?:\[[0-9]+\])?(?=: )")
 
 
 def drop_screen(call: PageCall) -> Response:
@@ -75,7 +68,7 @@ def preview(call: PageCall) -> Response:
             types=error.types if isinstance(error, TypeChoiceError) else (),
         )
     shown = review.preview
-    left_out = [problem_notice(line, _with_field_label(reason)) for line, reason in shown.problems]
+    left_out = [problem_notice(line, reason) for line, reason in shown.problems]
     left_out += map(set_aside_notice, shown.set_aside)
     return call.screen(
         "table_import",
@@ -166,11 +159,6 @@ def _save_refused(call: PageCall, table: DroppedTable, review: TableReview) -> W
     save_refused(call.session, table, review, path)
     call.dialogue.take_lines()  # the preview again
     return WriteResult().with_notices(Notice(_("Saved as {path}").format(path=path)))
-
-
-def _with_field_label(reason: Notice) -> Notice:
-    """Return why a row is refused, with the field's label in place of a path such as "items[0].amount"."""
-    return replace(reason, text=_FIELD_PATH.sub(lambda path: label(path[1]), reason.text))
 
 
 ADDRESSES: Final[dict[str, Responder]] = {

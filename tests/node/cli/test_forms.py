@@ -58,7 +58,7 @@ def fields(town, screen, by="Karimov"):
 
 
 def test_intelligence_for_one_agency_takes_a_text_and_two_grades(town, sit):
-    screen = sit("--lang ru new", "1", "3", "Синяя фура", "В", "2", "7", "срочно", "9", "Термез", "9", "14.03.2025", "")
+    screen = sit("--lang ru new", "1", "3", "Синяя фура", "В", "2", "7", "срочно", "9", "Термез", "6", "14.03.2025", "")
     sent = fields(town, screen, "Tosheva")
     assert sent.pop("report_no").startswith("mia-hq/")
     assert sent == {
@@ -66,7 +66,8 @@ def test_intelligence_for_one_agency_takes_a_text_and_two_grades(town, sit):
         "region": "UZ-SU", "reporting_unit": "mia-hq", "activity_at": "2025-03-14T00:00:00+05:00",
         "activity_at_as_written": "2025-03-14",
     }  # fmt: skip
-    assert screen.err.index("Tosheva") < screen.err.index("Что известно?")
+    assert screen.err.index("Tosheva") > screen.err.index("Что известно?")  # they were just chosen from a menu
+    assert re.findall(r"^  1 .*: +(.*)", screen.err, re.MULTILINE) == ["Синяя фура"] * 4  # as it was asked first
     assert "Umarov" not in screen.err
     assert town.json(f"show {screen.out.split()[0]}", "Tosheva")["sealed"]
 
@@ -124,8 +125,12 @@ def test_lines_with_several_answers_are_taken_apart(town, sit):
     assert sent["narrative"] == "in the tank; white Nexia"
     record = screen.out.split()[0]
     told = sit(f"fix {record}", "3", "75A128BB with a trailer", "").err
-    assert told.index("Attached files stay") < told.index("Every agency will read it") < told.index("Sign and send?")
+    assert told.index("Every agency will read it") < told.index("Sign and send?")
+    assert "Attached files" not in told
     assert town.json(f"show {record}")["fields"]["narrative"] == "in the tank; white Nexia; with a trailer"
+    Path("tank.txt").write_text("a photo")
+    town.ok(f"attach {record} tank.txt", "Karimov")
+    assert "Attached files stay" in sit(f"fix {record}", "", status=2).err
 
 
 def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_agrees(town, sit, monkeypatch):
@@ -144,7 +149,7 @@ def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_a
 
 def test_kilograms_typed_as_grams_are_questioned_and_a_giver_hears_of_changes(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "2.45").replace("Buxoro", "Andijon"), "Karimov")["ids"][0]
-    screen = sit("new evidence", seizure, "1", "E-20", "F 1", "2.45", "", "", "", "4", "2.45 kg", "")
+    screen = sit("new evidence", seizure, "1", "E-20", "F 1", "2.45", "", "", "", "5", "2.45 kg", "")
     assert f"= {seizure[:7]} mia " in screen.err
     assert "The exhibit weighs 2.45 g, but the seizure has heroin 2.45 kg" in screen.err
     assert fields(town, screen)["net_mass_g"] == "2450"
@@ -171,3 +176,31 @@ def test_declining_to_seal_says_only_that_nothing_was_written(sit):
     told = sit("add case title=Oq --to sss", "n", status=2).err
     assert "nothing was written" in told
     assert "--yes" not in told
+
+
+def test_readers_are_listed_once_and_so_is_each_of_them(sit):
+    screen = sit("new intel", "2", "A grey van", "B", "2", "").err
+    assert (screen.count("who will be able to read it"), screen.count("Saidov")) == (1, 1)
+
+
+def test_a_terminal_says_that_a_correction_is_a_step_on_the_record(town, sit, monkeypatch):
+    record = town.json("add case title=Termiz", "Karimov")["ids"][0]
+    assert re.fullmatch(r"[0-9a-f]{10}\n", town.run(f"fix {record} title=Denov", "Karimov")[1])
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    for command in (f"fix {record} title=Boysun", f"comment {record} seen", f"tag {record} urgent"):
+        assert re.fullmatch(rf"Written on record {record[:7]}, as step [0-9a-f]{{10}}\n", sit(command).out)
+
+
+@pytest.mark.parametrize(
+    ("command", "advice"),
+    [("fix", "required: id;"), ("add intel --sealed", "--to WHO"), ("comment 1234 seen --sealed", "--to WHO")],
+)
+def test_a_wrong_command_line_is_told_what_it_needs(town, command, advice):
+    assert advice in town.refused(command)
+
+
+def test_a_list_does_not_speak_of_searching(town):
+    town.report("Qizil --to sss", "Umarov")
+    for command in ("alert list", "wanted"):
+        assert "not searched" not in town.refused(command)
+    assert "sealed entries of all types" in town.refused("wanted")

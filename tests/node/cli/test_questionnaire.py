@@ -257,3 +257,33 @@ def test_editor_comes_back_with_the_mistake_marked(desk, monkeypatch, tmp_path):
 def test_shell_completes_what_is_typed(typed, words, capsys):
     assert main(["completion", "words", "--", *typed]) == int(not words)
     assert capsys.readouterr().out.split() == words
+
+
+@pytest.mark.parametrize("typed", ["geroin 2 kg", "opiy 5 g, gashish 1 kg", "01 A 777 BC", "90 123 45 67", "?", "x"])
+def test_what_is_no_person_is_asked_for_again(desk, typed):
+    assert desk.run("22:40", "Denov", "", typed) == 130
+    assert (desk.prompts[-1][0].startswith("People?"), desk.prompts[-1][1]) == (True, typed)
+
+
+@pytest.mark.parametrize(
+    "name", ["Li 1985", "O‘g‘il", "the driver", "Гашишев 1985 г.", "Ali, driver of 01A777BC", "王伟"]
+)
+def test_unusual_names_are_accepted(desk, name):
+    assert desk.run("22:40", "Denov", "", name, "", *SEIZURE[7:], "") == 0
+    assert desk.sent[0]["suspects"] == [name]
+
+
+def test_yes_is_not_the_name_of_another_person(desk):
+    assert desk.run(*SEIZURE[:5], "yes", *SEIZURE[5:], "") == 0
+    assert desk.sent[0]["suspects"] == ["Aliyev Vali", "Karimov Olim"]
+
+
+def test_back_leads_to_the_line_before(desk):
+    assert desk.run(*SEIZURE[:6], "<", "<", "Aliyev Ali", "KEEP", *SEIZURE[6:], "") == 0
+    assert [typed for _prompt, typed in desk.prompts[7:10]] == ["Karimov Olim", "Aliyev Vali", "Karimov Olim"]
+    assert (desk.sent[0]["suspects"], desk.sent[0]["vehicles"]) == (["Aliyev Ali", "Karimov Olim"], ["01A777BC"])
+
+
+def test_back_skips_what_the_command_line_has_answered(desk):
+    desk.run("22:40", "<", fields=("region=UZ-SU",))
+    assert desk.prompts[-1][1] == "22:40"

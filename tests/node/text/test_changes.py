@@ -8,7 +8,14 @@ from node.cli.views.record_page import history_lines
 from node.text.changes import change_lines, dropped
 from node.text.labels import value_text
 
-HEROIN = {"substance": "heroin", "form": "powder", "amount": "24.350", "unit": "kg", "mass_g": "24350"}
+HEROIN = {
+    "substance": "heroin",
+    "form": "powder",
+    "amount": "24.350",
+    "unit": "kg",
+    "mass_g": "24350",
+    "mass_from": "amount in kg",
+}
 
 
 @pytest.mark.parametrize(

@@ -141,3 +141,12 @@ def test_record_of_an_exhibit_offers_only_the_possible_side_of_a_handover(units:
     exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=E-19", "object=bag")
     units.write("tosheva", "evidence", "give", exhibit, "--to=oct", "--seal=A1", "--mass=5")
     assert "step/take" not in window.get(f"/r/{exhibit}")
+
+
+def test_exhibit_that_is_given_lighter_than_it_was_registered_is_flagged(units: Units, window: Window) -> None:
+    seizure = units.write("karimov", "add", "seizure", "seized_at=now", "region=UZ-SU", "items=opiy 70 g kukun")
+    fields = ("exhibit_no=E-30", "object=bag", "net_mass_g=70", f"record={seizure}")
+    exhibit = units.write("karimov", "add", "evidence", *fields)
+    units.write("karimov", "evidence", "give", exhibit, "--to=lab", "--seal=A1", "--mass=60")
+    for address in ("/custody", f"/r/{exhibit}", f"/r/{seizure}"):
+        assert "the mass differs: last recorded 70 g, now 60 g" in window.get(address), address

@@ -6,16 +6,18 @@ The ids include the agency, so two agencies that import the same table each get 
 import json
 import re
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from functools import cache, partial
 from hashlib import sha256
 from typing import Any, Final, NamedTuple
 
 from keys.errors import FormatError, UsageError
 from ledger.records.imported import content_digest
-from node.app.core.interaction import choose
+from node.app.core.interaction import can_ask, choose
 from node.app.core.plain_text_rules import never_plain
 from node.app.core.session import Session
 from node.app.forms.normalize import record_filler
+from node.app.tables.importing.field_names import FieldNames
 from node.app.tables.importing.options import ImportOptions
 from node.app.tables.rows.row_ids import quoted
 from node.app.tables.table_rows import ImportedRow
@@ -58,9 +60,16 @@ def restore_row(plain: tuple[Any, ...]) -> CheckedRow:
 
 
 class RowChecker:
-    """Checks the rows of one file."""
+    """Checks the rows of one file. `columns` is as for `FieldNames`."""
 
-    def __init__(self, session: Session, file_name: str, options: ImportOptions) -> None:
+    def __init__(
+        self,
+        session: Session,
+        file_name: str,
+        options: ImportOptions,
+        columns: Mapping[str, Sequence[str]] | None = None,
+    ) -> None:
+        self._names = FieldNames(columns or {}, is_for_person=can_ask() and not session.json)
         self._session, self._file_name, self._options = session, file_name, options
         self._agency = session.key[1].agency
         self._quoted_agency = quoted(self._agency)
@@ -86,7 +95,7 @@ class RowChecker:
                     _("TLP {tlp} cannot be written unencrypted:").format(tlp=tlp), _("write it with hamkor add")
                 )
             if problems := record_problems(type_name, fields):
-                return Notice("; ".join(_describe_problem(problem, fields) for problem in problems))
+                return Notice("; ".join(_describe_problem(problem, fields, self._names) for problem in problems))
             body = encode_record(type_name, fields)
         except (UsageError, FormatError) as error:
             return notice_of(error)
@@ -121,11 +130,11 @@ class RowChecker:
         """Ask the person, and reuse the answer whenever the same question comes again."""
         choices, key = self._session.memory.choices, (question, tuple(options))
         if key not in choices:
-            choices[key] = choose(question, options)
+            choices[key] = choose(self._names.in_question(question), options)
         return choices[key]
 
 
-def _describe_problem(problem: Problem, fields: Mapping[str, Any]) -> str:
+def _describe_problem(problem: Problem, fields: Mapping[str, Any], names: FieldNames) -> str:
     """Word a row's problem. The two commonest, a missing unit and a missing year, are told in terms of the cell."""
     if unit_match := _ITEM_UNIT.fullmatch(problem.field):
         drug = fields["items"][int(unit_match[1])]
@@ -133,4 +142,8 @@ def _describe_problem(problem: Problem, fields: Mapping[str, Any]) -> str:
             return _('the amount "{text}" has no unit, such as g or kg').format(text=str(drug["amount"])[:20])
     elif problem.field.endswith("_at") and _DAY_AND_MONTH.fullmatch(text := str(fields.get(problem.field))):
         return _('the date "{text}" has no year').format(text=text)
-    return translate(problem.told)
+    if not problem.field:
+        return translate(problem.told)
+    if "value" not in problem.values and "allowed" not in problem.values and names.columns_of(problem.field):
+        return _("{field}: the value is missing").format(field=names.name(problem.field))
+    return translate(replace(problem, values={**problem.values, "field": names.name(problem.field)}).told)

@@ -13,7 +13,8 @@ from node.app.core.session import Session
 from node.app.tables.column_maps import FieldSource, Map, parse_map, written_map
 from node.app.tables.headers.column_samples import Samples, fits, sample_columns
 from node.app.tables.headers.header_names import normalize
-from node.app.tables.importing.preview_text import field_label, guess_notice
+from node.app.tables.importing.field_names import field_label
+from node.app.tables.importing.preview_text import guess_notice
 from node.app.tables.propose_map import Guess, Proposal, likeliest, proposed
 from node.app.tables.sheet import Row, Sheet
 from node.app.tables.table_rows import Table, same_name

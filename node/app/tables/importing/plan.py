@@ -9,7 +9,7 @@
 | gone      | stands                       | with the whole source, retracted; otherwise it stays     |
 """
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from itertools import islice
 from typing import Final, NamedTuple, cast
@@ -46,6 +46,7 @@ class RowSource(NamedTuple):
     file_name: str
     sheet: str | None = None
     has_key: bool = False
+    columns: Mapping[str, Sequence[str]] | None = None  # of a table with a map: the headers for each field
 
 
 class NewRow(NamedTuple):
@@ -85,7 +86,7 @@ class ImportPlan:
         origin = ["source", options.source] if options.source else [] if source.has_key else sheet
         self.notes = NodeNotes(session, options, origin)
         self.reader = RecordReader(session, includes_sealed=bool(options.readers))
-        self._checker = RowChecker(session, source.file_name, options)
+        self._checker = RowChecker(session, source.file_name, options, source.columns)
         self._new = Spool(lambda plain: NewRow(restore_row(plain[0]), plain[1]))
         self._not_new: set[int] = set()  # the lines among those that turned out to have a record
         self.corrections = Spool(lambda plain: Correction(restore_row(plain[0]), *plain[1:]))

@@ -10,6 +10,7 @@ from node.app.core.interaction import can_ask
 from node.app.forms.normalize import AS_WRITTEN
 from node.app.records.drug_totals import DrugTotal
 from node.app.tables.column_maps import SUBSTANCE
+from node.app.tables.importing.field_names import field_label
 from node.app.tables.importing.options import RowWithRecord
 from node.app.tables.importing.preview import Cells, Extreme, FieldPreview, ImportPreview
 from node.app.tables.propose_map import Guess
@@ -24,11 +25,6 @@ _LISTED_MAX: Final = 5  # names in one sentence
 _SUMS_MAX: Final = 20
 _VALUE_CHARS: Final = 18
 _ENCODING_NAMES: Final = {"utf-8": "UTF-8", "utf-8-sig": "UTF-8", "utf-16": "UTF-16", "cp1251": "Windows-1251"}
-
-
-def field_label(name: str) -> str:
-    """Return the translated label of a field that a map names, such as "items[0].amount"."""
-    return _("unit of measure") if name.endswith("].unit") else label(name.rpartition(".")[2])
 
 
 def preview_notices(preview: ImportPreview, *, sample_count: int) -> Iterator[Notice]:

@@ -20,7 +20,7 @@ from node.app.core.session import Session
 from node.app.reading.purpose import consult
 from node.app.reading.store import open_reader
 from node.cli.commands.audit.await_proof import WAIT_S, await_proof
-from node.cli.commands.audit.sealed_proof import Shown, shown_by_key
+from node.cli.commands.audit.sealed_proof import Shown, confirm_disclosure, shown_by_key
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, runs
 from node.cli.terminal.output import note, print_json, say
 from node.client.offline import up_to_date
@@ -96,6 +96,9 @@ def prove(
                 "with --partial"
             )
         )
+        return 1
+    if not confirm_disclosure(session, disclosure):
+        note(_("nothing was written"))
         return 1
     if mark:
         consult(session, [proof.record], mark)  # anybody with the file can read the record

@@ -2,15 +2,23 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from typing import Final
 
 from keys.errors import FormatError, UsageError
 from ledger.compartments.proof_keys import seal_of
+from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.session import Session
-from node.app.reading.sealed import cannot_decrypt_error, decrypt_with_own_key
-from node.client.sealed_access import fetch
+from node.app.reading.purpose import prompt_for_purpose
+from node.app.reading.sealed import cannot_decrypt_error, decrypt_with_own_key, note_reading
+from node.client.sealed_access import DecryptedView, fetch
+from node.requests.views.rows import author_row
+from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.body import parse_step
 from protocol.entry import Entry, EntryId
 from protocol.proof import Seal
+
+_LIMITING_MARKS: Final = frozenset({"RED", "AMBER+STRICT", "H1", "H2"})  # those that also limit `tell`
 
 
 @dataclass(frozen=True)
@@ -19,6 +27,7 @@ class Shown:
 
     record: EntryId
     seals: Mapping[EntryId, Seal]
+    decrypted: DecryptedView | None = None  # None if the record is not sealed
 
 
 def shown_by_key(session: Session, known: EntryId) -> Shown:
@@ -36,7 +45,34 @@ def shown_by_key(session: Session, known: EntryId) -> Shown:
     if record in reader_view.opened.hidden:
         raise UsageError("{id} was retracted by its agency, so it cannot be shared", id=record.hex()[:7])
     record_entries = [item.entry for item in sealed.entries if about[item.entry.id] == record]
-    return Shown(record, {entry.id: seal_of(sealed.held, reader_view.ring, entry) for entry in record_entries})
+    return Shown(
+        record, {entry.id: seal_of(sealed.held, reader_view.ring, entry) for entry in record_entries}, reader_view
+    )
+
+
+def confirm_disclosure(session: Session, shown: Shown) -> bool:
+    """Return whether the proof may be written, and if it reveals a sealed record that is marked, log the reading.
+
+    A person is asked first if the mark limits who may have the record. A court may order its disclosure, so nobody is
+    refused. Raises UsageError if no purpose is given.
+    """
+    if shown.decrypted is None or not (mark := shown.decrypted.opened.mark(shown.record)):
+        return True
+    if not _LIMITING_MARKS.isdisjoint(mark.split()):
+        opened = shown.decrypted.opened
+        author = author_row(opened.ledger.authority, opened.records.items[shown.record].entry.key)
+        text = _(
+            "{id} is marked {mark}, and anyone who gets the proof can read it. Share the proof only if {agency} "
+            "agrees, or the law requires it."
+        )
+        notify(Notice(text.format(id=shown.record.hex()[:7], mark=mark, agency=author["agency"]), is_alarm=True))
+        if can_ask() and not session.json and not agreed(_("Write the proof?"), default=False):
+            return False
+    purpose = session.purpose() or session.purpose(prompt_for_purpose(mark))
+    with session.node() as node:
+        current = DecryptedView(fetch(session.home, node), shown.decrypted.ring)  # waiting for attestations takes time
+        note_reading(session, node, current, [shown.record], session.command, purpose["why"])
+    return True
 
 
 def _record_of(entry: Entry | None) -> EntryId | None:

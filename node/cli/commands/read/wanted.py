@@ -47,7 +47,7 @@ def _print_list(listed: Wanted, *, has_time: bool) -> None:
         note(
             _("marked alerts that may be in force are left out: {count}; --why TEXT includes them").format(count=count)
         )
-    print_unread_notices({"sealed_unread": listed["sealed_unread"]})
+    print_unread_notices({"sealed_unread": listed["sealed_unread"]}, is_list=True)
     print_unheard_nodes(listed["not_heard"])
 
 

@@ -106,7 +106,7 @@ def print_board(
         if session.json:
             print_json(as_value(board))
             return 0 if rows else 1
-        print_unread_notices(board)
+        print_unread_notices(board, is_list=True)
         if not rows:
             print_nothing_found(node, missing=board["not_heard"])
     shown_rows, open_count = choose_urgent(rows, short.urgency_of) if short else (rows, 0)

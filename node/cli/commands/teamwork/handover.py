@@ -83,14 +83,13 @@ def handover(session: Session, *, since: str) -> int:
         note(sentence)
     print_masked_notice([*summary.alerts, *summary.questions, *summary.exhibits, *summary.changed])
     if not fits:
-        counts = _("open alerts: {alerts}, open questions: {questions}, exhibits: {exhibits}; the list begins above")
-        unlisted = summary.unlisted_work
-        alert_count = len(standing) + more_standing + len(summary.open_alerts)
-        alert_count += unlisted["owed_alerts"] + unlisted["awaited_alerts"]
-        question_count = len(summary.questions) + unlisted["owed_questions"] + unlisted["awaited_questions"]
-        exhibit_count = len(summary.exhibits) + len(summary.to_take) + unlisted["held_exhibits"]
+        counts = _(
+            "open alerts: {alerts}, open questions: {questions}, exhibits: {exhibits}; scroll up to see them all"
+        )
+        alert_count = len(standing) + more_standing + len(summary.open_alerts) + summary.unlisted_alerts
+        exhibit_count = summary.held_count + len(summary.to_take)
         say(heading)
-        say(counts.format(alerts=alert_count, questions=question_count, exhibits=exhibit_count))
+        say(counts.format(alerts=alert_count, questions=summary.question_count, exhibits=exhibit_count))
     if sys.stdout.isatty():
         say(_("Go through this list with the next shift."))
     print_unheard_nodes(status.get("not_heard"))
@@ -104,9 +103,9 @@ def _build_sections(
     summary: ShiftSummary, standing: list[AlertRow], more_standing: int, since: str
 ) -> list[tuple[str, list[list[str]]]]:
     """Return each section's title with the lines of each of its rows. Rare sections are left out if they are empty."""
-    now_ms, unlisted = summary.now_ms, summary.unlisted_work
+    now_ms = summary.now_ms
     alerts = [_open_row_lines(row, summary) for row in summary.open_alerts]
-    alerts += more_block(unlisted["owed_alerts"] + unlisted["awaited_alerts"], "hamkor alert list --all")
+    alerts += more_block(summary.unlisted_alerts, "hamkor alert list --all")
     cancellations = [_open_row_lines(row, summary) for row in summary.cancellations]
     in_force = [news_lines(inbox_row(row), now_ms, named=False) for row in standing]
     in_force += more_block(more_standing, "hamkor alert list")
@@ -125,17 +124,14 @@ def _build_sections(
     awaited = [row for row in summary.questions if summary.unit not in units_owing(row)]
     shown_ids = {row["id"] for row in (*owed, *awaited[:rows_max])}
     questions = [_open_row_lines(row, summary) for row in summary.questions if row["id"] in shown_ids]
-    question_count = len(summary.questions) + unlisted["owed_questions"] + unlisted["awaited_questions"]
-    questions += more_block(question_count - len(questions), "hamkor rfi due --all")
+    questions += more_block(summary.question_count - len(questions), "hamkor rfi due --all")
     shown_exhibits = [
         row
         for number, row in enumerate(summary.exhibits)
         if rows_max is None or number < rows_max or pending_gives(row)
     ]
     exhibits = [exhibit_lines(inbox_row(row), now_ms) for row in shown_exhibits]
-    exhibits += more_block(
-        len(summary.exhibits) + unlisted["held_exhibits"] - len(exhibits), "hamkor evidence list --all"
-    )
+    exhibits += more_block(summary.held_count - len(exhibits), "hamkor evidence list --all")
     return [
         (_("open alerts"), alerts),
         *([(_("alerts acknowledged and still in force"), in_force)] if in_force else []),

@@ -94,7 +94,7 @@ def news(session: Session, *, since: str | None, limit: int, period: Sequence[st
     if inbox.closed:
         alarm(describe_unopened(inbox))
     if must_wait_for_node(inbox):
-        print_unread_notices(inbox.answer)
+        print_unread_notices(inbox.answer, is_list=True)
     if not since and rest_count <= limit:
         mark_read(session, status, inbox)
     print_masked_notice([*inbox.alerts, *rows, *unit_rows])

@@ -85,7 +85,7 @@ def due(session: Session, *, all_: bool, limit: int) -> int:
     if session.json:
         print_json(as_value(answer))
         return 0 if answer["rows"] else 1
-    print_unread_notices(answer)
+    print_unread_notices(answer, is_list=True)
     if not answer["rows"]:
         note(_("no record is due for review"))
         return 1

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Final, cast
 
 from keys.errors import UsageError
-from ledger.records.document import FIELD
+from ledger.records.document import FIELD, FILE
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_of
 from node.app.core.interaction import agreed, can_ask
@@ -189,13 +189,15 @@ def _ask_changes(session: Session, target: Target) -> dict[str, Value]:
     type_name, current_fields = target.type, target.values
     questions = [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]
     answers = current_answers(type_name, current_fields, questions)
+    has_files = any(slot.startswith(FILE) for slot in target.live)
 
     def show_pending_changes() -> None:
         if pending := changed_fields(current_fields, answers.fields(questions)):
             show_changes(target, pending)
         else:
             note(_("Type the number of the line that you want to correct. The earlier text stays in the history."))
-        note(_("Attached files stay."))
+        if has_files:
+            note(_("Attached files stay."))
         warn_of_plain_step(session, target)
 
     try:

@@ -17,7 +17,7 @@ from node.app.forms.questions import Answers, Question, photo_of, questions_of, 
 from node.app.records.drafts import drop, keep, list_drafts, may_be_saved
 from node.app.records.write import check_named_fields
 from node.app.submission.exhibit_mass import confirm_exhibit_mass
-from node.app.submission.readers import choose_readers, complete_readers, describe_readers
+from node.app.submission.readers import choose_readers, complete_readers, describe_readers, must_choose_readers
 from node.app.submission.submit import FormFile, SubmittedRecord, check_form, submit_fields, submit_form
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
 from node.cli.parsing.options import add_hit, add_readers
@@ -116,6 +116,7 @@ def write_form(session: Session, answers: Answers, *, readers: Readers = None) -
     may_resume = is_plain and not answers.given and "record" not in answers.values
     if may_resume and (draft := _resume_draft(session, questions, type_=type_)):
         answers = replace(draft, lines=draft.lines | answers.lines, values=draft.values | answers.values)
+    is_asked = not session.yes and must_choose_readers(answers, readers)
     readers = choose_readers(session, answers, readers)
     answers.given = {name: value for name, value in answers.given.items() if name != "counting_agency"}
     is_secret = is_sealed(answers.given, readers=readers)
@@ -124,7 +125,8 @@ def write_form(session: Session, answers: Answers, *, readers: Readers = None) -
     hint = _("To limit who can read it: Ctrl-C, then hamkor {command} --to WHO").format(
         command=_resume_command(session, answers)
     )
-    note(who_reads if is_secret or type_ == "intel" else f"{who_reads}\n{hint}")
+    if not is_asked:  # else the officer has just chosen the readers, and the summary lists them
+        note(who_reads if is_secret or type_ == "intel" else f"{who_reads}\n{hint}")
     _print_wrapped(
         _("Enter: use [value] or skip.  <: back.  Ctrl-C: stop; a sealed draft is not saved.")
         if not is_saved

@@ -1,5 +1,6 @@
 """An office's table as it is: places without regions, and columns with names that nobody foresaw."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -78,3 +79,20 @@ def test_vague_columns_are_asked_about_and_errors_are_told_once(town: Town) -> N
         screen = town.refused("import t.csv", "Karimov")
     assert (written(town, "vehicles"), written(town, "suspects")) == ({"Termez": ["75A111AA"]}, {"Termez": None})
     assert screen.count('line 3: the amount "300" has no unit, such as g or kg; the date "13.03" has no year') == 1
+
+
+def test_refused_rows_name_their_columns_before_the_question(town: Town) -> None:  # noqa: F811
+    rows = [
+        "14.03.2025;Buxoro;geroin;2;kg", "soon;Buxoro;geroin;2;kg", "14.03.2025;Buxoro;opiy;much;kg",
+        ";Buxoro;opiy;3;kg", "14.03.2025;Buxoro;;3;kg", "14.03.2025;Buxoro;opiy;;kg",
+    ]  # fmt: skip
+    Path("t.csv").write_text("\n".join(["Sana;Viloyat;Modda;Miqdor;Birlik", *rows]), "utf-8")
+    with saying("yes"):
+        screen = town.refused("import t.csv", "Karimov")
+    before, _readers, after = screen.partition("Every agency will read it.")
+    assert re.findall(r"line (\d): column «(\w+)»: ", before) == [
+        ("3", "Sana"), ("4", "Miqdor"), ("5", "Sana"), ("6", "Modda"), ("7", "Miqdor"),
+    ]  # fmt: skip
+    assert "line 5: column «Sana»: the value is missing" in before
+    assert not re.search(r"seized_at|items\[", screen)
+    assert "column «" not in after

@@ -593,8 +593,8 @@ def test_table_is_imported_once_with_every_refused_row_named(office: Office, tmp
     status, out, err = office.run(0, *words, "--dry-run", by=0)
     assert status == 1
     assert "6 rows: 4 would be written, 0 are already imported, 2 are refused" in out
-    assert "line 5: seized_at" in err
-    assert "line 6: items[0].amount" in err
+    assert "line 5: seized_at (column «when»)" in err
+    assert "line 6: items[0].amount (column «qty»)" in err
     assert office.run(0, "find", "since:2013 until:2013", "--format", "ids")[0] == 1
     status, out, _ = office.run(0, *words, "--refused", tmp_path / "refused.jsonl", by=0)
     assert (status, "4 written, 0 were already imported, 2 refused" in out) == (1, True)

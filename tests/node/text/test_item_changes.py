@@ -1,0 +1,28 @@
+"""A change of a seized drug names every part that a person has stated, and no part that was only calculated."""
+
+from node.text.changes import change_lines
+from protocol.codec import Value
+
+TABLETS: dict[str, Value] = {"substance": "tramadol", "form": "tablet", "amount": "500", "unit": "tablet"}
+WEIGHED = TABLETS | {"mass_g": "120", "mass_from": "scale"}
+
+
+def lines(old: list[Value], new: list[Value]) -> list[str]:
+    return [*change_lines({"items": old}, {"items": new})]
+
+
+def test_the_amount_hides_neither_the_weighed_mass_nor_the_purity() -> None:
+    amount, mass, purity = lines([WEIGHED], [WEIGHED | {"amount": "600", "mass_g": "144", "purity_pct": "80"}])
+    assert "500 → 600" in amount
+    assert (mass.endswith("120 → 144"), purity.endswith("- → 80")) == (True, True)
+
+
+def test_an_added_drug_is_shown_with_its_weighed_mass() -> None:
+    assert lines([], [WEIGHED])[2].endswith(" 120")
+
+
+def test_a_calculated_mass_is_not_repeated() -> None:
+    heroin: dict[str, Value] = {"substance": "heroin", "form": "powder", "amount": "2", "unit": "kg"}
+    stored = heroin | {"mass_g": "2000", "mass_from": "amount in kg"}
+    for new in (stored | {"amount": "3", "mass_g": "3000"}, heroin | {"amount": "3"}):
+        assert lines([stored], [new]) == ["heroin 2 → 3 kg"]
