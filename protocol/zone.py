@@ -4,7 +4,7 @@ A time that was shown can be typed back, whatever the machine's zone. On the wir
 independent of zones or names its zone.
 """
 
-from datetime import UTC, datetime, timedelta, timezone
+from datetime import datetime, timedelta, timezone
 from typing import Final
 
 ZONE: Final = timezone(timedelta(hours=5))
@@ -14,9 +14,9 @@ _MS_MAX: Final = 253_402_282_799_999  # the last ms of the year 9999 there
 
 def local(time_ms: int) -> datetime:
     """Convert ms since 1970 to a datetime in Uzbekistan's zone, clamped to the years 1970 to 9999."""
-    return datetime.fromtimestamp(max(0, min(time_ms, _MS_MAX)) // 1000, UTC).astimezone(ZONE)
+    return datetime.fromtimestamp(max(0, min(time_ms, _MS_MAX)) // 1000, ZONE)
 
 
 def written(time_ms: int) -> str:
     """Format a time in Uzbekistan's zone, to the minute: 2026-03-14 22:40."""
-    return local(time_ms).strftime("%Y-%m-%d %H:%M")
+    return local(time_ms).isoformat(" ")[:16]

@@ -1,10 +1,11 @@
 """Selects the records that match a query as they stand now: not by an earlier value, nor by a mix of two names."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import Final
 
 from ledger.entries.ledger import Ledger
+from ledger.records.document import Document
 from ledger.search.index import Index
 from ledger.search.one_name import NameCheck
 from ledger.search.operations import step_operations
@@ -12,6 +13,7 @@ from ledger.search.query import Query, wanted_authors
 from protocol.entry import EntryId
 
 SELECTED_MAX: Final = 1_000_000
+DocumentReader = Callable[[Iterable[bytes]], Iterable[Document]]
 
 
 def select_records(ledger: Ledger, index: Index, query: Query | None, now_ms: int) -> list[EntryId]:
@@ -41,8 +43,13 @@ def without_mixed_names(
     return replace(query, excluded=find_mixed_names(ledger, index, query, seizures))
 
 
-def find_mixed_names(ledger: Ledger, index: Index, query: Query, records: Iterable[bytes]) -> frozenset[bytes]:
-    """Return those of the records that have the query's words only in the names of different people."""
+def find_mixed_names(
+    ledger: Ledger, index: Index, query: Query, records: Iterable[bytes], read: DocumentReader | None = None
+) -> frozenset[bytes]:
+    """Return those of the records that have the query's words only in the names of different people.
+
+    A caller that needs the records' documents too passes a function to `read` them, so that they are read only once.
+    """
     if not query.name_words:
         return frozenset()
     check, mixed = NameCheck(query.name_words, is_name=query.is_name), set[bytes]()
@@ -55,11 +62,12 @@ def find_mixed_names(ledger: Ledger, index: Index, query: Query, records: Iterab
             elif is_mixed is not False:
                 doubtful.append(record)
         records = doubtful
-    for _type, entry, document in index.documents(ledger, records):
+    documents = read(records) if read else (document for _type, _entry, document in index.documents(ledger, records))
+    for document in documents:
         fields = document.fields()
         if check.mixes_names(fields):
-            steps = step_operations(ledger, index.steps_of(entry.id))
+            steps = step_operations(ledger, index.steps_of(document.record))
             remarks = [dict(step.fields) for step in steps if step.step not in ("amend", "accept")]
             if not remarks or check.mixes_names(fields, [*remarks]):
-                mixed.add(entry.id)
+                mixed.add(document.record)
     return frozenset(mixed)

@@ -10,7 +10,7 @@ from functools import cache, lru_cache
 from itertools import takewhile
 from typing import Final
 
-from ledger.search.language.folding import fold, words_of
+from ledger.search.language.folding import Remembered, fold, words_of
 from ledger.search.language.sounds import sounds
 from protocol.codec import Value
 
@@ -22,6 +22,8 @@ _BETWEEN_TEXTS: Final = "\x1f"
 _BEFORE_OTHER_TEXTS: Final = "\x1d"
 _OTHER_CHARS_MAX: Final = 2000  # a record with more text is read in full
 _CACHED_NAMES_MAX: Final = 4096
+_CACHED_WORDS_MAX: Final = 4096
+_SOUNDS: Final = Remembered(sounds, _CACHED_WORDS_MAX)  # one search makes several checks, and texts share most words
 _CLAUSE_END: Final = re.compile(r"[,;:()/\n]|(?<=\w\w)[.!?]")
 _CONJUNCTIONS: Final = frozenset({"va", "hamda", "bilan", "i", "s", "and", "with"})  # they part two names
 _SURNAME_ENDINGS: Final = ("ov", "ev", "ova", "eva")
@@ -54,7 +56,7 @@ class NameCheck:
             return False
         if not other_texts:
             return None
-        in_other_texts = self._find_in(word for word in words_of(fold(other_texts)) if not word[0].isdigit())
+        in_other_texts = self._find_in([word for word in words_of(fold(other_texts)) if not word[0].isdigit()])
         return None if all(words <= in_other_texts for words in in_people) else True
 
     def _judge_people(self, in_people: frozenset[frozenset[str]]) -> bool:
@@ -73,7 +75,8 @@ class NameCheck:
             return False
         in_people = [self._find_in(_words_in(person)) for person in people]
         in_names = frozenset[str]().union(*in_people)
-        if not self._is_name and self._is_harmless(in_names, in_people):
+        are_all_judged = not self._is_name or in_names.issuperset(self._words)  # other texts could add none
+        if are_all_judged and self._is_harmless(in_names, in_people):
             return False
         other_values = [value for name, value in fields.items() if name not in _NAME_FIELDS]
         texts = _list_texts([*other_values, *remarks])
@@ -105,11 +108,11 @@ class NameCheck:
 
     def _find_in(self, text_words: Iterable[str]) -> frozenset[str]:
         """Return the query's words that occur among these."""
-        return frozenset[str]().union(*map(self._find_in_word, text_words))
+        return frozenset[str]().union(*filter(None, map(self._find_in_word, text_words)))
 
     def _compare_word(self, text_word: str) -> frozenset[str]:
         """Return the query's words with which this one begins, or that sound like it."""
-        keys = sounds(text_word) if text_word.isalpha() else ()
+        keys = _SOUNDS[text_word] if text_word.isalpha() else ()
         return frozenset(
             word
             for word, word_keys in zip(self._words, self._sounds, strict=True)

@@ -108,7 +108,7 @@ def measure_screens(desk: Desk, table: Table, round_count: int) -> None:
         paths |= {f"search {words}": window.send("/find", {"words": _fill_in(words, examples)}) for words in _SEARCHES}
         for case in desk.ask("find", words="type:case", limit=1)["hits"]:
             paths |= {"/r/CASE": f"/r/{case['id']}", "/r/CASE/paper": f"/r/{case['id']}/paper"}
-        paths["chart of PLATE"] = window.send("/links", {"query": examples["PLATE"]})
+        paths |= _list_further_screens(window, examples, paths)
         for path in paths.values():
             window.get(path)  # the first request compiles the templates
         works = {
@@ -118,6 +118,19 @@ def measure_screens(desk: Desk, table: Table, round_count: int) -> None:
     record_s = seconds.pop("/r/ID")
     for name, cost_s in seconds.items():
         table.add(_build_row(desk, f"page {name}", cost_s, "one record", record_s, _SCREEN_GOAL))
+
+
+def _list_further_screens(window: Window, examples: dict[str, str], paths: dict[str, str]) -> dict[str, str]:
+    """Return the addresses of the charts, and of the other views of the searches in `paths`."""
+    return {
+        "chart of PLATE": window.send("/links", {"query": examples["PLATE"]}),
+        "chart of NAME": window.send("/links", {"entity": f"Person:{examples['NAME']}"}),
+        "chart of heroin": window.send("/links", {"query": "heroin"}),
+        "search NAME as a list": f"{paths['search NAME']}?list=1",
+        "search heroin, page 2": f"{paths['search heroin']}?page=2",
+        "search heroin by amount": f"{paths['search heroin']}?order=amount",
+        "search type:seizure": window.send("/find", {"words": "type:seizure"}),
+    }
 
 
 def _build_row(desk: Desk, name: str, cost_s: float, limit_name: str, limit_s: float, goal: int) -> Row:

@@ -6,7 +6,9 @@ The lists need not be complete. A word that is in none of them may be a surname 
 import re
 from typing import Final
 
-from ledger.search.language.folding import coarse, fold
+from ledger.search.language.folding import Remembered, coarse, fold
+
+_KEYS_MAX: Final = 4096  # cached words
 
 
 def _folded(words: str) -> frozenset[str]:
@@ -15,6 +17,9 @@ def _folded(words: str) -> frozenset[str]:
 
 def _name_key(word: str) -> str:
     return coarse(word.replace("oo", "u").replace("ee", "i").replace("ou", "u")).replace("e", "i")
+
+
+_NAME_KEYS: Final = Remembered(_name_key, _KEYS_MAX)  # a name's words are looked up several times, and many are common
 
 
 # Words that are never part of a name.
@@ -94,11 +99,11 @@ _GIVEN_NAMES: Final = frozenset(
 def is_given_name(word: str) -> bool:
     """Return True if a folded word is a common given name."""
     is_compound = word.startswith("abd") or word.endswith(("ullah", "ullo", "ulla", "uddin", "iddin"))
-    return _name_key(word) in _GIVEN_NAMES or (is_compound and not _SURNAME.fullmatch(word))
+    return _NAME_KEYS[word] in _GIVEN_NAMES or (is_compound and not _SURNAME.fullmatch(word))
 
 
 def is_surname(word: str) -> bool:
     """Return True if a folded word has the ending of a surname, such as Karimov, Noorzai and Rahimi."""
-    if _name_key(word) in _GIVEN_NAMES:
+    if _NAME_KEYS[word] in _GIVEN_NAMES:
         return False
-    return bool(_SURNAME.fullmatch(word)) or (word[-1] in "iy" and _name_key(word[:-1]) in _GIVEN_NAMES)
+    return bool(_SURNAME.fullmatch(word)) or (word[-1] in "iy" and _NAME_KEYS[word[:-1]] in _GIVEN_NAMES)

@@ -8,7 +8,7 @@ from collections.abc import Collection, Mapping
 from typing import Final
 
 from ledger.search.open_work import OpenRecord, Shortlist
-from ledger.search.sqlite.news_tables import NewsTables
+from ledger.search.sqlite.news_tables import IS_SUPERSEDED, NewsTables
 from ledger.search.sqlite.work_rows import GIVE, NEVER_MS, NOTABLE, QUIET, SETTLED, WAITING
 from protocol.entry import EntryId
 
@@ -21,13 +21,9 @@ _UNENDED: Final = {
 }
 _OF_UNIT: Final = "u.unit = :unit AND u.type = :type"
 _WITH_UNITS: Final = "work_units u INDEXED BY work_units_unit CROSS JOIN work w ON w.doc = u.doc"
-_IS_SUPERSEDED: Final = (
-    "EXISTS (SELECT 1 FROM successors s WHERE s.earlier = w.record"
-    " AND s.agency = (SELECT agency FROM authors WHERE number = w.author))"
-)
 # A marked alert may have expired. A cancellation may have gone to only some of the units, and it ends the updates too.
 _IS_UNCERTAIN_ALERT: Final = (
-    f"((:purpose AND w.is_marked) OR iif({_IS_SUPERSEDED}, w.stage = {WAITING},"  # noqa: S608
+    f"((:purpose AND w.is_marked) OR iif({IS_SUPERSEDED}, w.stage = {WAITING},"  # noqa: S608
     f" w.stage <= {NOTABLE} AND EXISTS (SELECT 1 FROM successors WHERE doc = w.doc)))"
 )
 _CONCERNS_UNIT: Final = (
@@ -56,7 +52,7 @@ class BoardTables(NewsTables):
         with self.connection() as db:
             selector = _Selector(db, {"now": now_ms, "purpose": has_purpose})
             if type_name == "alert":
-                is_in_force = f"w.stage <= {NOTABLE} AND NOT {_IS_SUPERSEDED}"
+                is_in_force = f"w.stage <= {NOTABLE} AND NOT {IS_SUPERSEDED}"
                 urgent = selector.select_alerts(unended, _URGENT_FIRST, most, is_in_force)
                 others = selector.rows(f"{unended} AND NOT ({is_in_force})", _NEWEST_FIRST, settled_max)
                 expired = (
@@ -113,7 +109,7 @@ class BoardTables(NewsTables):
         is_from_unit = "w.author IN (SELECT number FROM authors WHERE unit = :unit)"
         source = (
             f"{_UNENDED['alert']} AND w.stage = {NOTABLE} AND NOT w.is_marked"
-            f" AND ({is_from_unit} OR {_CONCERNS_UNIT.format('')}) AND NOT {_IS_SUPERSEDED}"
+            f" AND ({is_from_unit} OR {_CONCERNS_UNIT.format('')}) AND NOT {IS_SUPERSEDED}"
         )
         with self.connection() as db:
             selector = _Selector(db, {"type": "alert", "unit": unit, "now": now_ms, "purpose": False})

@@ -10,6 +10,10 @@ from ledger.search.sqlite.change_tables import ChangeTables
 from ledger.search.sqlite.work_rows import EVERYBODY, SPAN_BITS
 from protocol.entry import EntryId
 
+IS_SUPERSEDED: Final = (  # for a row `w` of `work`: its own agency has updated or cancelled the alert
+    "EXISTS (SELECT 1 FROM successors s WHERE s.earlier = w.record"
+    " AND s.agency = (SELECT agency FROM authors WHERE number = w.author))"
+)
 _NOBODY: Final = -1  # the number of an author who has written nothing
 _NEW_DOCS: Final = "d.arrival >= max(:first, :after + 1) AND d.arrival < :stop AND d.counts AND d.author != :own"
 _NEW_STEPS: Final = (
@@ -41,10 +45,9 @@ _IS_OF_UNIT: Final = (  # the record with this arrival and author is to or from 
 _CONCERNING_SQL: Final = (
     f"SELECT s.arrival, d.record, d.arrival FROM {_NEW_STEPS} AND (d.author = :own OR (d.type IN ('alert', 'rfi')"  # noqa: S608
     f" AND {_IS_OF_UNIT.format('d.arrival', 'd.author')})) ORDER BY s.arrival DESC LIMIT :most",
-    "SELECT w.doc, w.record, w.doc FROM work_units u INDEXED BY work_units_unit CROSS JOIN work w ON w.doc = u.doc"
+    "SELECT w.doc, w.record, w.doc FROM work_units u INDEXED BY work_units_unit CROSS JOIN work w ON w.doc = u.doc"  # noqa: S608
     " WHERE u.unit = :unit AND u.type = 'alert' AND u.waits = 0 AND u.until_ms > :now AND u.doc > :after"
-    " AND w.author != :own AND NOT EXISTS (SELECT 1 FROM successors s WHERE s.earlier = w.record"
-    " AND s.agency = (SELECT agency FROM authors WHERE number = w.author)) ORDER BY w.doc DESC LIMIT :most",
+    f" AND w.author != :own AND NOT {IS_SUPERSEDED} ORDER BY w.doc DESC LIMIT :most",
     "SELECT w.doc, w.record, w.doc FROM successors s CROSS JOIN work w ON w.doc = s.doc"  # noqa: S608
     " CROSS JOIN work earlier INDEXED BY work_alerts ON earlier.type = 'alert' AND earlier.record = s.earlier"
     " WHERE s.doc > :after AND w.end_ms > :now AND w.author != :own"

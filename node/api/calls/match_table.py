@@ -26,6 +26,8 @@ class MatchTableAnswer(SealedCoverage):
     total: int
     is_cut: bool  # only the COUNTED_MAX matches that arrived last were sorted and counted
     counts: dict[str, dict[str, int]]  # by "type", "month", "substance", "region" and "unit": matches for each value
+    has_all_counts: bool  # if not, "counts" covers only the `counts_max` matches that arrived last
+    has_steps: bool  # `find` may show more: a listed record has steps, or a step matches whose record is not here
     rows: list[SealedRecordRow]  # with a purpose: the marked records whose content was sorted and counted
     searched: NotRequired[int]  # marked records that were searched; the node logs and removes this key
 
@@ -47,4 +49,5 @@ class MatchTableRequest(NodeRequest[MatchTableAnswer]):
     order: Annotated[str, _read_order] = "date"
     ascending: bool = False
     limit: int = 50
+    counts_max: int | None = None  # makes "counts" cheaper; the order and "total" stay the same
     heaviest: bool = False  # list only the heaviest seizures that statistics count, and count nothing

@@ -9,18 +9,21 @@ from typing import Final, cast
 from keys.errors import UsageError
 from ledger.search.language.gazetteer import region_name, region_of, substance_name, substance_of
 from ledger.search.query import split_query
-from node.api.calls.match_table import MatchTableRequest, SortedMatch
+from node.api.calls.match_table import MatchTableAnswer, MatchTableRequest, SortedMatch
 from node.api.calls.rows import EntryView
+from node.api.calls.search import SearchMatch
 from node.api.request import send
 from node.app.cases.linked import load_linked
 from node.app.core.session import Session
-from node.app.records.find import SearchResult, search
+from node.app.reading.local_cleanup import note_subjects
+from node.app.records.find import SearchResult, search, search_alerts
 from node.client import Node
 from node.text.i18n import _, language
 from node.text.labels import label, type_label
 from node.text.record_state import is_alert_in_force
 
 PAGE_ROWS: Final = 25
+FILTERED_MAX: Final = 300  # matches from which the filters are made, until the officer asks for all
 _CHOICES_MAX: Final = 15  # of one filter
 _LATEST_MONTHS: Final = 3
 
@@ -45,40 +48,98 @@ class SearchTable:
     is_one_type: str  # the type of all matches; "" if they have several
     filters: Sequence[FilterChoice]  # that the search has
     choices: Mapping[str, Sequence[FilterChoice]]  # by the filter's title
+    has_all_counts: bool = True  # if not, the choices and their counts cover only the matches that arrived last
+
+    @property
+    def is_corrected_away(self) -> bool:
+        """Whether the words are only in values that were later corrected."""
+        matches = self.search.matches
+        return bool(matches) and all(match.get("only_in") == "earlier" for match in matches)
 
 
-def load_table(session: Session, node: Node, query: str, *, order: str, ascending: bool, page: int) -> SearchTable:
+def load_table(
+    session: Session, node: Node, query: str, *, order: str, ascending: bool, page: int, counts_all: bool
+) -> SearchTable:
     """Return one page of the matches. A page beyond the last gives the last. Raises UsageError as `search` does."""
-    found = search(session, node, query, limit=PAGE_ROWS, total=False)
-    alerts = [match for match in (*found.matches, *found.older_alerts) if is_alert_in_force(match)]
-    filters, is_full = [*_list_filters(query)], len(found.matches) == PAGE_ROWS
-    request = MatchTableRequest(words=query, order=order, ascending=ascending, limit=page * PAGE_ROWS)
+    counts_max = None if counts_all else FILTERED_MAX
+    request = MatchTableRequest(
+        words=query, order=order, ascending=ascending, limit=page * PAGE_ROWS, counts_max=counts_max
+    )
+    if session.why:  # each request is logged, so an empty table must take only one
+        found = search(session, node, query, limit=PAGE_ROWS, total=False)
+        answer = _sort_matches(session, node, request) if found.matches else None
+    else:
+        answer = _sort_matches(session, node, request)
+        if answer is not None and (table := _load_without_search(session, node, query, answer)):
+            return table
+        found = search(session, node, query, limit=PAGE_ROWS, total=False)
+    if answer is None or not found.matches:
+        count, filters = len(found.matches), [*_list_filters(query)]
+        return SearchTable(found, _list_alerts(found), found.matches, 1, count, count == PAGE_ROWS, "", filters, {})
+    return _build_table(query, answer, found, _load_rows(session, node, _last_page(answer), found.matches))
+
+
+def _sort_matches(session: Session, node: Node, request: MatchTableRequest) -> MatchTableAnswer | None:
     try:
-        answer = send(node, request.with_purpose(session.purpose())) if found.matches else None
-    except UsageError:  # the node has not been restarted since the upgrade that added this request
-        answer = None
-    if answer is None:
-        return SearchTable(found, alerts, found.matches, 1, len(found.matches), is_full, "", filters, {})
-    page = max(1, -(-len(answer["matches"]) // PAGE_ROWS))
-    rows = _load_rows(session, node, answer["matches"][(page - 1) * PAGE_ROWS :], found)
+        return send(node, request.with_purpose(session.purpose()))
+    except UsageError:  # the query is malformed, which `search` says; or the node still runs a version without this
+        return None
+
+
+def _load_without_search(session: Session, node: Node, query: str, answer: MatchTableAnswer) -> SearchTable | None:
+    """Return the table from the records of its page alone, or None if `search` may have something to add.
+
+    That reads the matches that arrived last, which need not be on the page. It adds partial matches, remarks, void
+    records, where corrected words were, and which alerts a search for their type shows first.
+    """
+    matches = _last_page(answer)
+    if answer["total"] <= PAGE_ROWS or answer["has_steps"] or any(match["rank"] > 1 for match in matches):
+        return None
+    found = search_alerts(session, node, query)
+    if found.older_alerts and "type:" in query:
+        return None
+    rows = _load_rows(session, node, matches, ())
+    if len(rows) < len(matches):
+        return None
+    note_subjects(session, query, cast("list[SearchMatch]", rows))
+    return _build_table(query, answer, found, rows)
+
+
+def _build_table(query: str, answer: MatchTableAnswer, found: SearchResult, rows: Sequence[EntryView]) -> SearchTable:
     steps = [match for match in found.matches if match["kind"] != "record"]  # their records cannot be read here
-    total, types = answer["total"], [*answer["counts"]["type"]]
+    page, total, type_counts = _count_pages(answer), answer["total"], answer["counts"]["type"]
+    types = {*type_counts, *(row["type"] for row in rows)}
     return SearchTable(
         search=found,
-        alerts=alerts,
+        alerts=_list_alerts(found),
         rows=[*rows, *steps] if page * PAGE_ROWS >= total else rows,
         page=page,
         total=total + len(steps),
         is_cut=answer["is_cut"],
-        is_one_type=types[0] if len(types) == 1 and not steps else "",
-        filters=filters,
-        choices=_list_choices(query, answer["counts"], total),
+        is_one_type=types.pop() if len(types) == 1 and not steps else "",
+        filters=[*_list_filters(query)],
+        choices=_list_choices(query, answer["counts"], sum(type_counts.values())),
+        has_all_counts=answer["has_all_counts"],
     )
 
 
-def _load_rows(session: Session, node: Node, matches: Sequence[SortedMatch], found: SearchResult) -> list[EntryView]:
-    """Return the records of one page. Those that the search has already sent are not asked for again."""
-    rows: dict[str, EntryView] = {match["id"]: match for match in found.matches}
+def _count_pages(answer: MatchTableAnswer) -> int:
+    return max(1, -(-len(answer["matches"]) // PAGE_ROWS))
+
+
+def _last_page(answer: MatchTableAnswer) -> list[SortedMatch]:
+    return answer["matches"][(_count_pages(answer) - 1) * PAGE_ROWS :]
+
+
+def _list_alerts(found: SearchResult) -> list[EntryView]:
+    return [match for match in (*found.matches, *found.older_alerts) if is_alert_in_force(match)]
+
+
+def _load_rows(
+    session: Session, node: Node, matches: Sequence[SortedMatch], loaded: Sequence[SearchMatch]
+) -> list[EntryView]:
+    """Return the records of one page. Those that are already `loaded` are not asked for again."""
+    rows: dict[str, EntryView] = {match["id"]: match for match in loaded}
     ranks = {match["id"]: match["rank"] for match in matches if match["id"] not in rows}
     for row in load_linked(session, node, ranks):
         rank = ranks[row["id"]]

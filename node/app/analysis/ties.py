@@ -17,7 +17,7 @@ from node.api.calls.search import FindRequest
 from node.api.request import send
 from node.app.cases.linked import load_linked
 from node.app.core.session import Session
-from node.app.subjects.identity import Likeness, Subject, mentions_in
+from node.app.subjects.identity import Likeness, Mention, Subject, mentions_in
 from node.client import Node
 from node.text.field_lines import lines_of
 from node.text.record_state import event_and_writing_days, is_alert_in_force, is_current_match
@@ -58,6 +58,7 @@ class TieChart:
     """The loaded records and what they name. Each point has its records by id, with whether they name it firmly."""
 
     records: dict[str, EntryView] = field(default_factory=dict)
+    mentions: dict[str, list[Mention]] = field(default_factory=dict)  # in each record's fields
     days: dict[str, str] = field(default_factory=dict)  # of each record's event
     points: dict[Subject, dict[str, bool]] = field(default_factory=dict)
     complete: set[Subject] = field(default_factory=set)  # the points of which all records are loaded
@@ -145,33 +146,39 @@ class _ChartLoader:
         self.is_full = False
         self.alerts: set[str] = set()
         self._records: dict[str, EntryView] = {}
+        self._mentions: dict[str, list[Mention]] = {}
         self._points: dict[Subject, dict[str, bool]] = {subject: {} for subject in start}
         self._pairs: set[frozenset[Subject]] = set()
 
     def add(self, records: Iterable[EntryView], sought: Subject | None = None) -> None:
         for record in records:
-            if record["status"] != "ok" or record.get("retracted") or not (named := _named_in(record, sought)):
+            if record["status"] != "ok" or record.get("retracted"):
+                continue
+            mentions = [*mentions_in(record["fields"])]
+            if not (named := _named_in(record, mentions, sought)):
                 continue
             pairs = {*map(frozenset, combinations(named, 2))} if len(named) <= POINTS_MAX else set()
             if (
-                len(self._points.keys() | named.keys()) > POINTS_MAX
-                or len(self._pairs | pairs) > _TIES_MAX
+                len(self._points) + sum(subject not in self._points for subject in named) > POINTS_MAX
+                or len(self._pairs) + len(pairs - self._pairs) > _TIES_MAX
                 or len(self._records) >= _RECORDS_MAX
             ):
                 self.is_full = True
                 continue
-            self._records[record["id"]] = record
+            self._records[record["id"]], self._mentions[record["id"]] = record, mentions
             self._pairs |= pairs
             for subject, is_firm in named.items():
                 self._points.setdefault(subject, {})[record["id"]] = is_firm
 
     def build(self, complete: Iterable[Subject]) -> TieChart:
         days = {id_: event_and_writing_days(record)[0] for id_, record in self._records.items()}
-        chart = TieChart(self._records, days, alerts=self.alerts, is_full=self.is_full)
+        chart = TieChart(self._records, self._mentions, days, alerts=self.alerts, is_full=self.is_full)
+        dated_by_name: dict[tuple[str, str], list[Subject]] = {}
+        for subject in self._points:
+            if subject.year:
+                dated_by_name.setdefault((subject.kind, subject.key), []).append(subject)
         for subject, records in self._points.items():
-            dated = [
-                other for other in self._points if other.year and (other.kind, other.key) == (subject.kind, subject.key)
-            ]
+            dated = dated_by_name.get((subject.kind, subject.key), [])
             if not subject.year and len(dated) == 1:
                 chart.joined[subject] = dated[0]
             known = chart.points.setdefault(chart.joined.get(subject, subject), {})
@@ -180,12 +187,12 @@ class _ChartLoader:
         return chart
 
 
-def _named_in(record: EntryView, sought: Subject | None) -> Mapping[Subject, bool]:
+def _named_in(record: EntryView, mentions: Iterable[Mention], sought: Subject | None) -> Mapping[Subject, bool]:
     """Return what a record names, each with whether firmly; nothing if it is not about the subject that was sought."""
     text = "\n".join(line for _name, line in lines_of(record["fields"], ""))
     named = {Subject("Vehicle", plate, name=plate): False for plate in plates(text)}
     named |= {Subject("Phone", phone, name=phone): False for phone in phones(text)}
-    subjects = [mention.subject for mention in mentions_in(record["fields"]) if mention.subject.key]
+    subjects = [mention.subject for mention in mentions if mention.subject.key]
     named |= {subject: subject.kind != "Person" or bool(subject.year) for subject in subjects}
     if sought is None or any(sought.compare(other) >= Likeness.NAME_ONLY for other in named):
         return named

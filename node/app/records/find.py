@@ -83,6 +83,27 @@ def search(
     )
 
 
+def search_alerts(session: Session, node: Node, query: str) -> SearchResult:
+    """Return the warnings that `search` would, and every matching alert in force as an older one, but no matches."""
+    answer = send(node, FindRequest(words=query, limit=LIMIT_MAX, unexpired_alerts=True, **session.purpose()))
+    add_awaited(session, node, answer)
+    alerts = [*filter(is_alert_in_force, answer["hits"])]
+    return SearchResult(
+        answer=answer,
+        matches=[],
+        partial_matches=[],
+        older_alerts=alerts,
+        empty_notice=nothing_notice(node, awaits_keys=bool(answer.get("keys_awaited"))),
+        alert_notices=_warn_of_unheard_senders(alerts, answer["not_heard"]),
+        skipped_notices=_count_skipped(answer),
+    )
+
+
+def count_matches(session: Session, node: Node, query: str) -> int:
+    """Return how many records match, up to COUNTED_MAX."""
+    return send(node, FindRequest(words=query, limit=1, total=True, **session.purpose()))["total"]
+
+
 def _find_older_alerts(session: Session, node: Node, query: str, matches: Sequence[SearchMatch]) -> list[SearchMatch]:
     """Return the matching alerts in force that `matches` lacks. A list without them would suggest there are none."""
     listed_ids = {match["id"] for match in matches}

@@ -1,6 +1,6 @@
 """Counts the people, vehicles and phones that a set of records names."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from node.api.calls.rows import EntryView
@@ -25,14 +25,20 @@ class Associate:
         return self.subject.kind == "Person" and not self.subject.year
 
 
-def count_associates(records: Iterable[EntryView]) -> list[Associate]:
-    """Return the subjects in these records' fields, the most frequent first, and the latest among equals."""
+def count_associates(
+    records: Iterable[EntryView], mentions_by_id: Mapping[str, Sequence[Mention]] | None = None
+) -> list[Associate]:
+    """Return the subjects in these records' fields, the most frequent first, and the latest among equals.
+
+    Names are slow to read, so a caller that has the `mentions_in` each record passes them.
+    """
     days: dict[Subject, list[str]] = {}
     roles: dict[Subject, str] = {}
     for record in sorted(records, key=lambda record: record["time_ms"]):  # the latest description counts
-        mentions = {mention.subject: mention for mention in mentions_in(record["fields"])}
-        for subject, mention in mentions.items():
-            days.setdefault(subject, []).append(event_and_writing_days(record)[0])
+        mentions = mentions_by_id[record["id"]] if mentions_by_id else mentions_in(record["fields"])
+        day = event_and_writing_days(record)[0]
+        for subject, mention in {mention.subject: mention for mention in mentions}.items():
+            days.setdefault(subject, []).append(day)
             roles[subject] = describe_subject(record, mention) or roles.get(subject) or _describe_tie(mention)
     associates = [Associate(subject, len(seen), max(seen), roles[subject]) for subject, seen in days.items()]
     return sorted(associates, key=lambda associate: (associate.count, associate.last_day), reverse=True)

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from itertools import chain
 from typing import Final, NamedTuple
 
@@ -11,7 +12,7 @@ from node.api.calls.search import SearchMatch
 from node.app.core.session import Session
 from node.app.records.find import SearchResult, search
 from node.app.subjects.associates import Associate, count_associates, describe_subject
-from node.app.subjects.events import RecordEvent, describe_event
+from node.app.subjects.events import RecordEvent, describe_event, event_time_ms
 from node.app.subjects.identity import Likeness, Mention, Subject, mentions_in, read_subject
 from node.client import Node
 from node.text.field_lines import lines_of
@@ -19,7 +20,7 @@ from node.text.i18n import _
 from node.text.labels import code_label
 from node.text.record_state import event_and_writing_days, is_alert_in_force, sender_name
 
-_RECORDS_MAX: Final = 100  # the latest that name a subject
+RECORDS_MAX: Final = 100  # the latest that name a subject
 _OWN_FIELDS: Final = ("plate", "msisdn", "names", "aliases")  # a record that has the subject there describes it
 _FACT_FIELDS: Final = {
     "Vehicle": ("owner", "make", "model", "colour", "vin", "country"),
@@ -38,10 +39,15 @@ class StatedValue(NamedTuple):
     day: str
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class SubjectEvent:
-    event: RecordEvent
+    row: SearchMatch
     likeness: Likeness
+
+    @cached_property
+    def event(self) -> RecordEvent:
+        """What happened. It is put into words only for the events that are shown."""
+        return describe_event(self.row)
 
     @property
     def caveat(self) -> str:
@@ -58,6 +64,7 @@ class SubjectEvent:
 class Dossier:
     subject: Subject
     search: SearchResult  # says what could not be searched
+    is_cut: bool  # more than RECORDS_MAX records match
     description: str  # such as "white Chevrolet Cobalt"
     alerts: Sequence[SubjectEvent]  # those in force
     events: Sequence[SubjectEvent]  # the latest first
@@ -73,15 +80,16 @@ def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
     subject = read_subject(words)
     if subject is None:
         return None
-    found = search(session, node, subject.query, limit=_RECORDS_MAX, partly=False, links=True)
-    matches = [*found.matches, *found.older_alerts]
+    found = search(session, node, subject.query, limit=RECORDS_MAX + 1, total=False, partly=False, links=True)
+    older = [*found.matches[RECORDS_MAX:], *found.older_alerts]
+    matches = [*found.matches[:RECORDS_MAX], *filter(is_alert_in_force, older)]
     mentions = {match["id"]: [*mentions_in(match["fields"])] for match in matches}  # names are slow to read
     if subject.kind == "Person" and not _is_recorded_name(words, subject, mentions):
         return None
-    judged = [SubjectEvent(describe_event(match), _judge(subject, match, mentions[match["id"]])) for match in matches]
-    likeness = {judgement.event.row["id"]: judgement.likeness for judgement in judged}
+    judged = [SubjectEvent(match, _judge(subject, match, mentions[match["id"]])) for match in matches]
+    likeness = {judgement.row["id"]: judgement.likeness for judgement in judged}
     events = [judgement for judgement in judged if judgement.likeness != Likeness.OTHER]
-    events.sort(key=lambda judgement: judgement.event.at_ms, reverse=True)
+    events.sort(key=lambda judgement: event_time_ms(judgement.row), reverse=True)
     in_force = {match["id"] for match in matches if is_alert_in_force(match)}
     standing = [match for match in matches if match["status"] == "ok" and not match.get("retracted")]
     named_in = [match for match in standing if likeness[match["id"]] >= Likeness.NAME_ONLY]
@@ -91,13 +99,16 @@ def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
     return Dossier(
         subject=subject,
         search=found,
+        is_cut=len(found.matches) > RECORDS_MAX,
         description=next(_describe(subject, own_records), ""),
-        alerts=[judgement for judgement in events if judgement.event.row["id"] in in_force],
+        alerts=[judgement for judgement in events if judgement.row["id"] in in_force],
         events=events,
         named_in=named_in,
         own_records=own_records,
         facts={name: values for name in _FACT_FIELDS[subject.kind] if (values := _list_values(name, own_records))},
-        associates=[other for other in count_associates(named_in) if not _is_same_name(subject, other.subject)],
+        associates=[
+            other for other in count_associates(named_in, mentions) if not _is_same_name(subject, other.subject)
+        ],
         namesakes=namesakes,
     )
 

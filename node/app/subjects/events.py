@@ -33,17 +33,22 @@ class RecordEvent:
 def describe_event(record: EntryView) -> RecordEvent:
     """Return the event of a record. A masked one has only its type, author and time of writing."""
     fields = record["fields"]
-    at_ms = time_ms(happened(fields))
     text = _describe_content(record["type"], fields) or row_text(record)
     named = [name for _field, kind, _tie, name in entities_in(fields) if kind != "Location"]
     details = [sender_name(record), record["author"]["name"], *_list_details(fields), people_text(named, text)]
     return RecordEvent(
         record,
-        record["time_ms"] if at_ms is None else at_ms,
+        event_time_ms(record),
         type_label(record["type"]),
         text,
         " · ".join(filter(None, details)),
     )
+
+
+def event_time_ms(record: EntryView) -> int:
+    """Return when a record's event happened, or else when it was written."""
+    at_ms = time_ms(happened(record["fields"]))
+    return record["time_ms"] if at_ms is None else at_ms
 
 
 def _describe_content(type_name: str, fields: Fields) -> str:

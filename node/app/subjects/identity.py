@@ -5,7 +5,7 @@ two has no year, they may be namesakes, and whoever shows the match must say so.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import Final, NamedTuple
@@ -98,17 +98,19 @@ def read_subject(words: str) -> Subject | None:
     return _read_name(text) if not kind and '"' not in text and "@" not in text and read_person(text).pairs else None
 
 
-def mentions_in(fields: Fields) -> Iterator[Mention]:
+def mentions_in(fields: Fields, kinds: Collection[str] = ("Person", "Vehicle", "Phone")) -> Iterator[Mention]:
     """Yield the subjects in a record's fields. The names of a person's own record get its date of birth."""
     born = str(fields.get("date_of_birth") or "")[:4]
     for name, kind, _tie, text in entities_in(fields):
+        if kind not in kinds:
+            continue
         if kind == "Person":
             yield Mention(_read_name(text, born if name in _OWN_NAME_FIELDS and born.isdigit() else ""), name, text)
-        elif kind != "Location":
+        else:
             key = (plate_key(text) if kind == "Vehicle" else phone_written(text)) or text
             yield Mention(Subject(kind, key, name=key), name, text)
     for text in names(fields.get("targets")):
-        if (subject := read_subject(text)) is not None:
+        if (subject := read_subject(text)) is not None and subject.kind in kinds:
             yield Mention(subject, "targets", text)
 
 

@@ -266,7 +266,7 @@ def _deadline_ms(unit: AlertUnit | RfiUnit) -> int:
 def _load_news(
     session: Session, node: ReadingNode, status: StatusAnswer, since: str | None, limits: ScreenLimits | None
 ) -> tuple[OfficerInbox, list[NewsRow], dict[str, str]]:
-    """Return an inbox that has no rows yet, the rows of the news, and the result of `_match_saved_searches`.
+    """Return an inbox that has no rows yet, the rows of the news, and the saved search that each matches.
 
     The rows include sealed entries from before the last look that could not be opened then: because the officer's key
     was locked, or because the keys of their compartment had not arrived.
@@ -290,10 +290,14 @@ def _load_news(
         request = NewsRequest(after=cursor, since=since, closed=unread, by=officer_key, also=also, **brevity, **purpose)
         return send(node, request)
 
-    answer = ask()
-    search_names = _match_saved_searches(session, node, answer.get("start", cursor))
-    if answer.get("groups") and search_names.keys() - {row["id"] for row in answer["rows"]}:
-        answer = ask(also=[*map(bytes.fromhex, search_names)])  # what the officer watches must not be only counted
+    # What the officer watches must not be only counted. The node decides where a period starts, so it is asked first.
+    search_names, searched_to = ({}, None) if since else _match_saved_searches(session, node, cursor)
+    answer = ask(also=[*map(bytes.fromhex, search_names)])
+    start = answer.get("start", cursor)
+    if (start, answer["cursor"]) != (cursor, searched_to):  # or entries have arrived since the searches
+        search_names, _cursor = _match_saved_searches(session, node, start)
+        if answer.get("groups") and search_names.keys() - {row["id"] for row in answer["rows"]}:
+            answer = ask(also=[*map(bytes.fromhex, search_names)])
     inbox = OfficerInbox(None if since else since_ms, answer["now_ms"], answer, sealed_facts=facts)
     inbox.lost, inbox.unlisted = answer.get("lost_steps", []), count_older_news(answer)
     inbox.groups = [group for group in answer.get("groups", ()) if not group["owed"]]
@@ -384,10 +388,15 @@ def _load_injects(node: Node, cursor: int, since: str | None) -> list[SearchMatc
     return [match for match in reversed(matches) if match["arrival"] > after and "player" in match["fields"]]
 
 
-def _match_saved_searches(session: Session, node: Node, after: int) -> dict[str, str]:
-    """Return, by record id, the name of a saved search that a record matches. Only later arrivals are searched."""
+def _match_saved_searches(session: Session, node: Node, after: int) -> tuple[dict[str, str], int | None]:
+    """Return, by record id, the name of a saved search that a record matches. Only later arrivals are searched.
+
+    Also return the cursor up to which all the searches reached, or None if there are none.
+    """
     search_names: dict[str, str] = {}
+    cursors = []
     for name, words in list(saved_searches(session.home).items())[:_SEARCHES_MAX]:
-        matches = send(node, FindRequest(words=words, limit=200, after=after))["hits"]
-        search_names |= {match["id"]: f"@{name}" for match in matches}
-    return search_names
+        answer = send(node, FindRequest(words=words, limit=200, after=after))
+        search_names |= {match["id"]: f"@{name}" for match in answer["hits"]}
+        cursors.append(answer["cursor"])
+    return search_names, min(cursors, default=None)

@@ -17,7 +17,7 @@ from ledger.records.view import short_id
 from ledger.search.index import Hit, Index, MatchKind, PlacedMatch
 from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, SAME_EVENT, find_alike_pairs
 from ledger.search.marked_records import record_marks
-from ledger.search.matches import find_mixed_names, without_mixed_names
+from ledger.search.matches import DocumentReader, find_mixed_names, without_mixed_names
 from ledger.search.query import Query
 from protocol.body import parse_step
 from protocol.codec import Value
@@ -44,14 +44,17 @@ class Searched:
         # In an index of sealed records: returns the report that counts for each one that is joined to a plain report.
         self.elsewhere: Callable[[bool], Mapping[bytes, bytes]] = lambda _: {}
 
-    def find(self, query: Query, limit: int, authors: Authors, after: int) -> list[Hit]:
+    def find(
+        self, query: Query, limit: int, authors: Authors, after: int, read: DocumentReader | None = None
+    ) -> list[Hit]:
         """Return the matches of `Index.find`, without those that must stay hidden or that only mix two names."""
         fetch_limit, is_visible = limit, dict[EntryId, bool]()
         while True:
             hits = self._search.find(query, fetch_limit, now_ms=self._now_ms(), authors=authors, after=after)
             new_ids = [hit.id for hit in hits if hit.id not in is_visible]
             hidden = self._find_hidden(query, new_ids)
-            mixed = find_mixed_names(self._ledger, self._search, query, [id_ for id_ in new_ids if id_ not in hidden])
+            allowed_ids = [id_ for id_ in new_ids if id_ not in hidden]
+            mixed = find_mixed_names(self._ledger, self._search, query, allowed_ids, read)
             is_visible |= {id_: id_ not in hidden and id_ not in mixed for id_ in new_ids}
             visible = [hit for hit in hits if is_visible[hit.id]]
             if len(visible) >= limit or len(hits) < fetch_limit:

@@ -23,7 +23,8 @@ def match_table(sources: Sources, request: MatchTableRequest) -> MatchTableAnswe
         tally = MatchTally(heaviest, len(heaviest), {}, marked)
     else:
         kinds = sources.searched.match_kinds(query, COUNTED_MAX, authors)
-        tally = sources.index.tally(kinds, query, MatchOrder(request.order, request.ascending, limit))
+        counts_max = None if request.counts_max is None else min(max(0, request.counts_max), COUNTED_MAX)
+        tally = sources.index.tally(kinds, query, MatchOrder(request.order, request.ascending, limit, counts_max))
         is_cut = len(kinds) >= COUNTED_MAX
     matches = (SortedMatch(id=id_.hex(), rank=rank, key=key, at_ms=at_ms) for id_, rank, key, at_ms in tally.first)
     marks = record_marks(sources.ledger, sources.index, tally.marked)
@@ -32,6 +33,8 @@ def match_table(sources: Sources, request: MatchTableRequest) -> MatchTableAnswe
         "total": tally.total,
         "is_cut": is_cut,
         "counts": tally.counts,
+        "has_all_counts": tally.has_all_counts,
+        "has_steps": tally.has_steps,
         "rows": [{"id": record.hex(), "marked": marks[record]} for record in tally.marked],
         "searched": sources.searched.looked_into(query),
     }

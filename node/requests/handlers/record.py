@@ -59,7 +59,7 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
         if state.counted_as is not None:
             answer["counted_as"] = state.counted_as.hex()
         add_caveats(ledger, sources.index, row["type"], document, steps)
-        add_replaced(ledger, sources.index, document, answer["proposals"])
+        add_replaced(ledger, sources.index, document, answer["proposals"], steps)
         if row["type"] in CONTENT_FIELDS:
             answer["amendments"] = _amendments_of(sources, row["type"], document)
     if "record" in answer and ledger.entry(bytes.fromhex(answer["record"])) is None:

@@ -50,7 +50,9 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     cursor = sources.index.cursor()  # read this first, so that an entry that arrives meanwhile is repeated, not missed
     after = request.after if request.after is not None and -1 <= request.after <= SEQ_MAX else -1
     search = partial(sources.searched.find, authors=authors, after=after)
-    hits = search(query, request.limit)
+    current_states = sources.current_states(marked=query.marked)
+    preloader = _Preloader(sources, current_states)
+    hits = search(query, request.limit, read=preloader.read_documents if request.limit <= LIMIT_MAX else None)
     is_cut = request.total and len(hits) == request.limit < COUNTED_MAX
     total = len(sources.searched.match_kinds(query, COUNTED_MAX, authors, after)) if is_cut else len(hits)
     if after >= 0:
@@ -62,8 +64,7 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
             partial_fits[fit.hit.id] = fit
     rows: list[SearchMatch] = []
     unreadable = 0
-    current_states = sources.current_states(marked=query.marked)
-    for hit, preloaded in _preload_records(current_states, hits):
+    for hit, preloaded in preloader.with_records(hits):
         try:
             row = _match_row(sources, current_states, hit, preloaded, with_links=request.links)
         except DamagedError:
@@ -119,15 +120,36 @@ def _parse_words(sources: Sources, request: FindRequest | StatsRequest) -> tuple
     return query, wanted_authors(query, sources.ledger.authority)
 
 
-def _preload_records(current_states: CurrentStates, hits: list[Hit]) -> Iterator[tuple[Hit, _Preloaded | None]]:
-    """Yield each hit with its record's entry and state, which cost half as much when many are read together."""
-    for start in range(0, len(hits), LIMIT_MAX):
-        batch = hits[start : start + LIMIT_MAX]
+class _Preloader:
+    """Reads the entries and states of the records of one answer, which cost half as much when many are read at once."""
+
+    def __init__(self, sources: Sources, current_states: CurrentStates) -> None:
+        self._sources = sources
+        self._current_states = current_states
+        self._kept: dict[bytes, _Preloaded] = {}
+
+    def read_documents(self, records: Iterable[bytes]) -> Iterator[Document]:
+        """Yield the documents that `Index.documents` would, and keep the first ones for `with_records`."""
+        ids = [*records]
+        self._kept |= self._read(ids[: max(0, LIMIT_MAX - len(self._kept))])
+        for record in ids:
+            if record in self._kept and (document := self._kept[record][1].document) is not None:
+                yield document
+            elif (stored := self._sources.index.document(self._sources.ledger, record)) is not None:
+                yield stored[1]
+
+    def with_records(self, hits: list[Hit]) -> Iterator[tuple[Hit, _Preloaded | None]]:
+        """Yield each hit with its record's entry and state."""
+        for start in range(0, len(hits), LIMIT_MAX):
+            batch = hits[start : start + LIMIT_MAX]
+            states = self._kept | self._read([hit.id for hit in batch if hit.id not in self._kept])
+            yield from ((hit, states.get(hit.id)) for hit in batch)
+
+    def _read(self, records: Iterable[bytes]) -> dict[bytes, _Preloaded]:
         try:
-            states = {state.id: (entry, state) for entry, state in current_states.with_entries(hit.id for hit in batch)}
+            return {state.id: (entry, state) for entry, state in self._current_states.with_entries(records)}
         except DamagedError:  # they are then read one by one, and the damaged ones are counted
-            states = {}
-        yield from ((hit, states.get(hit.id)) for hit in batch)
+            return {}
 
 
 def _match_row(

@@ -331,6 +331,8 @@ def _merge_match_table(request: Request, plain: MatchTableAnswer, sealed: Sealed
         answer["matches"] = first_matches(matches.values(), MatchTableRequest.parse(request))
         answer["is_cut"] = plain["is_cut"] or decrypted["is_cut"]
         answer["counts"] = add_counts(plain["counts"], decrypted["counts"])
+        answer["has_all_counts"] = plain["has_all_counts"] and decrypted["has_all_counts"]
+        answer["has_steps"] = plain["has_steps"] or decrypted["has_steps"]
         answer["rows"] = [*plain["rows"], *_flag_sealed(decrypted["rows"])]
     return answer
 

@@ -27,7 +27,8 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
     A step that gives an exhibit with another seal or mass than its unit had recorded gets "last_recorded".
     """
     rows = list(rows)
-    replaced = _replaced_fields(ledger, index, document) if rows else {}
+    has_open_proposal = any(bytes.fromhex(row["id"]) in document.proposals for row in rows)
+    replaced = _replaced_fields(ledger, index, document) if has_open_proposal else {}
     for row in rows:
         if row["id"] in replaced:
             row["replaces"] = replaced[row["id"]]
@@ -57,9 +58,13 @@ def _replaced_fields(ledger: Ledger, index: Index, document: Document) -> dict[s
     return {proposal.hex(): cast("Fields", plain_map(fields)) for proposal, fields in replaced.items()}
 
 
-def add_replaced(ledger: Ledger, index: Index, document: Document, proposals: Iterable[ProposedChange]) -> None:
-    """Set "replaces" in the rows of a record's open proposals."""
-    replaced = _replaced_fields(ledger, index, document)
+def add_replaced(
+    ledger: Ledger, index: Index, document: Document, proposals: list[ProposedChange], steps: Iterable[StepCaveat] = ()
+) -> None:
+    """Set "replaces" in the rows of a record's open proposals. It is copied from `steps` if those have it already."""
+    replaced = {step["id"]: step["replaces"] for step in steps if "replaces" in step}
+    if any(proposal["op"] not in replaced for proposal in proposals):
+        replaced = _replaced_fields(ledger, index, document)
     for proposal in proposals:
         if proposal["op"] in replaced:
             proposal["replaces"] = replaced[proposal["op"]]

@@ -59,7 +59,9 @@ def chart(call: PageCall) -> Response:
         ties={tie.ends: tie for tie in ties},
         days=sorted({day for day in graph.days.values() if _DAY.fullmatch(day)}),
         alerted={point for point in points if graph.alerts & graph.points[point].keys()},
-        roles={associate.subject: associate.role for associate in count_associates(graph.records.values())},
+        roles={
+            associate.subject: associate.role for associate in count_associates(graph.records.values(), graph.mentions)
+        },
         label_lines=lambda point: wrap(point.name, _LABEL_CHARS, max_lines=2, placeholder="…"),
         describe_event=describe_event,
         state_word=state_word,

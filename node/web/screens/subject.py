@@ -10,7 +10,8 @@ from node.api.request import send
 from node.app.cases.membership import load_cases_of
 from node.app.reading.freshness import check_freshness
 from node.app.reading.gaps import cut_sentence, unheard_notices, unread_notices
-from node.app.subjects.dossier import Dossier, load_dossier
+from node.app.records.find import count_matches
+from node.app.subjects.dossier import RECORDS_MAX, Dossier, load_dossier
 from node.app.subjects.identity import read_subject
 from node.app.submission.next_steps import start_from_dossier
 from node.app.teamwork.steps import available_steps
@@ -36,12 +37,11 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         cases = load_cases_of(call.session, node, dossier.named_in)
         link_warning = check_freshness(call.session, node).warning
     found, shows_all = dossier.search, bool(call.part("all"))
-    groups = {
-        name: [row for row in dossier.events if _group_of(row.event.row["type"]) == name] for name in (*_GROUPS, "")
-    }
+    groups = {name: [one for one in dossier.events if _group_of(one.row["type"]) == name] for name in (*_GROUPS, "")}
     group = call.part("only") if call.part("only") in (*_GROUPS, "other") else ""
     events = groups[_group_of(group)] if group else dossier.events
     shown = events[: None if shows_all else _EVENTS_SHOWN_MAX]
+    cut = cut_sentence(len(shown), len(events), counted=True)
     unknown = [*unheard_notices(found.answer["not_heard"]), *unread_notices(found.answer), *found.skipped_notices]
     return call.screen(
         "subject",
@@ -52,8 +52,8 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         events=shown,
         group=group,
         group_sizes={name or "other": len(rows) for name, rows in groups.items() if rows},
-        cut=cut_sentence(len(shown), len(events), counted=True),
-        search_cut=cut_sentence(len(found.matches), found.answer.get("total")),
+        cut=cut,
+        search_cut=_describe_search_cut(call, dossier) if dossier.is_cut and not cut else "",
         associates=dossier.associates[: None if shows_all else _ASSOCIATES_SHOWN_MAX],
         alerts=_load_alert_states(call, dossier),
         photos=_list_photos(call, dossier),
@@ -84,6 +84,11 @@ def add_subject_to_case(call: PageCall) -> Response:
 def _load(call: PageCall) -> Dossier | None:
     with call.reading() as node:
         return load_dossier(call.session, node, call.shift.searches.get(call.part("token")) or "")
+
+
+def _describe_search_cut(call: PageCall, dossier: Dossier) -> str:
+    with call.reading() as node:
+        return cut_sentence(RECORDS_MAX, count_matches(call.session, node, dossier.subject.query))
 
 
 def _group_of(type_name: str) -> str:

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from node.app.analysis import search_table
 from node.app.tables.workbooks.writer import open_workbook_writer
 from tests.support.page_world import Units, Window, running_units, serving
 
@@ -87,6 +88,23 @@ def test_filter_leaves_as_many_rows_as_it_says(window: Window) -> None:
     assert {("opium", "10"), ("hashish", "1"), ("2023-02", "1"), ("imt-4", "2")} <= {choice[1:] for choice in choices}
     for query, _name, count in choices:
         assert f"On record: {count}<" in window.get(window.send("/find", {"words": unescape(query)}))
+
+
+def test_many_matches_keep_their_rows_and_get_their_counts_on_request(
+    window: Window, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    address = window.send("/find", {"words": "type:seizure since:2023 until:2023"})
+    views = [f"{address}?{part}" for part in ("page=1", "page=2", "up=1", "order=amount")]
+    whole = [window.get(view) for view in views]
+    monkeypatch.setattr(search_table, "FILTERED_MAX", 27)
+    for view, expected in zip(views, whole, strict=True):
+        screen = window.get(view)
+        assert text_of(screen, "hits") == text_of(expected, "hits")
+        assert "<small>" not in screen.partition('id="filters"')[2].partition("</main>")[0]
+    counted = window.get(address + unescape(re.search('id="all-filters" href="([^"]*)"', window.get(address))[1]))
+    assert text_of(counted, "results") == text_of(whole[0], "results")
+    assert "opium 10" in text_of(counted)
+    assert "all-filters" not in counted
 
 
 def test_marked_record_is_sorted_and_counted_only_for_a_purpose(window: Window) -> None:

@@ -6,7 +6,9 @@ from html import unescape
 
 import pytest
 
+from node.app.subjects import dossier
 from node.app.subjects.identity import read_subject
+from node.web.screens import subject as subject_screen
 from tests.support.page_world import Units, Window, form_inputs, running_units, serving
 
 SEIZURE = ("add", "seizure", "seized_at=14.03.2025 22:40", "region=UZ-SU", "items=geroin 2 kg kukun")
@@ -127,3 +129,20 @@ def test_id_in_the_search_box_opens_its_record(units: Units, window: Window) -> 
     assert window.send("/find", {"words": record[:7].upper()}) == f"/r/{record[:7]}"
     assert window.send("/find", {"words": "0000000"}).startswith("/found/")
     assert record[:7] in search(window, "героин за март 2025")
+
+
+@pytest.mark.live
+def test_subject_with_too_many_records_says_so_and_keeps_its_older_alert(
+    units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    plate = "95Z951ZZ"
+    units.write("karimov", "alert", "send", "--to=imt-4", f"--target={plate}", "Stop it")
+    for _ in range(2):
+        units.write("tosheva", *SEIZURE, f"vehicles={plate}", "--yes")
+    for limit, expected in ((3, "On record: 3 "), (2, "On record: 3+"), (1, "On record: 2+")):
+        monkeypatch.setattr(dossier, "RECORDS_MAX", limit)
+        monkeypatch.setattr(subject_screen, "RECORDS_MAX", limit)
+        screen = search(window, plate)
+        assert expected in screen
+        assert "Alert in force" in screen
+        assert (f"shown: {limit} of 3" in screen) == (limit < 3)

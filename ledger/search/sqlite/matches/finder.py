@@ -4,7 +4,8 @@ import json
 import sqlite3
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import islice
+from itertools import filterfalse, islice
+from math import isqrt
 from typing import Final
 
 from ledger.search.index import MATCHED_MAX, Hit, MatchKind
@@ -12,12 +13,21 @@ from ledger.search.query import Query
 from ledger.search.sqlite.conditions import UNEXPIRED_ALERTS, Condition, build_filters, narrow_scan
 from ledger.search.sqlite.current_words import IS_STEP_CURRENT
 from protocol.entry import EntryId
+from protocol.limits import SEQ_MAX
 
 _ALL_READ: Final = -1
 # The arrival of the record that a matching entry is about. It is negative if the entry's words do not count now.
+# It is NULL for most entries: those that created a record which has not been corrected.
 _RECORD_OF_ENTRY: Final = (
-    "CASE WHEN s.id IS NULL THEN iif(d.state IS NOT NULL AND d.arrival IN (SELECT doc FROM rewritten), ~d.arrival,"  # noqa: S608
-    f" words.rowid) WHEN d.arrival IS NULL THEN s.arrival ELSE iif({IS_STEP_CURRENT}, d.arrival, ~d.arrival) END"
+    "CASE WHEN s.id IS NULL THEN iif(words.rowid IN (SELECT doc FROM rewritten), ~words.rowid, NULL)"  # noqa: S608
+    f" WHEN d.arrival IS NULL THEN s.arrival ELSE iif({IS_STEP_CURRENT}, d.arrival, ~d.arrival) END"
+)
+_IS_UNMARKED: Final = "coalesce(d.marked_ms, 0) = 0"
+_MARKED_RECORDS: Final = "SELECT arrival FROM docs INDEXED BY docs_marked WHERE marked_ms > 0"
+# SQLite returns JSON arrays, because a Python row for each entry would cost more than finding it.
+_ENTRY_COLUMNS: Final = (
+    "json_group_array(entry), json_group_array(entry) FILTER (WHERE doc IS NOT NULL),"
+    " json_group_array(doc) FILTER (WHERE doc IS NOT NULL)"
 )
 _UNEXPIRED_ALERT_ENTRIES: Final = (
     f"WITH alerts AS ({UNEXPIRED_ALERTS}) SELECT doc FROM alerts UNION ALL SELECT s.arrival FROM alerts a"  # noqa: S608
@@ -50,7 +60,7 @@ class MatchFinder:
         self._after = after
         self._where, self._values = build_filters(query, now_ms, authors, db)
         if not query.marked and query.asks_content:
-            self._where.append("coalesce(d.marked_ms, 0) = 0")
+            self._where.append(_IS_UNMARKED)
         self._has_filters = bool(self._where)
         if closed[0]:
             self._where.append(closed[0])
@@ -93,22 +103,34 @@ class MatchFinder:
         narrowing, values = narrow_scan(self._db, self._query, self._now_ms, limit)
         conditions = " AND ".join(filter(None, [narrowing, *self._where, "d.arrival > ?"]))
         sql = f"SELECT d.arrival FROM docs d WHERE {conditions} ORDER BY d.arrival DESC LIMIT ?"  # noqa: S608
-        return [row[0] for row in self._db.execute(sql, (*values, *self._values, self._after, limit))]
+        sql = f"SELECT json_group_array(arrival) FROM ({sql})"  # noqa: S608
+        (arrivals,) = self._db.execute(sql, (*values, *self._values, self._after, limit)).fetchone()
+        return sorted(json.loads(arrivals), reverse=True)
 
     def _collect(
         self, expression: str, limit: int, current: dict[int, MatchKind], earlier: dict[int, MatchKind]
     ) -> None:
         """Add the records that match an FTS5 expression, newest entry first, until `current` has `limit` of them."""
         is_exact = expression == self._query.exact
-        kind, earlier_kind = (
-            (MatchKind.EXACT, MatchKind.EARLIER) if is_exact else (MatchKind.ALIKE, MatchKind.EARLIER_ALIKE)
+        kind, earlier_kind, lone_kind = (
+            (MatchKind.EXACT, MatchKind.EARLIER, MatchKind.LONE_STEP)
+            if is_exact
+            else (MatchKind.ALIKE, MatchKind.EARLIER_ALIKE, MatchKind.LONE_STEP_ALIKE)
         )
-        for entry, doc in self._list_entries(f"{'text' if is_exact else '{text coarse}'} : ({expression})"):
+        for found in self._list_entries(f"{'text' if is_exact else '{text coarse}'} : ({expression})", limit):
+            if isinstance(found, list):
+                new_docs = [*filterfalse(current.__contains__, found)] if current else found
+                room = limit - len(current)
+                current.update(dict.fromkeys(new_docs[:room], kind))
+                if len(new_docs) > room:
+                    return
+                continue
+            entry, doc = found
             if doc >= 0:
                 if doc not in current:
                     if len(current) >= limit:
                         return
-                    current[doc] = kind
+                    current[doc] = lone_kind if entry == doc else kind
                 if entry != doc:
                     self._steps.setdefault(doc, {})[entry] = None
             elif ~doc in earlier or len(earlier) < limit:
@@ -116,13 +138,31 @@ class MatchFinder:
                 if entry != ~doc:
                     self._earlier_steps.setdefault(~doc, {})[entry] = None
 
-    def _list_entries(self, match: str) -> Iterator[tuple[int, int]]:
-        """Yield the arrival of each matching entry and of its record, newest first.
+    def _list_entries(self, match: str, limit: int) -> Iterator[list[int] | tuple[int, int]]:
+        """Yield the arrivals of the matching entries, newest first. The caller needs about `limit` of them.
 
-        The record's is inverted, and so negative, if it does not have the words now.
+        Successive records whose present words match come as one list. Any other entry comes with the arrival of its
+        record, which is inverted, and so negative, if the record does not have the words now.
         """
-        filters = "".join(f" AND {condition}" for condition in self._where)
-        corrected = _CorrectedMatches(self._db, match, filters, self._values, self._after)
+        corrected = _CorrectedMatches(self._db, match, _join_filters(self._where), self._values, self._after)
+        for batch, records in self._read_batches(match, limit):
+            corrected_docs = [*corrected.take_from(batch[-1])]
+            entries = sorted({*batch, *corrected_docs}, reverse=True) if corrected_docs else batch
+            start = 0
+            for entry, doc in records:
+                record = ~doc if doc < 0 and corrected.includes(~doc) else doc
+                if record != entry or doc == entry:  # otherwise it created a record that still has the words
+                    position = entries.index(entry, start)
+                    if position > start:
+                        yield entries[start:position]
+                    yield entry, record
+                    start = position + 1
+            yield entries[start:]
+        yield from ([doc] for doc in corrected.take_from(0))
+
+    def _read_batches(self, match: str, limit: int) -> Iterator[tuple[list[int], list[tuple[int, int]]]]:
+        """Yield ever larger batches of matching entries, each with the values of _RECORD_OF_ENTRY that are not NULL."""
+        doc, filters = self._choose_join(limit)
         after, values = self._after, self._values
         if self._query.unexpired_alerts:  # they are few, so most entries can be skipped without reading their rows
             entries = [row[0] for row in self._db.execute(_UNEXPIRED_ALERT_ENTRIES, (self._now_ms,))]
@@ -131,15 +171,34 @@ class MatchFinder:
             filters = f" AND +words.rowid IN (SELECT value FROM json_each(?)){filters}"  # noqa: S608
             after, values = max(after, min(entries) - 1), [json.dumps(entries), *values]
         sql = (
-            f"SELECT words.rowid, {_RECORD_OF_ENTRY} FROM words LEFT JOIN steps s ON s.arrival = words.rowid"  # noqa: S608
-            " LEFT JOIN docs d ON d.arrival = CASE WHEN s.id IS NULL THEN words.rowid ELSE s.doc END"
-            f" WHERE words MATCH ? AND words.rowid > ?{filters} ORDER BY words.rowid DESC"
+            f"SELECT {_ENTRY_COLUMNS} FROM (SELECT words.rowid entry, {_RECORD_OF_ENTRY} doc FROM words"  # noqa: S608
+            f" LEFT JOIN steps s ON s.arrival = words.rowid LEFT JOIN docs d ON d.arrival = {doc}"
+            f" WHERE words MATCH ? AND words.rowid > ? AND words.rowid < ?{filters} ORDER BY words.rowid DESC LIMIT ?)"
         )
-        for entry, doc in self._db.execute(sql, (match, after, *values)):
-            if entry <= corrected.newest_untaken:
-                yield from corrected.take_from(entry)
-            yield entry, ~doc if doc < 0 and corrected.includes(~doc) else doc
-        yield from corrected.take_from(0)
+        before, size = SEQ_MAX, limit + isqrt(limit) + 1  # some more, since several entries may be about one record
+        while True:
+            row = self._db.execute(sql, (match, after, before, *values, size)).fetchone()
+            entries, other_entries, docs = map(json.loads, row)
+            entries.sort(reverse=True)
+            if entries:
+                yield entries, sorted(zip(other_entries, docs, strict=True), reverse=True)
+            if len(entries) < size:
+                return
+            before, size = entries[-1], size * 2
+
+    def _choose_join(self, limit: int) -> tuple[str, str]:
+        """Return SQL for the arrival of the row of `docs` that is read for an entry, and the filters on the entry.
+
+        Those rows cost the most. If the filters only hide marked records, and these are few, only steps need them.
+        """
+        if not self._where:
+            return "s.doc", ""
+        if self._where == [_IS_UNMARKED]:
+            sql = f"SELECT count(*) FROM ({_MARKED_RECORDS} LIMIT ?)"  # noqa: S608
+            (marked_count,) = self._db.execute(sql, (limit,)).fetchone()
+            if marked_count < limit:
+                return "s.doc", f" AND coalesce(s.doc, words.rowid) NOT IN ({_MARKED_RECORDS})" if marked_count else ""
+        return "CASE WHEN s.id IS NULL THEN words.rowid ELSE s.doc END", _join_filters(self._where)
 
 
 class _CorrectedMatches:
@@ -159,7 +218,6 @@ class _CorrectedMatches:
         self._docs: set[int] = set()
         self._oldest_read = float("inf")
         self._untaken: deque[int] = deque()
-        self.newest_untaken = float("inf")  # `take_from` has nothing for a later arrival than this
 
     def includes(self, doc: int) -> bool:
         """Return whether the record with this arrival number is among them."""
@@ -167,16 +225,14 @@ class _CorrectedMatches:
             self._read_one()
         return doc in self._docs
 
-    def take_from(self, arrival: int) -> Iterator[tuple[int, int]]:
-        """Yield those that arrived at or after `arrival`, each only once, as if their creating entries had matched."""
+    def take_from(self, arrival: int) -> Iterator[int]:
+        """Yield those that arrived at or after `arrival`, each only once."""
         while True:
             if not self._untaken and self._oldest_read > arrival:
                 self._read_one()
             elif self._untaken and self._untaken[0] >= arrival:
-                doc = self._untaken.popleft()
-                yield doc, doc
+                yield self._untaken.popleft()
             else:
-                self.newest_untaken = self._untaken[0] if self._untaken else self._oldest_read
                 return
 
     def _read_one(self) -> None:
@@ -194,6 +250,10 @@ class _CorrectedMatches:
         """Return whether a record matched when it was created, so that a later step does not make it a new match."""
         sql = "SELECT 1 FROM words WHERE words MATCH ? AND rowid = ?"
         return self._db.execute(sql, (self._match, doc)).fetchone() is not None
+
+
+def _join_filters(conditions: Iterable[str]) -> str:
+    return "".join(f" AND {condition}" for condition in conditions)
 
 
 def read_ids(db: sqlite3.Connection, arrivals: Iterable[int]) -> dict[int, EntryId]:
