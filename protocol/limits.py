@@ -75,6 +75,7 @@ CLOCK_OFF_MS: Final = 3_600_000  # 1 hour: a smaller error hardly moves a deadli
 CLOCK_WRONG_MS: Final = 86_400_000  # 1 day: a clock in the wrong time zone is off by less, and should not stop signing
 CLOCK_QUIET_MS: Final = 30 * 86_400_000  # a node may be off this long; a longer silence is reported
 CLOCK_ASLEEP_MS: Final = 366 * 86_400_000  # a ledger is hardly ever silent for a year: a wrong year is likelier
+NEVER_MS: Final = TIME_MS_MAX + 1  # stands for "no deadline" in the index and in answers: it sorts after every time
 CLOCK_FIRST_MS: Final = 1_735_689_600_000  # 2025-01-01: no network is older than the protocol
 CLOCK_SAID_MS_MIN: Final = 1_000_000  # a smaller number in a ping is a counter, not a time
 # 1 minute, the precision of shown times: if a log is less far ahead, bodies get no time

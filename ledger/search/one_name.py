@@ -15,8 +15,8 @@ from ledger.search.language.sounds import sounds
 from protocol.codec import Value
 
 _PEOPLE_FIELDS: Final = ("suspects", "persons", "targets", "owner", "holder")  # each element is another person
-_OWN_NAME_FIELDS: Final = ("names", "aliases")  # all of these are one person's
-_NAME_FIELDS: Final = frozenset(_PEOPLE_FIELDS + _OWN_NAME_FIELDS)
+OWN_NAME_FIELDS: Final = ("names", "aliases")  # all of these are one person's
+_NAME_FIELDS: Final = frozenset(_PEOPLE_FIELDS + OWN_NAME_FIELDS)
 _BETWEEN_PEOPLE: Final = "\x1e"  # in `pack_names`; a name that contains it makes its record be read in full
 _BETWEEN_TEXTS: Final = "\x1f"
 _BEFORE_OTHER_TEXTS: Final = "\x1d"
@@ -142,8 +142,8 @@ def _list_people(fields: Mapping[str, Value]) -> list[Value]:
     for name in _PEOPLE_FIELDS:
         if name in fields and (value := fields[name]):
             people += value if isinstance(value, list) else [value]
-    if not fields.keys().isdisjoint(_OWN_NAME_FIELDS):
-        people.append([fields[name] for name in _OWN_NAME_FIELDS if name in fields])
+    if not fields.keys().isdisjoint(OWN_NAME_FIELDS):
+        people.append([fields[name] for name in OWN_NAME_FIELDS if name in fields])
     return people
 
 

@@ -13,7 +13,7 @@ _MARKS: Final = (  # longer marks first, because UTF-32 begins like UTF-16
     (codecs.BOM_UTF16_BE, "utf-16"),
 )
 _SAMPLE_BYTES: Final = 4096
-_CYRILLIC: Final = "cp1251"
+CYRILLIC: Final = "cp1251"
 # what Windows-1251 is used for here
 _EXPECTED_CYRILLIC: Final = r"[А-Яа-яЁёЎўЄєІіЇїҐґ№«»“”„‘’–—…°§±·\u00a0]"
 _EXPECTED_SHARE_MIN: Final = 0.9  # of the letters beyond ASCII
@@ -45,7 +45,7 @@ def encoding_of(parts: Iterable[bytes]) -> str | None:
                 continue
             except UnicodeDecodeError:
                 valid = False
-        non_ascii = re.sub(rb"[\x00-\x7f]+", b"", part).decode(_CYRILLIC, "replace")
+        non_ascii = re.sub(rb"[\x00-\x7f]+", b"", part).decode(CYRILLIC, "replace")
         non_ascii_count += len(non_ascii)
         cyrillic_count += len(re.findall(_EXPECTED_CYRILLIC, non_ascii))
     if valid:
@@ -54,7 +54,7 @@ def encoding_of(parts: Iterable[bytes]) -> str | None:
         except UnicodeDecodeError:
             return None
         return "utf-8"
-    return _CYRILLIC if cyrillic_count >= _EXPECTED_SHARE_MIN * non_ascii_count else None
+    return CYRILLIC if cyrillic_count >= _EXPECTED_SHARE_MIN * non_ascii_count else None
 
 
 def _detect_unmarked_utf16(start: bytes) -> str | None:
@@ -70,4 +70,4 @@ def _detect_unmarked_utf16(start: bytes) -> str | None:
 def decoded(raw: bytes) -> str | None:
     """Decode bytes in their detected encoding, or return None if they are not text."""
     encoding = encoding_of([raw])
-    return None if encoding is None else raw.decode(encoding, "replace" if encoding == _CYRILLIC else "strict")
+    return None if encoding is None else raw.decode(encoding, "replace" if encoding == CYRILLIC else "strict")

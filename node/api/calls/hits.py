@@ -1,11 +1,14 @@
 """Requests of hit/no-hit (SPEC.md 20)."""
 
 from collections.abc import Sequence
-from typing import NotRequired, TypedDict
+from typing import Final, NotRequired, TypedDict
 
 from node.api.arguments import Truthy
 from node.api.calls.rows import Author, Maskable, SignedRow
 from node.api.request import NodeRequest
+
+PROGRESS: Final = ("none", "waits", "partly", "done")  # how far a desk has got with a target, in ascending order
+ID_DIGITS_MIN: Final = 6  # a shorter word is not taken as the start of an id
 
 
 class DesksRequest(NodeRequest[list[SignedRow]]):
@@ -26,7 +29,7 @@ class HitAgencyRow(TypedDict):
 
     agency: str
     own: bool
-    progress: str  # "none", "waits", "partly" or "done"
+    progress: str  # one of PROGRESS
     phone: str
     nodes: list[str]  # the keys of the nodes at that desk
     calls: list[HitCallRow]

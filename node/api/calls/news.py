@@ -9,6 +9,7 @@ from node.api.request import NodeRequest
 
 NEWS_MAX: Final = 500  # records in one answer; the latest are kept
 IMPORTED_ROWS_MIN: Final = 4  # from this many on, a screen may show the rows of one imported file as one line
+ANSWER_STEPS: Final = ("reply", "refuse", "delay")  # the steps that count as an answer to a request for information
 
 
 class NewsStep(EntryView):

@@ -4,14 +4,14 @@ Each takes two calls, so that the person sees what is affected before confirming
 """
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from keys.errors import LocalError, UsageError
 from keys.translatable import translatable
 from ledger.hits.forms import forms_of
 from ledger.hits.keeping import TargetChanges, count_room, list_standing, withdraw
 from ledger.hits.papers import OwnTarget
-from node.api.calls.hits import HitApprovalRow, HitTargetRow
+from node.api.calls.hits import ID_DIGITS_MIN, HitApprovalRow, HitTargetRow
 from node.app.core.interaction import can_ask, confirmed, notify
 from node.app.core.results import DECLINED, WriteResult
 from node.app.core.session import Session
@@ -23,8 +23,6 @@ from node.text.formatting import abbreviate_list
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.hit import Selector
-
-_ID_DIGITS_MIN: Final = 6
 
 
 class KeptTargets(NamedTuple):
@@ -132,4 +130,4 @@ def _is_named(group: HitApprovalRow, word: str) -> bool:
     """Return whether `word` begins an id in a group of targets, or is the agency of a group of questions."""
     if not group["name"]:
         return group["agency"] == word
-    return len(word) >= _ID_DIGITS_MIN and any(entry_id.hex().startswith(word.lower()) for entry_id in group["ids"])
+    return len(word) >= ID_DIGITS_MIN and any(entry_id.hex().startswith(word.lower()) for entry_id in group["ids"])

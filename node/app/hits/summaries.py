@@ -3,12 +3,11 @@
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from node.api.calls.hits import HitAskerRow, HitsAnswer, HitTargetRow
+from node.api.calls.hits import PROGRESS, HitAskerRow, HitsAnswer, HitTargetRow
 from node.text.formatting import abbreviate_list, moment, when
 from node.text.i18n import _
 from node.text.notices import Notice
 
-_PROGRESS_ORDER: Final = ("none", "waits", "partly", "done")
 _APPROVE_COMMAND: Final = "hamkor hits --agree"
 
 
@@ -81,7 +80,7 @@ def agency_answers(
     has_left_desk = not own_progress.isdisjoint(("partly", "done"))
     for answers in zip(*(row["answers"] for row in rows), strict=True):  # one agency's answers to all the targets
         agency, phone, is_own = answers[0]["agency"], answers[0]["phone"], answers[0]["own"]
-        progress = min((answer["progress"] for answer in answers), key=_PROGRESS_ORDER.index)
+        progress = min((answer["progress"] for answer in answers), key=PROGRESS.index)
         agency_calls = [call for answer in answers for call in answer["calls"]]
         for call in agency_calls:
             text = _("call its desk, {phone}, and say: {words}").format(phone=phone, words=call["words"])

@@ -15,7 +15,7 @@ from ledger.search.language.gazetteer import (
     substance_name,
     substance_of,
 )
-from ledger.search.query import NAMES
+from ledger.search.query import NAMES, PLAIN_WORD_PREFIXES
 from node.api.calls.members import UnitsRequest
 from node.api.calls.search import FindRequest
 from node.api.request import send
@@ -24,7 +24,6 @@ from node.text.i18n import language
 from protocol.schema import type_names
 
 _SELECTOR: Final = re.compile(r'(?<!\S)([^\W\d_]{2,}):("[^"]*"|[^\s"]+)')
-_TEXT_SELECTORS: Final = ("name", "place", "text")  # these take any words
 _STATUSES: Final = (
     "open",
     "suspended",
@@ -51,7 +50,7 @@ def refuse_unknown(node: Node, words: str) -> None:
     """After an empty search, raise UsageError with suggestions if a selector or its value is unknown."""
     for typed_name, typed_values in _SELECTOR.findall(words):
         name = typed_name.casefold()
-        if name in NAMES or name in _TEXT_SELECTORS:
+        if name in NAMES or name in PLAIN_WORD_PREFIXES:
             _check_values(name, typed_values.strip('"').split(","), _load_choices(node, name))
         elif similar := get_close_matches(name, NAMES, 1, _SIMILARITY_MIN):
             raise UsageError(

@@ -3,11 +3,10 @@
 from dataclasses import dataclass
 from pathlib import Path
 from shlex import join
-from typing import Final
 
 from keys.errors import HamkorError, LocalError
 from keys.signing import SigningKey
-from node.api.calls.news import NewsRequest
+from node.api.calls.news import ANSWER_STEPS, NewsRequest
 from node.api.request import send
 from node.app.core.files import check_own
 from node.app.core.interaction import progress
@@ -16,8 +15,6 @@ from node.app.core.session import Session
 from node.app.stick.sync import ExchangeReport, StickExchange
 from node.home.command_lines import command_for
 from node.home.layout import is_alive
-
-_ANSWER_STEPS: Final = ("reply", "refuse", "delay")
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,5 +58,5 @@ def _count_urgent(session: Session, report: ExchangeReport) -> dict[str, int]:
         rows = []
     types_for_us = [row["type"] for row in rows if row["new"] and row["for_us"]]
     steps = [step for row in rows if row["type"] == "rfi" and row["ours"] for step in row["steps"] or ()]
-    answers = sum(step["type"] in _ANSWER_STEPS for step in steps)
+    answers = sum(step["type"] in ANSWER_STEPS for step in steps)
     return {"alerts": types_for_us.count("alert"), "questions": types_for_us.count("rfi"), "answers": answers}

@@ -45,14 +45,13 @@ from node.home.blocked_agencies import load_unlinked
 from node.home.lost_store import is_awaited, renew
 from node.home.peer_versions import load_hellos, programs
 from node.requests.handlers.stick import has_met_note
-from node.requests.views.boards import RECEIPTED
+from node.requests.views.boards import RECEIPTED, URGENT_AGE_MS
 from node.system.clock import wall_ms
 from protocol.limits import STICK_BYTES_MIN
 from protocol.stick import PartKind, StickWriter, box_pad, open_stick
 from protocol.stick_word import sign_word
 from protocol.version import STICK
 
-_URGENT_MS: Final = 7 * 86_400_000  # as on a link
 _FILES_MAX: Final = 256  # open at once; more wait for the next stop
 
 
@@ -312,7 +311,7 @@ class StickExchange:
     def _urgent_logs(self, ledger: Ledger) -> frozenset[PublicKey]:
         """Return the logs with a recent alert, request or procedure."""
         try:
-            return up_to_date(self._home, ledger).authors_of(RECEIPTED, wall_ms() - _URGENT_MS)
+            return up_to_date(self._home, ledger).authors_of(RECEIPTED, wall_ms() - URGENT_AGE_MS)
         except HamkorError:  # without the index, no log is preferred
             return frozenset()
 

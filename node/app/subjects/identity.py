@@ -14,12 +14,12 @@ from ledger.records.field_values import names
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.person_names import name_keys, read_person
 from ledger.search.language.selectors import phone_written, phones, plate_key, plates
+from ledger.search.one_name import OWN_NAME_FIELDS
 from node.api.calls.rows import Fields
 from node.text.entities import entities_in
 
 _NUMBER_FILTER: Final = re.compile(r"(?:(plate|phone):)?([^:]*)", re.IGNORECASE)
 _PHONE_LETTERS: Final = re.compile(r"[\d\s()+.-]+")
-_OWN_NAME_FIELDS: Final = ("names", "aliases")
 
 
 class Likeness(IntEnum):
@@ -105,7 +105,7 @@ def mentions_in(fields: Fields, kinds: Collection[str] = ("Person", "Vehicle", "
         if kind not in kinds:
             continue
         if kind == "Person":
-            yield Mention(_read_name(text, born if name in _OWN_NAME_FIELDS and born.isdigit() else ""), name, text)
+            yield Mention(_read_name(text, born if name in OWN_NAME_FIELDS and born.isdigit() else ""), name, text)
         else:
             key = (plate_key(text) if kind == "Vehicle" else phone_written(text)) or text
             yield Mention(Subject(kind, key, name=key), name, text)

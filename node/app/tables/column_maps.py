@@ -179,7 +179,7 @@ def written_map(found: Map) -> str:
     """Return a proposed map as TOML text that `parse_map` reads back as the same map."""
     lines = ["[fields]"]
     for source in found.sources:
-        name = source.field if re.fullmatch("[A-Za-z0-9_-]+", source.field) else _quoted(source.field)
+        name = source.field if re.fullmatch("[A-Za-z0-9_-]+", source.field) else _written(source.field)
         lines.append(f"{name} = {_written_source(source)}")
     if found.options:
         lines += ["", "[options]", *(f"{name} = {_written(value)}" for name, value in found.options.items())]
@@ -201,15 +201,11 @@ def _written_source(source: FieldSource) -> str:
 def _written(value: object) -> str:
     """Return a text, a boolean, a list or a table as TOML on one line."""
     if isinstance(value, Mapping):
-        keys = [key if key in _SOURCE_KEYS else _quoted(key) for key in value]
+        keys = [key if key in _SOURCE_KEYS else _written(key) for key in value]
         return (
             "{ " + ", ".join(f"{key} = {_written(part)}" for key, part in zip(keys, value.values(), strict=True)) + " }"
         )
-    return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")
-
-
-def _quoted(text: str) -> str:
-    return _written(text)  # TOML reads a JSON string the same way
+    return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")  # TOML reads JSON the same way
 
 
 def schema_of(type_name: str, name: str) -> Schema | None:

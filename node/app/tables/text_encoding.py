@@ -6,9 +6,8 @@ from collections.abc import Iterable
 from itertools import chain
 from typing import Final
 
-from node.system.encodings import encoding_of
+from node.system.encodings import CYRILLIC, encoding_of
 
-CYRILLIC: Final = "cp1251"
 _SAMPLE_BYTES: Final = 1 << 16
 _RUSSIAN: Final = "абвгдеёжзийклмнопрстуфхцчшщъыьэюя"
 _ALPHABETS: Final = {  # the letters beyond ASCII of the languages that each encoding is used for; the likeliest first

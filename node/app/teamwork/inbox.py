@@ -11,7 +11,7 @@ from typing import Final, cast
 from keys.errors import UsageError
 from ledger.search.language.moments import span
 from node.api.arguments import LIMIT_MAX
-from node.api.calls.news import LostStepsRow, NewsAnswer, NewsGroup, NewsRequest, NewsRow, NewsStep
+from node.api.calls.news import ANSWER_STEPS, LostStepsRow, NewsAnswer, NewsGroup, NewsRequest, NewsRow, NewsStep
 from node.api.calls.rows import FieldValue, SummaryRow
 from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
 from node.api.calls.search import FindRequest, SearchMatch
@@ -57,13 +57,12 @@ from node.client import Node
 from node.text.formatting import time_left
 from node.text.i18n import _
 from node.text.record_state import clock_time, has_ended, sender_name
+from protocol.limits import NEVER_MS
 
 _SEARCHES_MAX: Final = 20
 _ARRIVALS_MAX: Final = 4000  # in one request
 _OWN_SUFFIX: Final = " own"  # marks a node's second cursor, for the entries that only the officer's key opens
 _QUIET_STEPS: Final = frozenset({"ack", "receipt", "read"})  # they are news only if they have a text
-_ANSWER_STEPS: Final = ("reply", "refuse", "delay")
-_NO_DEADLINE_MS: Final = 2**53
 
 
 class InboxRow(SummaryRow, total=False):
@@ -260,7 +259,7 @@ def _describe_delivery(unit: AlertUnit, now_ms: int) -> str:
 
 def _deadline_ms(unit: AlertUnit | RfiUnit) -> int:
     """Return when a unit's answer is due, for sorting: a clock that has not started comes last."""
-    return cast("RfiUnit", unit)["due_ms"] or _NO_DEADLINE_MS
+    return cast("RfiUnit", unit)["due_ms"] or NEVER_MS
 
 
 def _load_news(
@@ -359,7 +358,7 @@ def _add_news(inbox: OfficerInbox, row: InboxRow, search_names: Mapping[str, str
     follows_ours = any(earlier["author"]["unit"] == unit or unit in earlier["to"] for earlier in earlier_alerts)
     related_ids = [row["id"], *(earlier["id"] for earlier in earlier_alerts)]
     search_name = next(filter(None, map(search_names.get, related_ids)), "")
-    is_answered = row.get("masked") or any(step["type"] in _ANSWER_STEPS for step in steps)
+    is_answered = row.get("masked") or any(step["type"] in ANSWER_STEPS for step in steps)
     if row["type"] == "alert" and (row["for_us"] or follows_ours) and (steps or (row["new"] and not has_ended(row))):
         inbox.alerts.append(row)
     elif row["type"] == "rfi" and is_ours and is_answered:

@@ -14,6 +14,8 @@ from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.standing import TargetStatus, find_time_fault, get_target_status, list_target_statuses
 from node.api.arguments import Request, ids_in
 from node.api.calls.hits import (
+    ID_DIGITS_MIN,
+    PROGRESS,
     HitAgencyRow,
     HitApprovalRow,
     HitAskerRow,
@@ -28,11 +30,9 @@ from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.spoken_words import from_words, to_words
 
-PROGRESS: Final = ("none", "waits", "partly", "done")
 MODES: Final = {"once": "once", "keep": "keep", "mute": "silent"}
 MASK: Final = "•••"
 _DEFAULT_LIMIT: Final = 500
-_ID_DIGITS_MIN: Final = 6
 _EXAMPLES_MAX: Final = 3
 
 
@@ -111,7 +111,7 @@ class _TargetView:
 
         Also return how many others were not compared with the words, because they are masked.
         """
-        forms, phone_words, id_prefix = forms_of(words), b"", words.lower() if len(words) >= _ID_DIGITS_MIN else "-"
+        forms, phone_words, id_prefix = forms_of(words), b"", words.lower() if len(words) >= ID_DIGITS_MIN else "-"
         with suppress(UsageError):
             phone_words = from_words(words)
         matching, left_out = [], 0

@@ -27,7 +27,7 @@ from ledger.search.operations import step_operations
 from node.requests.views.alert_chain import validity
 from node.requests.views.rows import author_row
 from node.system.clock import wall_ms
-from protocol.limits import SEQ_MAX
+from protocol.limits import NEVER_MS, SEQ_MAX
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -45,8 +45,8 @@ if TYPE_CHECKING:
 
 ROWS_MAX: Final = 1000  # in one answer; its "total" says how many there are
 RECEIPTED: Final = ("alert", "rfi", "sop")  # the types for which a unit's node signs a receipt on arrival
+URGENT_AGE_MS: Final = 7 * 86_400_000  # logs with such a record of at most this age go first, by link or USB drive
 _BATCH_SIZE: Final = 256  # documents that are in memory at once
-_NEVER_MS: Final = 2**53
 _OVERLAPS_MAX: Final = 64  # that are listed for one operation
 _UPDATING_STEPS: Final = frozenset({"move", "service", "score"})
 _UPDATED_FIELDS: Final = frozenset({"holder_unit", "condition", "next_service", "score"})  # by those steps
@@ -104,7 +104,7 @@ class Boards:
             for progress in compute_request_progress(fields, steps, voices, document.agency)
         ]
         deadlines = [
-            _NEVER_MS if unit["due_ms"] is None else unit["due_ms"]
+            NEVER_MS if unit["due_ms"] is None else unit["due_ms"]
             for unit in units
             if unit["state"] not in ("replied", "refused")
         ]
@@ -330,7 +330,7 @@ class Boards:
         records = self._projection.listed(type_name, limit=SEQ_MAX)
         if status:
             records = [listed for listed in records if status in listed.status.split()]
-            records.sort(key=lambda listed: _NEVER_MS if listed.due_ms is None else listed.due_ms)
+            records.sort(key=lambda listed: NEVER_MS if listed.due_ms is None else listed.due_ms)
         return [listed.record for listed in records]
 
     def _list_newest(self, type_name: str) -> _Listing:

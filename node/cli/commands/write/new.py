@@ -47,6 +47,11 @@ def declare(parser: Parser) -> None:
     runs(parser, new, "hamkor new person")
     nargs = "?" if can_ask() else None
     parser.add_argument("type", nargs=nargs, help=_("such as person, vehicle, intel; see: hamkor types"))
+    add_form_arguments(parser)
+
+
+def add_form_arguments(parser: Parser) -> None:
+    """Add the arguments that `new` takes, apart from the type."""
     list_of(
         parser,
         "fields",
