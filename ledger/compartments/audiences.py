@@ -24,7 +24,7 @@ from protocol.sealed_body import contents
 class Audiences:
     """The readers of one sealed record and of its future steps: those of its home, and those it was shared with."""
 
-    held: Catalogue
+    catalogue: Catalogue
     record: EntryId
     home: Definition
     grantees: frozenset[Grantee]  # of the home and of all audiences
@@ -34,24 +34,24 @@ class Audiences:
     @property
     def people(self) -> frozenset[PublicKey]:
         """The keys that can read the record now."""
-        return frozenset[PublicKey]().union(*map(self.held.people.of, self.grantees))
+        return frozenset[PublicKey]().union(*map(self.catalogue.people.of, self.grantees))
 
     def trusts(self, author: PublicKey) -> bool:
         """Return True if the author's grants for this record count as those of a reader.
 
         That includes an ended key, because what counts of its log was written before it ended.
         """
-        return author in self.stand_ins or not self.grantees.isdisjoint(self.held.people.grantees(author))
+        return author in self.stand_ins or not self.grantees.isdisjoint(self.catalogue.people.grantees(author))
 
     def admits(self, key: PublicKey) -> bool:
         """Return True if the key may now add steps to the record and share it."""
-        return self.trusts(key) and self.held.people.authority.may_write(key)
+        return self.trusts(key) and self.catalogue.people.authority.may_write(key)
 
     def owed(self, space: Space, entry_ids: Iterable[EntryId]) -> list[EntryId]:
         """Return those of `entry_ids` whose keys no reader has given to the audience `space` yet, sorted."""
         granted_ids = {
             entry_id
-            for grant_entry in self.held.grants[self.record]
+            for grant_entry in self.catalogue.grants[self.record]
             if grant_entry.space == space and grant_entry.counts and self.trusts(grant_entry.author)
             for entry_id in grant_entry.grant.entries
         }

@@ -79,7 +79,7 @@ class DeskWorker:
 
     def next_ms(self, now_ms: int) -> int:
         """Return the next time at which something may become due even if no entry arrives."""
-        round_ms = self.papers.desk.said.round_ms
+        round_ms = self.papers.desk.body.round_ms
         next_round_ms = (now_ms // round_ms + 1) * round_ms
         next_day_ms = (day_of(now_ms) + 1) * 86_400_000
         if self.reporter.gathered_ms > now_ms:

@@ -22,7 +22,7 @@ DESK: Final = "desk"
 class AgencyDesk:
     """One agency's desk."""
 
-    said: DeskBody
+    body: DeskBody
     circle: Grantee
     members: frozenset[PublicKey]  # its people and nodes today
     nodes: frozenset[PublicKey]  # present and former nodes: what they wrote counts as written by the desk

@@ -31,7 +31,7 @@ def day_of(time_ms: int) -> int:
 
 def round_start_ms(papers: HitMessages, kind: str, readers: Circles, now_ms: int) -> int | None:
     """Return when the present period began, or None if it already has a round of `kind` for these readers."""
-    round_ms = papers.desk.said.round_ms
+    round_ms = papers.desk.body.round_ms
     start_ms, times = now_ms - now_ms % round_ms, papers.rounds.get((kind, readers), [])
     index = bisect_left(times, start_ms)
     return None if index < len(times) and times[index] < start_ms + round_ms else start_ms

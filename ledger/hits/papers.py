@@ -110,7 +110,7 @@ class TargetResults:
     questions: set[EntryId] = field(default_factory=set)
     progress: dict[str, Progress] = field(default_factory=dict)
     hits: dict[tuple[str, bytes], int] = field(default_factory=dict)
-    asked: dict[tuple[str, bytes], int] = field(default_factory=dict)
+    inquiry_masks: dict[tuple[str, bytes], int] = field(default_factory=dict)
     inquiries: set[Inquiry] = field(default_factory=set)
     done_ms: dict[str, int] = field(default_factory=dict)  # by agency, the time of the earliest report of "done"
 
@@ -250,7 +250,9 @@ class HitMessages:
         for inquiry in heard.inquiries:
             results = self._target_results[inquiry.target, paper.readers]
             results.inquiries.add(inquiry)
-            add_mask(results.asked, (inquiry.agency, inquiry.caller.words), int.from_bytes(inquiry.mask, "little"))
+            add_mask(
+                results.inquiry_masks, (inquiry.agency, inquiry.caller.words), int.from_bytes(inquiry.mask, "little")
+            )
         if heard.fill is not None:
             self.overflow[paper.readers] = max(self.overflow.get(paper.readers, (0, 0)), (paper.time_ms, heard.more))
 

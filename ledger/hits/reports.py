@@ -162,7 +162,7 @@ class Reporter:
 
     def _draft_rounds(self, now_ms: int) -> Iterator[OutgoingHitMessage]:
         """Yield the round for each unit that has none in this period yet, and has asked about anything recently."""
-        papers, round_ms = self._papers, self._papers.desk.said.round_ms
+        papers, round_ms = self._papers, self._papers.desk.body.round_ms
         start_ms, targets_by_unit = now_ms - now_ms % round_ms, defaultdict[Circles, list[OwnTarget]](list)
         for target in map(papers.targets.__getitem__, self._matcher.asked):
             if target.from_ms < start_ms < papers.until_ms(target) + LINGER_MS:
@@ -197,7 +197,8 @@ class Reporter:
         """Return True if the inquiry concerns a selector that the target's unit has not been told of."""
         results = self._papers.told(self._papers.targets[inquiry.target])
         return bool(
-            int.from_bytes(inquiry.mask, "little") & ~results.asked.get((inquiry.agency, inquiry.caller.words), 0)
+            int.from_bytes(inquiry.mask, "little")
+            & ~results.inquiry_masks.get((inquiry.agency, inquiry.caller.words), 0)
         )
 
 

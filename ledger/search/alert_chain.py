@@ -36,20 +36,20 @@ def rank(is_binding: bool, order_ms: int, record: bytes) -> tuple[bool, int, byt
 
 def follow_chain(ledger: Ledger, index: Index, record: bytes, agency: str) -> list[LaterAlert]:
     """Return the alerts that cancel or update the alert `record` of `agency`, directly or through its updates."""
-    found: dict[bytes, LaterAlert] = {}
+    later_alerts: dict[bytes, LaterAlert] = {}
     chain = [(record, 0)]
     for current_id, since_ms in chain:
         linking_ids = [source for source, relation in index.links_to(current_id) if relation in _RELATIONS.values()]
         for later in load_alerts(ledger, index, linking_ids):
-            is_new = later.record != record and later.record not in found
+            is_new = later.record != record and later.record not in later_alerts
             if not is_new or later.retracted is not None or current_id not in earlier_alerts(later):
                 continue
             order_ms = max(later.time_ms, since_ms + 1)  # it comes after the alert that it names, whatever its clock
             is_binding = later.agency == agency
-            found[later.record] = LaterAlert(later, is_binding, order_ms)
+            later_alerts[later.record] = LaterAlert(later, is_binding, order_ms)
             if is_binding and len(chain) < _CHAIN_MAX:
                 chain.append((later.record, order_ms))
-    return list(found.values())
+    return list(later_alerts.values())
 
 
 def relation_of(alert: Document) -> str:

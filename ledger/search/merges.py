@@ -51,13 +51,13 @@ def replaced_by_proposals(ledger: Ledger, index: Index, document: Document) -> d
 
 def _named_steps(step: Operation, read_operation: OperationReader) -> list[Operation]:
     """Return the operations that a step names, directly or through others."""
-    found: dict[EntryId, Operation] = {}
+    steps_by_id: dict[EntryId, Operation] = {}
     unread = [*step.refs]
     while unread:
-        if (ref := unread.pop()) not in found and (named := read_operation(ref)) is not None:
-            found[ref] = named
+        if (ref := unread.pop()) not in steps_by_id and (named := read_operation(ref)) is not None:
+            steps_by_id[ref] = named
             unread += named.refs
-    return [*found.values()]
+    return [*steps_by_id.values()]
 
 
 def _operation_reader(ledger: Ledger, index: Index, document: Document) -> OperationReader:

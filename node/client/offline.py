@@ -100,7 +100,7 @@ class StoppedNode:
         if sealed := [text for text in result.erased if text.space is not None]:
             self._catch_up()
             reader = self._reader()
-            attached = reader.reach().opened.files()  # a step that can still be opened keeps its file
+            attached = reader.reach().decrypted.files()  # a step that can still be opened keeps its file
             files = [*set(erased_files(FileStore(self._home.files_path), self.ledger)) - attached]
             files += reader.files_gone(sealed) or []
             drop_sealed_files(self._home, self.ledger, files)

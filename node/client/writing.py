@@ -164,7 +164,7 @@ class _NextPosition:
     network_id: NetworkId
     time_ms: int  # of the log's last entry
     acts: tuple[EntryId, ...]
-    whole: bool  # the node has caught up with another node, or there is no other
+    is_caught_up: bool  # with another node; also true if there is no other
     now_ms: int  # by this machine's clock
     doubt: ClockDoubt | None  # a reason to distrust that clock, or None: see `node.text.clock_warnings.check_clock`
     awaited: str = ""  # why the node is still getting a lost store back, if it is
@@ -210,7 +210,7 @@ def _check_mark(mark: Mark, prepared: _NextPosition) -> str:
         raise
     if state != "lost":
         return state
-    if not prepared.whole:
+    if not prepared.is_caught_up:
         raise MarkError(
             "the high-water mark {path} is missing, so this node must first get the key's entries from other nodes",
             hint=translatable("start the node, let it connect to another node (hamkor peers), and try again"),

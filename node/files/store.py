@@ -83,9 +83,9 @@ class FileStore:
 
     def save(self, content: bytes, known: bytes | None = None) -> bytes:
         """Store a chunk and return its hash. Pass `known` if the hash is already verified. Raises LocalError."""
-        known = known or sha256(content).digest()
-        self.save_all({known: content})
-        return known
+        chunk_hash = known or sha256(content).digest()
+        self.save_all({chunk_hash: content})
+        return chunk_hash
 
     def save_all(self, chunks: Mapping[bytes, bytes]) -> None:
         """Store up to SAVED_TOGETHER chunks, keyed by their verified hashes. Raises LocalError if a write fails."""
@@ -192,9 +192,9 @@ class FileStore:
 
     def drop(self, gone: Iterable[bytes], kept: Iterable[bytes]) -> None:
         """Delete the files in `gone`, except the chunks that they share with files in `kept` or with pinned files."""
-        kept = {*kept, *self.pinned()}
+        protected = {*kept, *self.pinned()}
         chunks = {chunk_hash for listed in gone for chunk_hash in (listed, *self._listed_chunks(listed))}
-        for chunk_hash in chunks.difference(kept, *map(self._listed_chunks, kept)):
+        for chunk_hash in chunks.difference(protected, *map(self._listed_chunks, protected)):
             self.path(chunk_hash).unlink(missing_ok=True)
             self._holder_path(chunk_hash).unlink(missing_ok=True)
         if chunks:
@@ -311,7 +311,7 @@ def _split_hashes(listed: bytes) -> Iterator[bytes]:
 class _PeerRequests:
     """One peer's open requests, in order, and the chunks that it lacks. Times are expiry times."""
 
-    asked: dict[bytes, tuple[float, float]] = field(default_factory=dict)  # chunk -> (deadline, final deadline)
+    deadlines: dict[bytes, tuple[float, float]] = field(default_factory=dict)  # chunk -> (next, final)
     late: dict[bytes, None] = field(default_factory=dict)  # timed out, but still accepted if they arrive
     lacks: dict[bytes, float] = field(default_factory=dict)
     received: int = 0  # its byte count when that last grew by _FLOW_BYTES
@@ -324,15 +324,15 @@ class _PeerRequests:
         """Return whether another request may be sent to this peer now."""
         self.asks_left = min(_ASKS_PER_S, self.asks_left + (now_s - self.counted_s) * _ASKS_PER_S)
         self.counted_s = now_s
-        return not self.is_busy and len(self.asked) < self.window and self.asks_left >= 1
+        return not self.is_busy and len(self.deadlines) < self.window and self.asks_left >= 1
 
     def owes_enough(self) -> bool:
         """Return whether enough requests are outstanding. A wide window is refilled by halves, which is cheaper."""
-        return len(self.asked) >= max(self.window // 2 + 1, _ASKED_MAX)
+        return len(self.deadlines) >= max(self.window // 2 + 1, _ASKED_MAX)
 
     def pace(self, chunk_hash: bytes, now_s: float) -> None:
         """Adjust the window after a full chunk has arrived: widen it by one if it came quickly, else halve it."""
-        is_quick = chunk_hash in self.asked and now_s - (self.asked[chunk_hash][1] - _ANSWER_MAX_S) <= _QUICK_S
+        is_quick = chunk_hash in self.deadlines and now_s - (self.deadlines[chunk_hash][1] - _ANSWER_MAX_S) <= _QUICK_S
         self.window = min(self.window + 1, _ASKED_FAST_MAX) if is_quick else max(self.window // 2, _ASKED_MAX)
 
     def answers(self, chunk_hash: bytes) -> bool:
@@ -340,8 +340,8 @@ class _PeerRequests:
 
         Answers come in order, so earlier requests are lost.
         """
-        if chunk_hash in self.asked:
-            for passed in list(self.asked):
+        if chunk_hash in self.deadlines:
+            for passed in list(self.deadlines):
                 self.give_up(passed)
                 if passed == chunk_hash:
                     break
@@ -351,7 +351,7 @@ class _PeerRequests:
 
     def give_up(self, chunk_hash: bytes) -> None:
         """Stop waiting for a chunk, but still accept it if it arrives."""
-        del self.asked[chunk_hash]
+        del self.deadlines[chunk_hash]
         self.late[chunk_hash] = None
         while len(self.late) > UNDER_WAY_MAX:
             del self.late[next(iter(self.late))]
@@ -454,7 +454,7 @@ class Exchange:
             for wanted in islice(self._wanted.values(), _SCANNED_MAX):
                 if wanted.missing:
                     wanted.missing.pop(chunk_hash, None)
-        under_way = self._saving.union(*(peer.asked for peer in self._peers.values()))
+        under_way = self._saving.union(*(peer.deadlines for peer in self._peers.values()))
         for list_hash, wanted in list(islice(self._wanted.items(), _SCANNED_MAX)):
             if not self._has_room(under_way, now_s) or now_s < self._disk_rests_until:
                 return
@@ -475,11 +475,11 @@ class Exchange:
             received = self._received(key)
             if received - peer.received >= _FLOW_BYTES:
                 peer.received = received
-                peer.asked = {
+                peer.deadlines = {
                     chunk_hash: (now_s + ANSWER_WAIT_S, final_deadline)
-                    for chunk_hash, (_, final_deadline) in peer.asked.items()
+                    for chunk_hash, (_, final_deadline) in peer.deadlines.items()
                 }
-            for chunk_hash in [chunk_hash for chunk_hash, times in peer.asked.items() if min(times) < now_s]:
+            for chunk_hash in [chunk_hash for chunk_hash, times in peer.deadlines.items() if min(times) < now_s]:
                 peer.give_up(chunk_hash)  # to be requested again from any free peer
             peer.lacks = {chunk_hash: until for chunk_hash, until in peer.lacks.items() if until > now_s}
             peer.is_busy = peer.owes_enough()
@@ -530,21 +530,21 @@ class Exchange:
         candidates = [
             item for item in self._peers.items() if item[1].has_room(now_s) and chunk_hash not in item[1].lacks
         ]
-        for key, peer in sorted(candidates, key=lambda item: (chunk_hash in item[1].late, len(item[1].asked))):
+        for key, peer in sorted(candidates, key=lambda item: (chunk_hash in item[1].late, len(item[1].deadlines))):
             if self._send_get(key, chunk_hash):
-                peer.asked[chunk_hash] = now_s + ANSWER_WAIT_S, now_s + _ANSWER_MAX_S
+                peer.deadlines[chunk_hash] = now_s + ANSWER_WAIT_S, now_s + _ANSWER_MAX_S
                 peer.asks_left -= 1
                 return True
         return False
 
     def expects(self, key: PublicKey) -> bool:
         """Return whether any request to this peer is outstanding."""
-        return key in self._peers and bool(self._peers[key].asked)
+        return key in self._peers and bool(self._peers[key].deadlines)
 
     def waits_for(self, key: PublicKey, known: bytes) -> bool:
         """Return whether this chunk was requested from this peer and is still accepted."""
         peer = self._peers.get(key)
-        return peer is not None and (known in peer.asked or known in peer.late)
+        return peer is not None and (known in peer.deadlines or known in peer.late)
 
     def brought(self, key: PublicKey, known: bytes, content: bytes | None, now_s: float) -> bool:
         """Record a peer's answer, and return whether to save the chunk: it must be requested, intact and new."""

@@ -150,7 +150,7 @@ def commit_bundle(ledger: Ledger, path: str) -> CommitResult:
 
 
 def _adds_something(outcome: Outcome) -> bool:
-    return bool(outcome.new or outcome.late or outcome.forks or outcome.beside)
+    return bool(outcome.new or outcome.late or outcome.forks or outcome.new_on_branch)
 
 
 @contextmanager

@@ -18,16 +18,16 @@ from protocol.version import Version, version_of
 
 @dataclass(frozen=True, slots=True)
 class LastHello:
-    """A node's last hello (`said`), and the version in its log at that time. A later change in the log overrides it."""
+    """A node's last hello, and the version in its log at that time. A later change in the log overrides it."""
 
-    said: Version
+    announced: Version
     logged: Version
 
 
 def programs(ledger: Ledger, hellos: Mapping[PublicKey, LastHello]) -> dict[PublicKey, Version]:
     """Return the version that each certified node runs, from its log or its last hello, whichever is newer."""
     return {
-        key: hellos[key].said if key in hellos and hellos[key].logged == logged else logged
+        key: hellos[key].announced if key in hellos and hellos[key].logged == logged else logged
         for key, logged in versions(ledger).items()
     }
 
@@ -43,5 +43,7 @@ def load_hellos(home: Home) -> dict[PublicKey, LastHello]:
 
 def save_hellos(home: Home, hellos: Mapping[PublicKey, LastHello]) -> None:
     """Save the hellos in the home. Raises OSError."""
-    text = json.dumps({key.hex(): [hello.said.value(), hello.logged.value()] for key, hello in sorted(hellos.items())})
+    text = json.dumps(
+        {key.hex(): [hello.announced.value(), hello.logged.value()] for key, hello in sorted(hellos.items())}
+    )
     replace_file(home.hellos_path, (text + "\n").encode())

@@ -72,8 +72,8 @@ def is_retraction(proposal: "ProposedChange") -> bool:
 
 
 def _own_change_lines(replaced: "Fields", proposed: "Fields") -> list[str]:
-    shown = {name: value for name, value in proposed.items() if not is_bookkeeping(name)} or proposed
-    return [*change_lines(replaced, shown)] or [_("the record says this already")]
+    shown_fields = {name: value for name, value in proposed.items() if not is_bookkeeping(name)} or proposed
+    return [*change_lines(replaced, shown_fields)] or [_("the record says this already")]
 
 
 def _format_value(name: str, value: Value) -> str:

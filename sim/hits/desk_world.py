@@ -55,7 +55,7 @@ class _Host:
     is_lost: bool = False
     outbox: list[HitMessage | _Notice] = field(default_factory=list)
     inbox: list[HitMessage | _Notice] = field(default_factory=list)  # what waits for it to be on and linked
-    held: dict[EntryId, HitMessage] = field(default_factory=dict)
+    messages: dict[EntryId, HitMessage] = field(default_factory=dict)
     unopened: set[EntryId] = field(default_factory=set)  # it knows of these entries, but has yet to read them
     notices: set[_Notice] = field(default_factory=set)
     clerk: DeskWorker | None = None
@@ -145,7 +145,7 @@ class DeskWorld:
         """Return the entries, and the codes of the desks, that every node of that agency's desk knows."""
         hosts = [host for host in self._nodes if host.actor.agency == agency]
         known_by_host = [
-            frozenset[EntryId | str]((*host.held, *host.unopened)) | {notice.desk for notice in host.notices}
+            frozenset[EntryId | str]((*host.messages, *host.unopened)) | {notice.desk for notice in host.notices}
             for host in hosts
         ]
         known_everywhere = known_by_host[0].intersection(*known_by_host)
@@ -314,12 +314,12 @@ class DeskWorld:
         host.unopened -= entry.erased if isinstance(entry, _Notice) else {entry.id}
         if isinstance(entry, _Notice):
             host.notices.add(entry)
-            host.held, host.clerk = (
-                {entry_id: paper for entry_id, paper in host.held.items() if entry_id not in entry.erased},
+            host.messages, host.clerk = (
+                {entry_id: paper for entry_id, paper in host.messages.items() if entry_id not in entry.erased},
                 None,
             )
         elif entry.id not in _collect_erased(host.notices):
-            host.held[entry.id] = entry
+            host.messages[entry.id] = entry
             if host.clerk is not None:
                 host.clerk.papers.take([entry])
 
@@ -365,7 +365,7 @@ class DeskWorld:
         if host.clerk is None and _Notice(desk=host.actor.agency) in host.notices:
             who, desks = self._derive_people(host.notices)
             host.clerk = DeskWorker(HitMessages(host.actor.agency, desks, who), self._measures.officer)
-            host.clerk.papers.take(self._rng.sample([*host.held.values()], len(host.held)))
+            host.clerk.papers.take(self._rng.sample([*host.messages.values()], len(host.messages)))
         return host.clerk
 
 

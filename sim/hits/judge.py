@@ -37,7 +37,7 @@ class Wish:
     officer: Actor
     things: Mapping[str, int]  # a spelling -> the number of the thing
     mode: str
-    known: Mapping[str, frozenset[EntryId | str]]  # what each desk knew when it was written
+    known_by_desk: Mapping[str, frozenset[EntryId | str]]  # what each desk knew when it was written
     id: EntryId | None = None  # None: it was never signed
     from_ms: int = 0
     drops: dict[EntryId, int] = field(default_factory=dict)  # the orders that end it, and their times
@@ -56,7 +56,7 @@ class Wish:
 
 def may_meet(asker: Wish, holder: Wish) -> bool:
     """Return whether the protocol may tell the holder of a target that the asker has asked about it."""
-    until_ms = holder.until_ms(asker.known[holder.officer.agency])
+    until_ms = holder.until_ms(asker.known_by_desk[holder.officer.agency])
     stood = max(asker.from_ms, holder.from_ms) < min(asker.until_ms(frozenset()), until_ms)
     is_open = holder.mode == "keep" or (holder.mode == "mute" and holder.is_agreed)
     return stood and is_open and asker.mode != "mute" and asker.officer.unit != holder.officer.unit
@@ -101,7 +101,7 @@ class HitJudge:
         for wish in before_round or self._wishes:
             if wish not in self._shown and not wish.is_erased:
                 yield f"missed: the unit of {wish.why} cannot read it"
-            for agency in wish.known if wish in self._shown else ():
+            for agency in wish.known_by_desk if wish in self._shown else ():
                 if self._is_asked(wish, agency) and self._shown[wish].progress[agency] != Progress.DONE:
                     yield f"missed: {wish.why} has no full answer from {agency}"
         for asker, holder in permutations(self._shown, 2):
@@ -122,7 +122,7 @@ class HitJudge:
             agency, bits = holder.officer.agency, [text in asker.shared(holder) for text in asker.things]
             if any(bits) and holder.mode == "keep" and agency != asker.officer.agency:
                 needed = {holder.id, *self._shown[holder].questions, *namings[f"{agency}-desk"]}
-                is_known = needed <= asker.known[agency]
+                is_known = needed <= asker.known_by_desk[agency]
                 if is_known and len(self._shown[asker].questions) == 1 and self._must_meet(asker, holder):
                     mask = sum(bit << at for at, bit in enumerate(bits))
                     if any(mask & ~heard_mask for heard_mask in done[asker.id, agency]):
@@ -154,7 +154,7 @@ class HitJudge:
             return False
         if wish.drops and self._shown[wish].progress[own] != Progress.DONE:
             return False
-        return agency in wish.known[own] or (wish.mode != "once" and not wish.drops)
+        return agency in wish.known_by_desk[own] or (wish.mode != "once" and not wish.drops)
 
 
 def _describe_caller(wish: Wish) -> tuple[object, ...]:

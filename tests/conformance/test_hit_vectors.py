@@ -109,7 +109,7 @@ class Scene:
 def test_these_desks_hold(case: Any) -> None:
     ledger = imported(unhex(case["hex"]))
     assert case["desks"] == {
-        code: {"unit": desk.said.unit, "phone": desk.said.phone, "members": sorted(map(bytes.hex, desk.members)),
+        code: {"unit": desk.body.unit, "phone": desk.body.phone, "members": sorted(map(bytes.hex, desk.members)),
                "nodes": sorted(map(bytes.hex, desk.nodes))}
         for code, desk in find_desks(people(ledger.authority, ledger.acts), entries(ledger, DESK)).items()
     }  # fmt: skip

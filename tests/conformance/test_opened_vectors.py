@@ -101,7 +101,7 @@ def consults(case: Case, holder: Holder) -> Case:
 
 
 def counts(_case: Case, holder: Holder) -> Case:
-    return {"uncounted": sorted(map(bytes.hex, holder.reader.reach().opened.desk.searched.elsewhere(False)))}
+    return {"uncounted": sorted(map(bytes.hex, holder.reader.reach().decrypted.desk.searched.elsewhere(False)))}
 
 
 def erases(case: Case, holder: Holder) -> Case:

@@ -66,17 +66,29 @@ def load_table(
         words=query, order=order, ascending=ascending, limit=page * PAGE_ROWS, counts_max=counts_max
     )
     if session.why:  # each request is logged, so an empty table must take only one
-        found = search(session, node, query, limit=PAGE_ROWS, total=False)
-        answer = _sort_matches(session, node, request) if found.matches else None
+        search_result = search(session, node, query, limit=PAGE_ROWS, total=False)
+        answer = _sort_matches(session, node, request) if search_result.matches else None
     else:
         answer = _sort_matches(session, node, request)
         if answer is not None and (table := _load_without_search(session, node, query, answer)):
             return table
-        found = search(session, node, query, limit=PAGE_ROWS, total=False)
-    if answer is None or not found.matches:
-        count, filters = len(found.matches), [*_list_filters(query)]
-        return SearchTable(found, _list_alerts(found), found.matches, 1, count, count == PAGE_ROWS, "", filters, {})
-    return _build_table(query, answer, found, _load_rows(session, node, _last_page(answer), found.matches))
+        search_result = search(session, node, query, limit=PAGE_ROWS, total=False)
+    if answer is None or not search_result.matches:
+        count, filters = len(search_result.matches), [*_list_filters(query)]
+        return SearchTable(
+            search_result,
+            _list_alerts(search_result),
+            search_result.matches,
+            1,
+            count,
+            count == PAGE_ROWS,
+            "",
+            filters,
+            {},
+        )
+    return _build_table(
+        query, answer, search_result, _load_rows(session, node, _last_page(answer), search_result.matches)
+    )
 
 
 def _sort_matches(session: Session, node: Node, request: MatchTableRequest) -> MatchTableAnswer | None:

@@ -181,8 +181,8 @@ class _ChartLoader:
             dated = dated_by_name.get((subject.kind, subject.key), [])
             if not subject.year and len(dated) == 1:
                 chart.joined[subject] = dated[0]
-            known = chart.points.setdefault(chart.joined.get(subject, subject), {})
-            known |= {id_: is_firm or known.get(id_, False) for id_, is_firm in records.items()}
+            is_firm_by_record = chart.points.setdefault(chart.joined.get(subject, subject), {})
+            is_firm_by_record |= {id_: is_firm or is_firm_by_record.get(id_, False) for id_, is_firm in records.items()}
         chart.complete = {chart.joined.get(subject, subject) for subject in complete}
         return chart
 

@@ -70,19 +70,23 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
     )
     questions = _load_questions(session, node, [row["id"] for row in standing if row["type"] == "rfi"])
     # Only these records' steps belong to the story, so only they are read in full.
-    told_ids = [row["id"] for row in questions if any(unit["answer"] for unit in row["units"])]
-    told_ids += [row["id"] for row in exhibits if row["moves"]]
-    told = {id_: view for id_ in told_ids if (view := send(node, ShowRequest(prefix=id_, **session.purpose())))}
+    detailed_ids = [row["id"] for row in questions if any(unit["answer"] for unit in row["units"])]
+    detailed_ids += [row["id"] for row in exhibits if row["moves"]]
+    full_views = {
+        id_: view for id_ in detailed_ids if (view := send(node, ShowRequest(prefix=id_, **session.purpose())))
+    }
     events = [
         *map(describe_event, records),
-        *(event for view in (case, *told.values()) for event in _step_events(view)),
+        *(event for view in (case, *full_views.values()) for event in _step_events(view)),
     ]
-    events += [event for row in exhibits if row["id"] in told for event in _handover_events(row, told[row["id"]])]
+    events += [
+        event for row in exhibits if row["id"] in full_views for event in _handover_events(row, full_views[row["id"]])
+    ]
     open_questions = [*filter(units_owing, questions)]
     counted = _count_once(seizures)
     tasks = [
         *_seizure_tasks(counted, seizures, exhibit_ids),
-        *(task for row in exhibits for task in _exhibit_tasks(row, told.get(row["id"]))),
+        *(task for row in exhibits for task in _exhibit_tasks(row, full_views.get(row["id"]))),
         *_message_tasks(open_questions, standing),
     ]
     return CaseFile(

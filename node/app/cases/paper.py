@@ -20,9 +20,11 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
     """
     case = case_file.case
     rows: dict[str, RecordRow] = {row["id"]: row for row in (case, *case_file.records, *case_file.exhibits)}
-    shown = [row for row in (*rows.values(), *(event.row for event in case_file.events)) if not row.get("masked")]
-    is_sealed = any(row.get("sealed") for row in shown)
-    mark = marked_words(strictest(*(row["marked"] for row in shown)), sealed=is_sealed, translate=_)
+    unmasked_rows = [
+        row for row in (*rows.values(), *(event.row for event in case_file.events)) if not row.get("masked")
+    ]
+    is_sealed = any(row.get("sealed") for row in unmasked_rows)
+    mark = marked_words(strictest(*(row["marked"] for row in unmasked_rows)), sealed=is_sealed, translate=_)
     fields = displayed_fields(case) | {"status": code_label("status", case_status(case["fields"]))}
     title = value_text(fields.pop("title", case["short"]))
     signatures = [

@@ -154,4 +154,4 @@ def _load_desk_phones(session: Session, node: Node) -> dict[str, str]:
     from node.app.hits.queries import load_desks  # imported late: many networks have no desk
     from node.client.sealed_access import fetch
 
-    return {desk.said.unit: desk.said.phone for desk in load_desks(node, fetch(session.home, node, ())).values()}
+    return {desk.body.unit: desk.body.phone for desk in load_desks(node, fetch(session.home, node, ())).values()}

@@ -123,7 +123,7 @@ class AttachedFile:
     here: str
     agency: str
     list_hash: bytes
-    whole: bytes  # its SHA-256
+    digest: bytes  # the SHA-256 of the whole file
     size: int
     key: bytes | None = None  # of a sealed file
     missing: int = 1  # how many of `chunks` are not here; at first, only their list is counted
@@ -177,7 +177,7 @@ def read_attached(session: Session, id_: str, here: str, wait_s: int) -> bytes:
         _download(node, store, [file], wait_s)
         if file.missing:
             raise file.problem or BusyError("{name} has not arrived yet; try again later", name=here)
-        return b"".join(store.pieces(file.list_hash, file.whole, here, file.key))
+        return b"".join(store.pieces(file.list_hash, file.digest, here, file.key))
 
 
 def _load_record(session: Session, node: Node, id_: str) -> ShowAnswer | None:
@@ -262,10 +262,10 @@ def _poll_download(node: Node, store: FileStore, file: AttachedFile) -> None:
 def _write_out(store: FileStore, file: AttachedFile, folder: Path, mode: int) -> None:
     """Write a complete file to the folder unless it is there already, and record the outcome in `file`."""
     path = folder / file.here
-    file.was_present = is_file(path, file.size, file.whole)
+    file.was_present = is_file(path, file.size, file.digest)
     try:
         if not file.was_present:
-            store.write_out(file.list_hash, file.whole, path, mode=mode, key=file.key)
+            store.write_out(file.list_hash, file.digest, path, mode=mode, key=file.key)
     except HamkorError as error:
         file.problem = error
     else:

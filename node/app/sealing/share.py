@@ -162,7 +162,7 @@ def _may_add_reader(access: Audiences, audience: Definition) -> bool:
     Only the record's original readers are compared, so an earlier sharing may be repeated.
     """
     if access.home.owner is None and audience.owner is None:  # neither is a list, so neither can change
-        return not set(members_of(access.held, audience)) <= set(access.home.readers)
+        return not set(members_of(access.catalogue, audience)) <= set(access.home.readers)
     return audience != access.home
 
 

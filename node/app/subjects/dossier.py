@@ -80,9 +80,9 @@ def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
     subject = read_subject(words)
     if subject is None:
         return None
-    found = search(session, node, subject.query, limit=RECORDS_MAX + 1, total=False, partly=False, links=True)
-    older = [*found.matches[RECORDS_MAX:], *found.older_alerts]
-    matches = [*found.matches[:RECORDS_MAX], *filter(is_alert_in_force, older)]
+    search_result = search(session, node, subject.query, limit=RECORDS_MAX + 1, total=False, partly=False, links=True)
+    older = [*search_result.matches[RECORDS_MAX:], *search_result.older_alerts]
+    matches = [*search_result.matches[:RECORDS_MAX], *filter(is_alert_in_force, older)]
     mentions = {match["id"]: [*mentions_in(match["fields"])] for match in matches}  # names are slow to read
     if subject.kind == "Person" and not _is_recorded_name(words, subject, mentions):
         return None
@@ -98,8 +98,8 @@ def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
     own_records = [] if not subject.year and len(namesakes) > 1 else _select_own_records(subject, named_in, mentions)
     return Dossier(
         subject=subject,
-        search=found,
-        is_cut=len(found.matches) > RECORDS_MAX,
+        search=search_result,
+        is_cut=len(search_result.matches) > RECORDS_MAX,
         description=next(_describe(subject, own_records), ""),
         alerts=[judgement for judgement in events if judgement.row["id"] in in_force],
         events=events,

@@ -51,14 +51,14 @@ def all_questions(session: Session, type_name: str, now_ms: int, *, is_correctio
 
 def as_draft(answers: Answers, questions: Sequence[Question]) -> Answers:
     """Return the answers to `all_questions` in terms of the terminal's questions. The others become given fields."""
-    asked = {question.name for question in questions_of(answers.type, answers.began_ms)}
+    question_names = {question.name for question in questions_of(answers.type, answers.began_ms)}
     draft = replace(answers, lines=dict(answers.lines), values=dict(answers.values), given=dict(answers.given))
     for question in questions:
-        if question.name in asked or question.name not in draft.values:
+        if question.name in question_names or question.name not in draft.values:
             continue
         del draft.lines[question.name]
         values = draft.values.pop(question.name)
-        if f"{question.name}.latitude" in asked and isinstance(values[0], dict):
+        if f"{question.name}.latitude" in question_names and isinstance(values[0], dict):
             for part, number in values[0].items():
                 draft.lines[f"{question.name}.{part}"] = [str(number)]
                 draft.values[f"{question.name}.{part}"] = [number]

@@ -18,8 +18,8 @@ _ID_DIGITS: Final = 12  # that are shown
 
 def parse_relation(text: str) -> str:
     """Return the code of a relation, which is typed in the reader's words or made up. Raises UsageError."""
-    known = {fold(relation_label(code)): code for code in (*USUAL_RELATIONS, "same_event")}
-    code = known.get(fold(text.strip())) or "_".join(text.lower().split()) or USUAL_RELATIONS[0]
+    codes_by_label = {fold(relation_label(code)): code for code in (*USUAL_RELATIONS, "same_event")}
+    code = codes_by_label.get(fold(text.strip())) or "_".join(text.lower().split()) or USUAL_RELATIONS[0]
     if not _RELATION.fullmatch(code):
         raise UsageError(
             "{text} cannot name a link. Use one of these, or up to 24 Latin letters of your own: {known}",

@@ -56,8 +56,8 @@ class TableReview:
     @property
     def field_names(self) -> list[str]:
         """The fields that a column can be read as."""
-        known = names_by_field(self.preview.type) if self.columns else {}
-        return [*dict.fromkeys([*known, *filter(None, (column.field for column in self.columns))])]
+        type_fields = names_by_field(self.preview.type) if self.columns else {}
+        return [*dict.fromkeys([*type_fields, *filter(None, (column.field for column in self.columns))])]
 
 
 def review_table(session: Session, table: DroppedTable) -> TableReview:
@@ -75,7 +75,7 @@ def review_table(session: Session, table: DroppedTable) -> TableReview:
         )
         for index, name in enumerate(header)
         for fields in [
-            [one for one in preview.fields if _is_among(header, index, (*one.source.columns, one.source.grams))]
+            [field for field in preview.fields if _is_among(header, index, (*field.source.columns, field.source.grams))]
         ]
         if fields or f"#{index + 1}" in unread
     ]

@@ -96,13 +96,13 @@ def export_records(
         sealed_part = read_sealed(session, words, selection.alerts, counted=counted)
     else:
         sealed_part = count_sealed(session, words, counted=counted)
-    gone = Counter[str]()
+    gone_counts = Counter[str]()
     with open_reader(session.home) as ledger:
         states, may_show = CurrentStates(ledger, index, now_ms, marked=has_purpose), frozenset(selection.marked)
 
         def read_rows(records: Iterable[bytes], more: Iterable[StateRow], gone: Counter[str]) -> Rows:
             plain = read_plain(ledger, index, states, records, may_show, sealed_part.later_alerts)
-            listed = _drop_gone(chain(plain, more), gone, keeps_unreviewed=counted)
+            listed = _drop_gone(chain(plain, more), gone_counts, keeps_unreviewed=counted)
             return (export_row(state, ledger.charter.exercise or "") for state in listed)
 
         options = ExportOptions(
@@ -116,13 +116,13 @@ def export_records(
         try:
             with written_file(file, mode=mode) as stream, progress(_("records")) as bar:
                 records = count_on(bar, selection.records, len(selection.records))
-                table = export_format.write(read_rows(records, sealed_part.rows, gone), stream, options)
+                table = export_format.write(read_rows(records, sealed_part.rows, gone_counts), stream, options)
         except OSError as error:
             raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
     sealed_left_out = 0 if sealed else len(sealed_part.listing["rows"])
     marked_left_out = 0 if has_purpose else selection.marked_searched
     marked_left_out += sealed_part.listing["marked_left_out"] if sealed else 0
-    notices = _describe_omissions(table, sealed_part, sealed_left_out, marked_left_out, gone["unreviewed"])
+    notices = _describe_omissions(table, sealed_part, sealed_left_out, marked_left_out, gone_counts["unreviewed"])
     warnings = damage_notices(ledger.damage, file)
     if not counted and len(selection.records) >= ROWS_MAX:
         text = _("only the newest {count} records were exported; to export older ones, search with until:")

@@ -85,10 +85,10 @@ def preview_import(session: Session, path: Path, file_name: str, options: Import
         UsageError, LocalError, FormatError: the file cannot be read.
     """
     options = replace(options, dry_run=True, refused=None)
-    with _opened(session, path, file_name, options, may_ask=False) as opened:
-        if isinstance(opened, RowSource):
-            return plan_rows(session, opened, options, PreviewBuilder(), may_ask=False)[1]
-        return _plan_table(session, opened.table, opened.choice.guesses, options, may_ask=False)[1]
+    with _opened(session, path, file_name, options, may_ask=False) as source:
+        if isinstance(source, RowSource):
+            return plan_rows(session, source, options, PreviewBuilder(), may_ask=False)[1]
+        return _plan_table(session, source.table, source.choice.guesses, options, may_ask=False)[1]
 
 
 def import_records(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportResult:
@@ -96,10 +96,10 @@ def import_records(session: Session, path: Path, file_name: str, options: Import
 
     `path` is read several times. `file_name` is shown, and stored with each record so that the import can be undone.
     """
-    with _opened(session, path, file_name, options, may_ask=True) as opened:
-        if isinstance(opened, RowSource):
-            return import_source(session, opened, options)
-        return _import_table(session, opened, options)
+    with _opened(session, path, file_name, options, may_ask=True) as source:
+        if isinstance(source, RowSource):
+            return import_source(session, source, options)
+        return _import_table(session, source, options)
 
 
 def import_with_map(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportResult:
@@ -197,7 +197,7 @@ def _check_options(options: ImportOptions, users_map: Map | None) -> None:
 def _open_sheet(path: Path, file_name: str, users_map: Map | None, options: ImportOptions, *, may_ask: bool) -> Sheet:
     """Open a table with the settings in the person's map, check its length, and join a header of two rows."""
     encoding, separator, name = (
-        users_map.option(one) if users_map else "" for one in ("encoding", "delimiter", "sheet")
+        users_map.option(setting) if users_map else "" for setting in ("encoding", "delimiter", "sheet")
     )
     try:
         sheet = sheet_of(path, file_name, encoding, separator, options.sheet or name)

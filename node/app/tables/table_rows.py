@@ -227,17 +227,17 @@ class Table:
             self._ids_0_1.begin()
         pending: ImportedRow | None = None
         group = ""
-        for shown in shown_rows(self._data_rows(), self.layout):
-            if shown.row.line == self.total:
+        for shown_row in shown_rows(self._data_rows(), self.layout):
+            if shown_row.row.line == self.total:
                 continue
-            name = "" if self._group_column is None else cell_at(shown.cells, self._group_column)
+            name = "" if self._group_column is None else cell_at(shown_row.cells, self._group_column)
             is_in_group = self._group_column is not None and name in ("", group)
-            if pending is not None and (is_in_group or (shown.merged_columns and self._continues(shown))):
-                pending = self._joined(pending, shown, is_merged=not is_in_group)
+            if pending is not None and (is_in_group or (shown_row.merged_columns and self._continues(shown_row))):
+                pending = self._joined(pending, shown_row, is_merged=not is_in_group)
                 continue
             if pending is not None:
                 yield self._completed(pending)
-            pending, group = self._first_row(shown), name
+            pending, group = self._first_row(shown_row), name
         if pending is not None:
             yield self._completed(pending)
 

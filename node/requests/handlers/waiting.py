@@ -51,17 +51,17 @@ def _add_messages(
     unit, boards, index, authority = request.unit, sources.boards, sources.index, sources.ledger.authority
     voices, now_ms, has_purpose = index.voices(sources.ledger), sources.clock(), bool(request.why)
     own_keys = {key for key in authority.standings if key == request.by or (unit and authority.unit_of(key) == unit)}
-    owed = index.owed(type_name, unit, now_ms, clamp_rows(request.owed_max), has_purpose=has_purpose)
+    to_answer = index.owed(type_name, unit, now_ms, clamp_rows(request.owed_max), has_purpose=has_purpose)
     awaited = index.awaited(type_name, unit, own_keys, now_ms, clamp_rows(request.own_max), has_purpose=has_purpose)
     build_row = boards.alert_row if type_name == "alert" else boards.request_row
-    for document in boards.documents([record.id for record in sorted({*owed.records, *awaited.records})]):
+    for document in boards.documents([record.id for record in sorted({*to_answer.records, *awaited.records})]):
         row = build_row(document, voices, now_ms)
         owing = units_owing(row, marked_too=False)
         if unit in owing:
             incoming.append(row)
         elif owing and document.author in own_keys:
             outgoing.append(row)
-    return owed.unlisted, awaited.unlisted
+    return to_answer.unlisted, awaited.unlisted
 
 
 def _add_exhibits(
@@ -72,8 +72,10 @@ def _add_exhibits(
     exhibit_row = partial(boards.exhibit_row, receivers=boards.receivers(), caller=request.by)
     if request.exhibits:
         with_marked = bool(request.why) or request.own_max is None  # who holds a marked one is part of its content
-        held, unlisted_count = sources.index.held(request.unit, clamp_rows(request.own_max), with_marked=with_marked)
-        exhibits = map(exhibit_row, boards.documents([record.id for record in held]))
+        holdings, unlisted_count = sources.index.held(
+            request.unit, clamp_rows(request.own_max), with_marked=with_marked
+        )
+        exhibits = map(exhibit_row, boards.documents([record.id for record in holdings]))
         outgoing += [exhibit for exhibit in exhibits if exhibit["marked"] or is_held_by(exhibit, request.unit)]
     given_ids = sources.index.given_to({fold(name) for name in request.given if name})
     for exhibit in map(exhibit_row, boards.documents(given_ids)):

@@ -53,7 +53,7 @@ class HitDesk:
         self._turn: DeskTurn | None = None
         self._desks: tuple[object, dict[str, AgencyDesk]] = (None, {})  # (what they were derived from, the desks)
         self._clerk: tuple[object, DeskWorker] | None = None
-        self._records = SourceRecords(lambda: reader.reach().opened)
+        self._records = SourceRecords(lambda: reader.reach().decrypted)
         self._unopened_by: dict[
             EntryId, tuple[PublicKey, int] | None
         ] = {}  # author and time; None if it does not count
@@ -158,7 +158,7 @@ class HitDesk:
             arrival for (space, _), arrivals in reach.closed.items() if space in spaces for arrival in arrivals.values()
         ]
         kinds = _TARGET_KINDS if wanted == "targets" else HIT_KINDS
-        decrypted = reach.opened.records.items.values() if undecrypted or wanted else ()
+        decrypted = reach.decrypted.records.items.values() if undecrypted or wanted else ()
         return sorted(
             undecrypted
             + [arrived.arrival for arrived in decrypted if arrived.space in spaces and arrived.entry.kind in kinds]
@@ -181,9 +181,9 @@ class HitDesk:
         """Give the newly decrypted entries to the clerk of this node's agency and return it; None if it has no desk."""
         members, desks = reach.catalogue.people, self._current_desks(reach)
         standing = members.authority.of(reach.ring.public)
-        basis = reach.opened, members, desks
+        basis = reach.decrypted, members, desks
         if self._clerk is None or self._clerk[0] != basis:  # nothing of an erased text may stay in the caches
-            self._records, self._unopened_by = SourceRecords(lambda: reach.opened), {}
+            self._records, self._unopened_by = SourceRecords(lambda: reach.decrypted), {}
         if standing is None or standing.agency not in desks:
             self._clerk = None
             return None
@@ -191,7 +191,7 @@ class HitDesk:
             self._clerk = basis, DeskWorker(HitMessages(standing.agency, desks, members))
             self._entries_seen = 0
             self._undefined = []
-        decrypted = reach.opened.records.items
+        decrypted = reach.decrypted.records.items
         unseen = islice(decrypted.values(), self._entries_seen, None)
         new_entries = [*self._undefined, *(arrived for arrived in unseen if arrived.entry.kind in HIT_KINDS)]
         self._entries_seen = len(decrypted)
@@ -201,7 +201,7 @@ class HitDesk:
 
 
 def _ledger_of(reach: ReaderSnapshot) -> Ledger:
-    ledger = reach.opened.ledger.beside
+    ledger = reach.decrypted.ledger.beside
     assert ledger is not None, "a node opens what stands in its ledger"
     return ledger
 

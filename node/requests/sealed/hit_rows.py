@@ -209,7 +209,7 @@ def _target_row(papers: HitMessages, standing: TargetStatus, texts: Sequence[str
             "agency": agency,
             "own": agency == papers.agency,
             "progress": PROGRESS[progress],
-            "phone": papers.desks[agency].said.phone,
+            "phone": papers.desks[agency].body.phone,
             "nodes": [key.hex() for key in sorted(papers.desks[agency].nodes)],
             "calls": [
                 {"selectors": [*call.selectors], "words": to_words(call.words)}

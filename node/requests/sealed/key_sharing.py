@@ -32,7 +32,7 @@ class UnsharedKeys(NamedTuple):
 
     def turn(self, node: PublicKey) -> int:
         """Return how many nodes among the record's readers are to supply these keys before `node` does."""
-        nodes = filter(self.audiences.held.people.authority.is_node, self.audiences.people)
+        nodes = filter(self.audiences.catalogue.people.authority.is_node, self.audiences.people)
         return sum(sha256(self.tell.id + other).digest() < sha256(self.tell.id + node).digest() for other in nodes)
 
 
@@ -40,27 +40,27 @@ class UnsharedKeys(NamedTuple):
 class KeyDistributor:
     """Shares the keys of the entries that one ring decrypts. `sealed` looks up an entry as it was signed."""
 
-    held: Catalogue
+    catalogue: Catalogue
     ring: Ring
-    opened: DecryptedIndex
+    decrypted: DecryptedIndex
     sealed: Callable[[EntryId], Entry | None]
 
     def restricted_to(self, record: EntryId) -> PublicKey | None:
         """Return the only agency that may share a decrypted record marked H1 or H2, or None if any reader may."""
-        arrived = self.opened.records.items.get(record)
-        if arrived is None or _RESTRICTED.isdisjoint(self.opened.mark(record).split()):
+        arrived = self.decrypted.records.items.get(record)
+        if arrived is None or _RESTRICTED.isdisjoint(self.decrypted.mark(record).split()):
             return None
-        return self.held.people.agency(arrived.entry.key)
+        return self.catalogue.people.agency(arrived.entry.key)
 
     def audiences(self, record: EntryId) -> Audiences | None:
         """Return who reads a sealed record; None if the record or its compartment's definition has not arrived."""
         entry = self.sealed(record)
-        home = self.held.definitions.get(Space(entry.space or b"")) if entry is not None else None
-        return None if home is None else find_audiences(self.held, record, home, self.restricted_to(record))
+        home = self.catalogue.definitions.get(Space(entry.space or b"")) if entry is not None else None
+        return None if home is None else find_audiences(self.catalogue, record, home, self.restricted_to(record))
 
     def debts(self) -> Iterator[UnsharedKeys]:
         """Yield the missing keys that this ring's owner can supply. Cost: O(steps and grants of shared records)."""
-        for record in sorted(self.held.grants.keys() & self.opened.records.items.keys()):
+        for record in sorted(self.catalogue.grants.keys() & self.decrypted.records.items.keys()):
             audiences = self.audiences(record)
             if audiences is not None and audiences.admits(self.ring.public):
                 for space, tell in audiences.tells.items():
@@ -72,7 +72,7 @@ class KeyDistributor:
 
         Whoever gets an alert must also get its cancellation.
         """
-        records, members = self.opened.records, self.held.people
+        records, members = self.decrypted.records, self.catalogue.people
         chain = [record] if records.is_withdrawn(members.authority, record) else records.with_sequels(record)
         chain = [chained for chained in chain if self.restricted_to(chained) in (None, members.agency(teller))]
         return [entry for chained in chain for entry in records.entries_to_share(members.authority, chained)]
@@ -80,9 +80,12 @@ class KeyDistributor:
     def admits(self, record: EntryId) -> bool:
         """Return whether this ring's owner is a reader of a decrypted record now, or of the alert that it updates."""
         shared_records = {
-            handed.grant.record for handed in self.held.handed.get(record, ())
-        } & self.opened.records.items.keys()
-        records = {record, *(shared for shared in shared_records if record in self.opened.records.with_sequels(shared))}
+            handed.grant.record for handed in self.catalogue.handed.get(record, ())
+        } & self.decrypted.records.items.keys()
+        records = {
+            record,
+            *(shared for shared in shared_records if record in self.decrypted.records.with_sequels(shared)),
+        }
         return any(
             audiences is not None and audiences.admits(self.ring.public) for audiences in map(self.audiences, records)
         )
@@ -94,7 +97,7 @@ class KeyDistributor:
             if keys := self.keys(entries):
                 if tell.space not in pens:
                     pens[tell.space] = prepare_for_any_writer(
-                        self.held, self.ring, self.held.definitions[tell.space], entropy
+                        self.catalogue, self.ring, self.catalogue.definitions[tell.space], entropy
                     )
                     drafts += pens[tell.space].drafts
                 drafts += draft_grants(pens[tell.space], audiences.record, keys, tell.id)
@@ -103,4 +106,4 @@ class KeyDistributor:
     def keys(self, entries: Iterable[EntryId]) -> dict[EntryId, bytes]:
         """Return the key of each of these entries that this ring can decrypt."""
         rows = [entry for entry in map(self.sealed, entries) if entry is not None and entry.body is not None]
-        return {row.id: key.key for row in rows if (key := find_body_key(self.held, self.ring, row)) is not None}
+        return {row.id: key.key for row in rows if (key := find_body_key(self.catalogue, self.ring, row)) is not None}

@@ -76,7 +76,7 @@ class ReaderSnapshot(NamedTuple):
 
     catalogue: Catalogue
     ring: Ring
-    opened: DecryptedIndex
+    decrypted: DecryptedIndex
     closed: Mapping[tuple[Space, bytes], Mapping[EntryId, int]]
     is_whole: bool
 
@@ -291,7 +291,7 @@ class SealedReader:
             and not self._decryptable
             and not self._search.sealed(self._cursor, 1)
         )
-        return ReaderSnapshot(courier.held, self._ring, courier.opened, self._undecrypted, is_whole)
+        return ReaderSnapshot(courier.catalogue, self._ring, courier.decrypted, self._undecrypted, is_whole)
 
     def _describe_access(self, entry_id: EntryId) -> Value:
         """Return the `SealedAccess` of a sealed entry: who reads it, and who still holds its key.
@@ -303,11 +303,12 @@ class SealedReader:
         if entry is None:
             return None
         space = Space(entry.space or b"")
-        records = {courier.opened.records.record_of(entry_id)}
-        records.update(handed.grant.record for handed in courier.held.handed.get(entry_id, ()))  # for undecrypted steps
+        records = {courier.decrypted.records.record_of(entry_id)}
+        # The grants also name the records of steps that are not decrypted.
+        records.update(handed.grant.record for handed in courier.catalogue.handed.get(entry_id, ()))
         candidates = filter(None, map(courier.audiences, records))
         audiences = max(candidates, key=lambda candidate: (len(candidate.tells), candidate.record), default=None)
-        if audiences is None or audiences.home.space(courier.held.network_id) != space:
+        if audiences is None or audiences.home.space(courier.catalogue.network_id) != space:
             audiences = courier.audiences(entry_id)
         if not audiences:
             return None
@@ -322,7 +323,7 @@ class SealedReader:
     @property
     def _holders(self) -> Holders:
         if self._cached_holders is None or self._cached_holders.held is not self._catalogue:
-            self._cached_holders = Holders(self._courier.held)
+            self._cached_holders = Holders(self._courier.catalogue)
         return self._cached_holders
 
     def _undecrypted_for(self, key: PublicKey) -> Iterator[tuple[Space, bytes, Mapping[EntryId, int]]]:
@@ -363,7 +364,7 @@ class SealedReader:
 
     def for_officer(self, key: PublicKey, *, brief: bool = False) -> Mapping[str, object]:
         """Return the answer to "unread_for" about an officer's key. With `brief`, it lists at most one arrival."""
-        undecrypted, catalogue = self._without_epoch_key(key), self._courier.held
+        undecrypted, catalogue = self._without_epoch_key(key), self._courier.catalogue
         arrivals = islice(self._unread_for(key), 1) if brief else self.unread_for(key)
         answer: UnreadForAnswer = {
             "arrivals": [*arrivals],

@@ -193,8 +193,8 @@ class Boards:
             if request.settled_max is None and listing.total > ROWS_MAX:
                 ids = list(dict.fromkeys([*self.ids("evidence", "pending"), *ids]))
             elif request.held_by is not None and listing.total > len(ids):
-                held = self._projection.held(request.held_by, clamp_rows(request.open_max))
-                ids = list(dict.fromkeys([*ids, *(record.id for record in held.records)]))
+                shortlist = self._projection.held(request.held_by, clamp_rows(request.open_max))
+                ids = list(dict.fromkeys([*ids, *(record.id for record in shortlist.records)]))
         receivers = self.receivers()
         rows = [self.exhibit_row(document, receivers, request.by) for document in self.documents(ids[:ROWS_MAX])]
         return {"rows": rows, **self._describe(listing)}

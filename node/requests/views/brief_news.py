@@ -21,7 +21,7 @@ _STEPS_PER_RECORD: Final = 8  # bounds the steps that are looked at for one answ
 @dataclass(frozen=True, slots=True)
 class BriefNews:
     listed: dict[EntryId, int]  # the records that get a row, each with its own arrival
-    owed: set[EntryId]  # those of them that the reader's unit must acknowledge or answer
+    to_answer: set[EntryId]  # those of them that the reader's unit must acknowledge or answer
     groups: list[NewsGroup]  # the latest first
     is_cut: bool  # there is older news, which is neither listed nor in a group
 

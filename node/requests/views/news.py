@@ -118,7 +118,7 @@ class News:
         arrived = [(arrival, record, record) for record, arrival in brief.listed.items() if arrival > start]
         arrived += self._projection.came_on(brief.listed, start, caller)
         rows = self._news_rows(sorted(arrived, reverse=True), caller, now_ms, len(brief.listed))
-        for record in brief.owed.intersection(rows):
+        for record in brief.to_answer.intersection(rows):
             rows[record]["owed"] = True
         return rows, brief.groups, brief.is_cut
 

@@ -21,12 +21,12 @@ class FormLine:
     text: str
     parts: list[tuple[str, Value]] = field(default_factory=list)
     problem: str = ""
-    asked: UnansweredError | None = None
+    unanswered: UnansweredError | None = None
 
     @property
     def is_open(self) -> bool:
         """Whether the line has a problem or a question that the officer must still deal with."""
-        return bool(self.problem or self.asked)
+        return bool(self.problem or self.unanswered)
 
 
 def parse_line(session: Session, before: Answers, question: Question, text: str, chosen: str = "") -> FormLine:
@@ -43,7 +43,7 @@ def parse_line(session: Session, before: Answers, question: Question, text: str,
             texts = filter(None, split_line(question, text))
             parts = [(part, read_answer(session, before.type, question, part, earlier)) for part in texts]
     except UnansweredError as unanswered:
-        return FormLine(text, asked=unanswered)
+        return FormLine(text, unanswered=unanswered)
     except HamkorError as error:
         return FormLine(text, problem=notice_of(error).text)
     return FormLine(text, parts)

@@ -127,14 +127,14 @@ def read_line(call: PageCall) -> Response:
         return JSONResponse({"html": ""})
     describe = describe_point if question.name in POINT_FIELDS else question.describe
     meanings = [shorten_ids(describe(value)) for _text, value in line.parts]
-    known = {text: _look_up(call, question.about, text) for text in meanings if question.about}
+    lookups = {text: _look_up(call, question.about, text) for text in meanings if question.about}
     drugs = []
     if question.name == "record" and line.parts:
         seizures = dict(answer_menu(session, question, before))
         meanings = [seizures.get(str(line.parts[0][1]), meanings[0])]
         drugs = answer_menu(session, questions["object"], Answers(type_name, values={"record": [line.parts[0][1]]}))
     remarks = [remark for text, _value in line.parts if (remark := describe_plate_words(type_name, question, text))]
-    html = render("reading", line=line, meaning="; ".join(meanings), known=known, drugs=drugs)
+    html = render("reading", line=line, meaning="; ".join(meanings), known=lookups, drugs=drugs)
     return JSONResponse({"html": html, "remarks": remarks})
 
 
@@ -246,11 +246,11 @@ def _look_up(call: PageCall, about: str, text: str) -> _KnownSubject | None:
 def _parse_form(call: PageCall, questions: Sequence[Question]) -> tuple[Answers, FormLines]:
     """Parse the posted form of a new record. Fields of its draft that no question covers are kept."""
     type_name, began_ms = call.part("type"), call.number(":began")
-    given = next((draft.given for draft in list_drafts(call.session, type_name) if draft.began_ms == began_ms), {})
-    given = current_answers(type_name, given, questions).given
+    presets = next((draft.given for draft in list_drafts(call.session, type_name) if draft.began_ms == began_ms), {})
+    presets = current_answers(type_name, presets, questions).given
     if tlp := call.field(":tlp"):
-        given["handling"] = {"tlp": tlp}
-    empty = Answers(type_name, given=given, began_ms=began_ms, is_for_everybody=call.field(":choice") == EVERY_AGENCY)
+        presets["handling"] = {"tlp": tlp}
+    empty = Answers(type_name, given=presets, began_ms=began_ms, is_for_everybody=call.field(":choice") == EVERY_AGENCY)
     lines = parse_lines(call, empty, questions)
     return answers_from(empty, lines), lines
 

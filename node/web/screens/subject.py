@@ -36,20 +36,24 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
             return None
         cases = load_cases_of(call.session, node, dossier.named_in)
         link_warning = check_freshness(call.session, node).warning
-    found, shows_all = dossier.search, bool(call.part("all"))
+    search_result, shows_all = dossier.search, bool(call.part("all"))
     groups = {name: [one for one in dossier.events if _group_of(one.row["type"]) == name] for name in (*_GROUPS, "")}
     group = call.part("only") if call.part("only") in (*_GROUPS, "other") else ""
     events = groups[_group_of(group)] if group else dossier.events
-    shown = events[: None if shows_all else _EVENTS_SHOWN_MAX]
-    cut = cut_sentence(len(shown), len(events), counted=True)
-    unknown = [*unheard_notices(found.answer["not_heard"]), *unread_notices(found.answer), *found.skipped_notices]
+    shown_events = events[: None if shows_all else _EVENTS_SHOWN_MAX]
+    cut = cut_sentence(len(shown_events), len(events), counted=True)
+    unknown = [
+        *unheard_notices(search_result.answer["not_heard"]),
+        *unread_notices(search_result.answer),
+        *search_result.skipped_notices,
+    ]
     return call.screen(
         "subject",
         words=words,
         token=call.part("token"),
         dossier=dossier,
         cases=cases,
-        events=shown,
+        events=shown_events,
         group=group,
         group_sizes={name or "other": len(rows) for name, rows in groups.items() if rows},
         cut=cut,
@@ -57,7 +61,7 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         associates=dossier.associates[: None if shows_all else _ASSOCIATES_SHOWN_MAX],
         alerts=_load_alert_states(call, dossier),
         photos=_list_photos(call, dossier),
-        unknown=[notice.text for notice in (*found.alert_notices, *unknown)],
+        unknown=[notice.text for notice in (*search_result.alert_notices, *unknown)],
         link_warning=link_warning,
         line=hit_line(call, words.partition(":")[2] or words),
         read_subject=read_subject,

@@ -67,24 +67,24 @@ def preview(call: PageCall) -> Response:
             sheets=error.sheets if isinstance(error, SheetChoiceError) else (),
             types=error.types if isinstance(error, TypeChoiceError) else (),
         )
-    shown = review.preview
-    left_out = [problem_notice(line, reason) for line, reason in shown.problems]
-    left_out += map(set_aside_notice, shown.set_aside)
+    table_preview = review.preview
+    left_out = [problem_notice(line, reason) for line, reason in table_preview.problems]
+    left_out += map(set_aside_notice, table_preview.set_aside)
     return call.screen(
         "table_import",
         renews=False,
         review=review,
-        types=[*dict.fromkeys([*known_headers(), shown.type])] if review.columns else [],
-        warnings=[notice.text for notice in warning_notices(shown) if notice.text not in review.doubts],
+        types=[*dict.fromkeys([*known_headers(), table_preview.type])] if review.columns else [],
+        warnings=[notice.text for notice in warning_notices(table_preview) if notice.text not in review.doubts],
         left_out=[notice.text for notice in left_out[:_ROWS_LISTED_MAX]],
         more_left_out=len(left_out[_ROWS_LISTED_MAX:]),
-        sample=[notice.text for row in shown.samples[:1] for notice in sample_notices(*row)],
+        sample=[notice.text for row in table_preview.samples[:1] for notice in sample_notices(*row)],
         reader_choices=reader_choices(call.session),
         field_label=field_label,
         extreme_text=_format_extreme,
         sums=[
             (substance_name(total.substance, language()), amount_text(*total.for_reader()), total.item_count)
-            for total in shown.sums
+            for total in table_preview.sums
         ],
     )
 

@@ -181,13 +181,13 @@ def ask_about_guesses(table: Table, guesses: Sequence[Guess]) -> Table:
 
 def ask_about_vague_columns(table: Table) -> Table:
     """Ask whether unread columns such as "Car" and "Name" hold a seizure's plates and suspects. There is no default."""
-    taken = {table.index_of(name) for name in table.map.wanted()} | set(table.layout.hidden_columns)
+    used_columns = {table.index_of(name) for name in table.map.wanted()} | set(table.layout.hidden_columns)
     ignored = {same_name(name) for name in table.map.options.get("ignore", ())}
     candidates = [
         (field, index)
         for field, names in (_VAGUE_NAMES.items() if table.type == "seizure" else ())
         for index, name in enumerate(table.names)
-        if index not in taken and normalize(name) in map(normalize, names)
+        if index not in used_columns and normalize(name) in map(normalize, names)
         if ignored.isdisjoint((f"#{index + 1}", same_name(name)))
     ]
     samples = sample_columns(table.sheet.rows(), Row(table.header, table.names)) if candidates else {}

@@ -142,7 +142,8 @@ class ImportPlan:
     def rows_set_aside(self) -> tuple[RowWithRecord, ...]:
         """Return the first withheld and changed rows."""
         lookalikes = [
-            RowWithRecord(one.row.line, one.row.key, one.record, "changed", one.fields) for one in self.lookalikes
+            RowWithRecord(lookalike.row.line, lookalike.row.key, lookalike.record, "changed", lookalike.fields)
+            for lookalike in self.lookalikes
         ]
         return (*self.set_aside, *lookalikes[:LISTED_MAX])
 
@@ -187,16 +188,20 @@ class ImportPlan:
             if type(checked) is CheckedRow and not (findings.own or findings.alike or row.unless_known):
                 self._new.append(NewRow(checked, findings.is_second_id_free))  # as nearly all rows of a new table
                 continue
-            met = [self.handles.pop(earlier.record) for earlier in findings.own if earlier.record in self.handles]
+            own_handles = [
+                self.handles.pop(earlier.record) for earlier in findings.own if earlier.record in self.handles
+            ]
             if checked is None:
                 self._hidden += 1
             elif isinstance(checked, Notice):
-                if not (row.key or row.record) and any(one.status in STANDING for one in findings.own):
+                if not (row.key or row.record) and any(earlier.status in STANDING for earlier in findings.own):
                     self._known += 1  # these very cells were imported after a question, or after they were fixed
                     continue
                 self.has_unidentified_rows |= not row.key
                 self._refuse(row, checked)
-            elif not self._place_by_record(node, row, checked, findings, is_back=self.notes.has_origin and not met):
+            elif not self._place_by_record(
+                node, row, checked, findings, is_back=self.notes.has_origin and not own_handles
+            ):
                 self._place_as_new(row, checked, findings)
 
     def _refuse(self, row: ImportedRow, reason: Notice) -> None:
@@ -211,17 +216,17 @@ class ImportPlan:
     def _place_as_new(self, row: ImportedRow, checked: CheckedRow, findings: RowFindings) -> None:
         """Decide on a row that has no standing record of its own."""
         # Under another key, equal content is another row. But what was erased must not come back under any key.
-        blockers = [one for one in findings.own if one.status in BLOCKING]
-        for one in findings.alike:
-            is_same_row = not checked.key or one.record in self._handles_before_key
-            blockers += [one] if one.status in (BLOCKING if is_same_row else ("erased", "closed")) else []
+        blockers = [earlier for earlier in findings.own if earlier.status in BLOCKING]
+        for earlier in findings.alike:
+            is_same_row = not checked.key or earlier.record in self._handles_before_key
+            blockers += [earlier] if earlier.status in (BLOCKING if is_same_row else ("erased", "closed")) else []
         if blockers:
             self._withhold(checked, blockers[0])
         elif row.unless_known:
             self._refuse(row, Notice(row.unless_known))
         else:
             self._new.append(NewRow(checked, findings.is_second_id_free))
-            if standing := [one.record for one in findings.alike if one.status in STANDING]:
+            if standing := [earlier.record for earlier in findings.alike if earlier.status in STANDING]:
                 self._alike.setdefault(checked.digest, standing)
 
     def _withhold(self, row: CheckedRow, earlier: EarlierRecord) -> None:
@@ -237,7 +242,7 @@ class ImportPlan:
         self, node: Node, imported: ImportedRow, row: CheckedRow, findings: RowFindings, *, is_back: bool
     ) -> bool:
         """Decide on a row by its standing record; return False if it has none. `is_back`: its origin had lost it."""
-        earlier = next((one for one in findings.own if one.status in STANDING), None)
+        earlier = next((candidate for candidate in findings.own if candidate.status in STANDING), None)
         if earlier is None:
             return False
         second_id = findings.is_second_id_free
@@ -309,13 +314,17 @@ class ImportPlan:
     def _match_new_rows(self, node: Node, vanished: dict[bytes, None], earlier_count: int) -> None:
         """Remove from `vanished` the records that new rows stand for, unless the file was replaced by another table."""
         moved: list[tuple[CheckedRow, bytes]] = []
-        candidates = {digest: [one for one in records if one in vanished] for digest, records in self._alike.items()}
+        candidates = {
+            digest: [record for record in records if record in vanished] for digest, records in self._alike.items()
+        }
         if self._alike:
-            moved += [(new.row, found.pop()) for new in self._new if (found := candidates.get(new.row.digest))]
+            moved += [(new.row, twins.pop()) for new in self._new if (twins := candidates.get(new.row.digest))]
         moved_lines, rest = {row.line for row, _record in moved}, vanished.keys() - {record for _row, record in moved}
         changed = []
         if 0 < len(rest) <= _LOOKALIKES_MAX and len(moved) < len(self._new):
-            lookalikes = Lookalikes(filter(None, (self.reader.facts(node, one) for one in vanished if one in rest)))
+            lookalikes = Lookalikes(
+                filter(None, (self.reader.facts(node, record) for record in vanished if record in rest))
+            )
             rows = (new.row for new in self._new if new.row.line not in moved_lines)
             changed = [(row, facts) for row in rows if (facts := lookalikes.take(row))]
         # In another table a likeness is chance, and so is one of all rows: next week's may differ only in its dates.

@@ -67,7 +67,7 @@ def _field_line(field: FieldPreview, preview: ImportPreview) -> str:
     source = field.source
     columns, name, value = " + ".join(filter(None, (*source.columns, source.grams))), source.field, source.value
     if can_ask():
-        has_drug_columns = any(one.source.field == SUBSTANCE and one.source.value for one in preview.fields)
+        has_drug_columns = any(other.source.field == SUBSTANCE and other.source.value for other in preview.fields)
         if value == "unspecified" or (value and has_drug_columns and name.startswith("items[")):
             return ""
         name, value = field_label(name), f"= {_(value)}" if value else ""

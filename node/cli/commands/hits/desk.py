@@ -102,7 +102,7 @@ def _plan_desk(
         raise LocalError("the key of {name} does not belong to a council member of this network", name=owner.name)
     unit = (
         unit
-        or (old_desk.said.unit if old_desk else "")
+        or (old_desk.body.unit if old_desk else "")
         or (people.authority.unit_of(local_node.key) if local_node else "")
     )
     if (
@@ -118,7 +118,7 @@ def _plan_desk(
             "--unit",
             agency=owner.agency,
         )
-    body = replace(old_desk.said, unit=unit, number=old_desk.said.number + 1) if old_desk else DeskBody(unit, "")
+    body = replace(old_desk.body, unit=unit, number=old_desk.body.number + 1) if old_desk else DeskBody(unit, "")
     new_desk = build_desk(people, owner.agency, body)
     if new_desk.nodes & new_desk.members:
         return body, None
@@ -139,20 +139,20 @@ def _confirm_desk(
         note(_("node {name} now belongs to {unit}").format(name=certificate.name, unit=certificate.unit))
     note(
         _("everyone in {unit} will be able to read what your agency's officers ask about and watch").format(
-            unit=new_desk.said.unit
+            unit=new_desk.body.unit
         )
     )
     if old_desk is not None and old_desk.circle != new_desk.circle:
         note(
             _("this removes all targets from the watch list of {unit}; they must be added again").format(
-                unit=old_desk.said.unit
+                unit=old_desk.body.unit
             )
         )
     if not _member_names(people, new_desk, "officer"):
         note(
             _(
                 "the desk has no officers yet: to take calls and approve requests, certify some with --unit {unit}"
-            ).format(unit=new_desk.said.unit)
+            ).format(unit=new_desk.body.unit)
         )
     return confirmed(yes=session.yes)
 
@@ -168,9 +168,9 @@ def _print_desks(session: Session, people: People, desks: Mapping[str, AgencyDes
         rows: list[Value] = [
             {
                 "agency": code,
-                "unit": agency_desk.said.unit,
-                "phone": agency_desk.said.phone,
-                "round_ms": agency_desk.said.round_ms,
+                "unit": agency_desk.body.unit,
+                "phone": agency_desk.body.phone,
+                "round_ms": agency_desk.body.round_ms,
                 "nodes": [*_member_names(people, agency_desk, "node")],
                 "officers": [*_member_names(people, agency_desk, "officer")],
             }
@@ -183,9 +183,9 @@ def _print_desks(session: Session, people: People, desks: Mapping[str, AgencyDes
         text = _("has no desk")
         if (agency_desk := desks.get(code)) is not None:
             text = _("{unit}, {phone}; reports every {hours} h; nodes: {nodes}; officers: {officers}").format(
-                unit=agency_desk.said.unit,
-                phone=agency_desk.said.phone,
-                hours=f"{agency_desk.said.round_ms / _HOUR_MS:.2g}",
+                unit=agency_desk.body.unit,
+                phone=agency_desk.body.phone,
+                hours=f"{agency_desk.body.round_ms / _HOUR_MS:.2g}",
                 nodes=", ".join(_member_names(people, agency_desk, "node")) or "–",
                 officers=", ".join(_member_names(people, agency_desk, "officer")) or "–",
             )

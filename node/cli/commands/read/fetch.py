@@ -51,7 +51,7 @@ def _to_json(files: Sequence[AttachedFile]) -> dict[str, object]:
             "name": file.name,
             "here": file.here,
             "agency": file.agency,
-            "sha256": file.whole,
+            "sha256": file.digest,
             "missing": file.missing,
             "path": str(file.path) if file.path else None,
             "problem": str(file.problem) if file.problem else None,

@@ -110,11 +110,11 @@ def evidence_give(
     """Hand an exhibit over. If anything had to be asked for, show a summary before signing."""
     id_, seal, mass = split_trailing_id(session, id_, seal, mass)
     is_incomplete = None in (id_, to, seal, mass)
-    held = find_held_exhibit(session, choose_exhibit(session, id_, giving=True))
+    exhibit = find_held_exhibit(session, choose_exhibit(session, id_, giving=True))
     receiver = ask_receiver(session) if to is None else to
-    condition = ask_condition(seal, mass, held.last_condition)
+    condition = ask_condition(seal, mass, exhibit.last_condition)
     more_fields = option_fields(fields, reason=reason)
-    return give_exhibit(session, held, condition, to=receiver, fields=more_fields, must_confirm=is_incomplete)
+    return give_exhibit(session, exhibit, condition, to=receiver, fields=more_fields, must_confirm=is_incomplete)
 
 
 def evidence_take(

@@ -120,9 +120,9 @@ def _build_sections(
     news_command = f"hamkor news --since {quote(since)} --limit {change_count}"
     changes += more_block(change_count - len(changes) + summary.unlisted, news_command)
     rows_max = _LISTED_MAX if sys.stdout.isatty() else None
-    owed = [row for row in summary.questions if summary.unit in units_owing(row)]
+    to_answer = [row for row in summary.questions if summary.unit in units_owing(row)]
     awaited = [row for row in summary.questions if summary.unit not in units_owing(row)]
-    shown_ids = {row["id"] for row in (*owed, *awaited[:rows_max])}
+    shown_ids = {row["id"] for row in (*to_answer, *awaited[:rows_max])}
     questions = [_open_row_lines(row, summary) for row in summary.questions if row["id"] in shown_ids]
     questions += more_block(summary.question_count - len(questions), "hamkor rfi due --all")
     shown_exhibits = [
