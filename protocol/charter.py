@@ -121,14 +121,19 @@ def draft_charter(
 
 def sign_charter(signed: SignedCharter, signer: SigningKey) -> SignedCharter:
     """Return the charter with `signer`'s signature added. Raises AdmissionError if it is not a founder's key."""
-    for agency in signed.charter.agencies:
-        if agency.key == signer.public:
-            signature = signer.sign(CONTEXT + signed.charter.encode())
-            return replace(signed, signatures={**signed.signatures, agency.name: signature})
+    name = founder_name(signed.charter, signer.public)
+    return replace(signed, signatures={**signed.signatures, name: signer.sign(CONTEXT + signed.charter.encode())})
+
+
+def founder_name(charter: Charter, key: PublicKey) -> str:
+    """Return the name of the agency with this root key. Raises AdmissionError if it is not a founder's key."""
+    for agency in charter.agencies:
+        if agency.key == key:
+            return agency.name
     raise AdmissionError(
         "charter",
         "key {public} is not the root key of any agency in this charter; check the draft",
-        public=signer.public.hex()[:12],
+        public=key.hex()[:12],
     )
 
 

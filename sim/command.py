@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from keys.errors import UsageError
 from node.cli.terminal.progress import ProgressBar
+from node.text.i18n import _
 
 if TYPE_CHECKING:  # the simulator is imported only when it runs, not for --help
     from sim.parallel import Done
@@ -27,27 +28,31 @@ def add(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None
     """Add `hamkor sim` to the command line."""
     parser = commands.add_parser(
         "sim",
-        help="simulate a network from a seed and check its invariants",
-        description=__doc__,
+        help=_("simulate a network from a seed and check its invariants"),
+        description=_("Simulate a network from one seed or from many, and check its invariants."),
         epilog="examples: hamkor sim --seed 7 --nodes 11 --hours 2; hamkor sim --seeds 1000 --nodes 12",
     )
     which = parser.add_mutually_exclusive_group()
-    which.add_argument("--seed", type=int, default=None, help="the one to play (default: 1)")
-    which.add_argument("--seeds", type=int, metavar="N", help="play so many, in parallel")
-    parser.add_argument("--from", dest="first", type=int, default=1, metavar="SEED", help="the first of --seeds")
-    parser.add_argument("--exercise", metavar="CASE", help="the teams, records and cuts of an exercise")
-    parser.add_argument("--nodes", type=int, help="default: 11, with --seeds 12")
+    which.add_argument("--seed", type=int, default=None, help=_("the one to play (default: 1)"))
+    which.add_argument("--seeds", type=int, metavar="N", help=_("play so many, in parallel"))
+    parser.add_argument("--from", dest="first", type=int, default=1, metavar="SEED", help=_("the first of --seeds"))
+    parser.add_argument("--exercise", metavar="CASE", help=_("the teams, records and cuts of an exercise"))
+    parser.add_argument("--nodes", type=int, help=_("default: 11, with --seeds 12"))
     time = parser.add_mutually_exclusive_group()
-    time.add_argument("--hours", type=int, help="virtual time in which everything goes wrong (default: 2 hours)")
-    time.add_argument("--minutes", type=int, help="the same in minutes (default with --seeds: 20)")
+    time.add_argument("--hours", type=int, help=_("virtual time in which everything goes wrong (default: 2 hours)"))
+    time.add_argument("--minutes", type=int, help=_("the same in minutes (default with --seeds: 20)"))
     parser.add_argument(
-        "--set", action="append", default=[], metavar="NAME=VALUE", help="change the weather that the seed gives"
+        "--set", action="append", default=[], metavar="NAME=VALUE", help=_("change the weather that the seed gives")
     )
-    parser.add_argument("--shrink", action="store_true", help="make a failing case smaller while it fails")
-    parser.add_argument("--plot", type=Path, metavar="FILE.png", help="draw convergence, traffic and lag of one seed")
-    parser.add_argument("--jobs", type=int, help="processes for --seeds (default: one for each core)")
-    parser.add_argument("--limit", type=int, default=900, metavar="SECONDS", help="for one of --seeds (default: 900)")
-    parser.add_argument("--json", action="store_true", help="print JSON")
+    parser.add_argument("--shrink", action="store_true", help=_("make a failing case smaller while it fails"))
+    parser.add_argument(
+        "--plot", type=Path, metavar="FILE.png", help=_("draw convergence, traffic and lag of one seed")
+    )
+    parser.add_argument("--jobs", type=int, help=_("processes for --seeds (default: one for each core)"))
+    parser.add_argument(
+        "--limit", type=int, default=900, metavar="SECONDS", help=_("for one of --seeds (default: 900)")
+    )
+    parser.add_argument("--json", action="store_true", help=_("print JSON"))
     parser.set_defaults(run=run)
 
 
@@ -107,7 +112,7 @@ def _run_one_seed(case: "Scenario", args: argparse.Namespace) -> int:
         from sim.plot import Plot
 
         plot = Plot(case)
-    bar = ProgressBar("virtual minutes")
+    bar = ProgressBar(_("virtual minutes"))
     started = perf_counter()
     try:
         if plot is None:
@@ -188,7 +193,7 @@ def _run_many_seeds(cases: "list[Scenario]", args: argparse.Namespace) -> int:
     results: list[Done] = []
     failed = 0
     interrupted = False
-    bar = ProgressBar("seeds")
+    bar = ProgressBar(_("seeds"))
     started = perf_counter()
     try:
         for done in many(cases, args.jobs or len(os.sched_getaffinity(0)), args.limit):

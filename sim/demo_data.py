@@ -28,7 +28,7 @@ def seizures(path: Path | None) -> tuple[str, list[tuple[str, dict[str, object]]
         rows = json.loads(path.read_text(encoding="utf-8"))
         return "Colombian open data, 2018", [("", _from_colombia(row)) for row in rows]
     except (OSError, ValueError, KeyError, TypeError) as error:
-        raise DemoError(f"{path} cannot be read as seizures: {error}") from None
+        raise DemoError("{path} cannot be read as seizures: {error}", path=path, error=error) from None
 
 
 def _from_colombia(row: dict[str, str]) -> dict[str, object]:

@@ -167,7 +167,8 @@ def submit_answer(outcome: "Outcome") -> SubmitAnswer:
                 "key {key} has no certificate chain to the charter",
                 key=aside.key.hex()[:12],
                 hint=translatable(
-                    "have its card certified by its agency (hamkor certify), and let this node receive the certificate"
+                    "have its card certified by its agency ({command}), and let this node receive the certificate",
+                    command="hamkor certify",
                 ),
             )
         if aside.reason == "forked":

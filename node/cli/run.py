@@ -8,6 +8,7 @@ import os
 import re
 import sys
 from collections.abc import Sequence
+from contextlib import ExitStack
 from itertools import pairwise
 from typing import Final
 
@@ -34,7 +35,8 @@ def main(argv: Sequence[str] | None = None) -> int:
             hide_words(f"hamkor {word}")
     status = 0
     try:
-        status = _run_command(list(sys.argv[1:] if argv is None else argv))
+        with ExitStack() as until_exit:
+            status = _run_command(list(sys.argv[1:] if argv is None else argv), until_exit)
         sys.stdout.flush()  # here, where a failure can still be reported
     except KeyboardInterrupt:
         if sys.stderr.isatty():
@@ -93,7 +95,7 @@ def _drop_output() -> None:
         os.close(nowhere)
 
 
-def _run_command(words: Sequence[str]) -> int:
+def _run_command(words: Sequence[str], until_exit: ExitStack) -> int:
     """Run the command, and print any error as one sentence. Raises BrokenPipeError and KeyboardInterrupt."""
     from keys.errors import HamkorError
 
@@ -101,7 +103,9 @@ def _run_command(words: Sequence[str]) -> int:
         use(_find_option_value("--lang", words))
         args = parse(_with_hours(words))
         from node.cli.toplevel.dispatch import dispatch  # not above: --help needs none of it
+        from node.cli.toplevel.suggestions import suggesting_for
 
+        until_exit.enter_context(suggesting_for(args))  # errors suggest commands too
         return dispatch(args)
     except SystemExit as stop:
         return stop.code if isinstance(stop.code, int) else 2

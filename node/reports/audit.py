@@ -7,9 +7,11 @@ and column names are the same in every language.
 
 import csv
 import io
+import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from html import escape
 from itertools import groupby
+from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from node.reports.audit_desks import hit_sections
@@ -102,14 +104,15 @@ def audit_csv(found: Mapping[str, Any]) -> bytes:
     return out.getvalue().encode("utf-8", "replace")
 
 
-def audit_page(found: Mapping[str, Any], network: str) -> bytes:
-    """Return the audit as an HTML page. Cost: O(findings)."""
+def audit_page(found: Mapping[str, Any], network: str, explanation: Sequence[str] = ()) -> bytes:
+    """Return the audit as an HTML page, with the lines of `explanation` below its verdict. Cost: O(findings)."""
     parts = [_section(part, network) for part in audit_parts(found)]
     title = _("Audit of {network}").format(network=network)
     footer = _("Created by hamkor audit, which recomputes everything and trusts only the charter.")
     body = [
         f"<h1>{_escaped(title)}</h1>",
         f'<p class="verdict {escape(str(found["verdict"]))}">{_summary_html(found)}</p>',
+        *(f"<p>{_escaped(line)}</p>" for line in explanation),
         *parts,
         f"<footer>{_escaped(footer)}</footer>",
     ]
@@ -137,6 +140,30 @@ def verdict_text(report: Mapping[str, Any]) -> str:
     if _needs_upgrade(report):
         return _("NO VERDICT: upgrade hamkor")
     return _("SOUND") if report["verdict"] == "sound" else _("FAULTY")
+
+
+def explain_older_sources(found: Mapping[str, Any], missing: Mapping[str, int], charter: Path) -> list[str]:
+    """Explain a comparison whose only finding is that sound sources lack entries. Return [] for any other result.
+
+    `missing` says how many entries each source lacks. The audit cannot tell an old backup from a node that was rolled
+    back, so the verdict stays "faulty", and the lines say what it means in either case.
+    """
+    kinds = {finding["kind"] for finding in (*found["faults"], *found["notes"])} - {"resumed"}
+    if not missing or kinds != {"held-back"} or any(source["verdict"] != "sound" for source in found["sources"]):
+        return []
+    counts = ", ".join(_("{source} lacks {count}").format(source=name, count=count) for name, count in missing.items())
+    text = _("Each source is sound, but some lack entries that another has, as an older copy does: {counts}.")
+    if found["verdict"] == "sound":  # the missing entries would not be valid anyway
+        return [text.format(counts=counts)]
+    return [
+        text.format(counts=counts),
+        _("For a backup this is normal: it lacks what was written later. To check a backup, audit it alone:"),
+        *("  " + shlex.join(["hamkor", "audit", name, "--charter", str(charter)]) for name in missing),
+        _(
+            "A source that should be up to date has not received these entries yet, or has lost or withheld them. "
+            "Let its node sync, and compare again."
+        ),
+    ]
 
 
 def _only_damaged(report: Mapping[str, Any]) -> bool:
@@ -269,7 +296,7 @@ def _section(part: AuditPart, network: str) -> str:
 
 def _table(findings: Sequence[Mapping[str, Any]]) -> str:
     """Return findings as an HTML table, the most serious first."""
-    heads = (_("kind"), _("whose log"), "seq", "id", _("found"), _("expected"), _("what it means"))
+    heads = (_("kind"), _("whose log"), _("seq"), _("id"), _("found"), _("expected"), _("what it means"))
     head = "".join(f"<th>{_escaped(name)}</th>" for name in heads)
     rows = []
     for kind, group in group_by_kind(findings):

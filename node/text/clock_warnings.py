@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING, Final
 
 from keys import translatable
 from keys.errors import ClockError
+from node.system.suggested_commands import for_this_node
 from node.text.audience import audience
 from node.text.formatting import span, when
 from node.text.i18n import _, noted, translate
@@ -116,7 +117,9 @@ def _describe_node_clock(node: "WrongClockNode", *, is_own_clock_wrong: bool) ->
             "{name} signed entries while its clock was ahead; its entries will be dated in the future for another "
             "{span}"
         )
-        advice = _("or give it a new key: hamkor rekey")
+        advice = _("or give it a new key: {command}").format(
+            command=for_this_node("hamkor rekey") if node["own"] else "hamkor rekey"
+        )
         return translatable.with_advice(text.format(name=node["name"], span=log_lead), advice)
     else:
         text = _("{name} dates its entries {span} in the future").format(name=node["name"], span=log_lead)

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.translatable import TranslatableMessage, filled
+from node.system.suggested_commands import for_this_node
 
 LANGUAGES: Final = ("en", "uz", "ru")
 _FOLDER: Final = Path(__file__).parents[1] / "locale"
@@ -90,9 +91,9 @@ def translate(message: str) -> str:
 
 
 def _(message: str) -> str:
-    """Translate a message into the language in use."""
+    """Translate a message into the language in use, and adapt the commands in it to the node in use."""
     if _Language.code is None:
         use()
     if not message:
         return ""  # gettext would give the catalogue's header
-    return _Language.catalogue.gettext(message)
+    return for_this_node(_Language.catalogue.gettext(message))

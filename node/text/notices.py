@@ -4,6 +4,7 @@ from dataclasses import dataclass
 
 from keys.errors import HamkorError
 from keys.translatable import split_advice
+from node.system.suggested_commands import for_this_node
 from node.text.i18n import translate
 
 
@@ -24,7 +25,7 @@ class Notice:
         line = self.text
         if self.command:
             sentence = line.removesuffix(".")
-            line = f"{sentence} ({self.command}){line[len(sentence) :]}"
+            line = f"{sentence} ({for_this_node(self.command)}){line[len(sentence) :]}"
         if not self.advice:
             return line
         separator = "" if not line or self.advice.startswith("\n") else " " if line[-1] in ".:!?" else "; "

@@ -21,6 +21,12 @@ _START = (  # in a mount namespace of its own, so that nothing stays mounted
 )
 
 
+def newest_build(pattern: str, folder: Path = DIST) -> str:
+    """The name of the newest file in `folder` that matches, or "". Older builds may lie beside it."""
+    builds = sorted(folder.glob(pattern), key=lambda path: path.stat().st_mtime_ns)
+    return builds[-1].name if builds else ""
+
+
 def bootstrapped(release: str) -> Path:
     """The files of a Debian with systemd, Python and sudo, and no more."""
     root = ROOTS / release

@@ -6,6 +6,7 @@ The tests of one machine follow one another, as its life does.
 
 import json
 import os
+import platform
 import re
 import shlex
 from collections.abc import Iterator
@@ -13,17 +14,20 @@ from shutil import which
 
 import pytest
 
-from tests.package.debian import DIST, Debian, until
+from node.package.archives import DEBIAN_MACHINES
+from tests.package.debian import Debian, newest_build, until
 
+DEB = newest_build(f"hamkor_*_{DEBIAN_MACHINES.get(platform.machine())}.deb")
+TAR = newest_build(f"hamkor-*-linux-{platform.machine()}.tar.gz")
 pytestmark = [
     pytest.mark.slow,
     pytest.mark.skipif(
-        os.geteuid() != 0 or not (which("debootstrap") and which("systemd-nspawn") and any(DIST.glob("*.deb"))),
+        os.geteuid() != 0 or not (which("debootstrap") and which("systemd-nspawn") and DEB and TAR),
         reason="needs root, debootstrap, systemd-container and `make package`",
     ),
 ]
 HOME = "/var/lib/hamkor"
-INSTALL = "apt-get install --yes --quiet --reinstall /pkg/hamkor_*.deb"
+INSTALL = f"apt-get install --yes --quiet --reinstall /pkg/{DEB}"
 SECRET = "--passphrase-fd 9 9<<<'a long passphrase'"
 HQ = "~hq/hamkor-*/hamkor"
 NEW_NODE = "--name imt-4 --unit imt-4 --agency scc --listen /ip4/127.0.0.1/tcp/4094 --kdf interactive"
@@ -34,7 +38,7 @@ def found_network(machine: Debian) -> None:
     machine.runs("for name in hq admin ali; do useradd -m $name; done")
     machine.runs("echo 'admin ALL=(ALL) NOPASSWD:ALL' >>/etc/sudoers")
     machine.runs(
-        f"tar xf /pkg/hamkor-*.tar.gz; {HQ} found --agency scc --title SCC --network test --count 1 --name hq --unit hq"
+        f"tar xf /pkg/{TAR}; {HQ} found --agency scc --title SCC --network test --count 1 --name hq --unit hq"
         f" --listen /ip4/127.0.0.1/tcp/4090 --no-passphrase --kdf interactive {SECRET}",
         "hq",
     )
@@ -216,7 +220,7 @@ def test_passphrase_that_systemd_cannot_decrypt_is_not_tried_for_ever(machine: D
 
 def test_upgrade_stops_the_node_before_its_files_change_and_starts_it(machine: Debian) -> None:
     pid = machine.service("MainPID")
-    machine.runs("dpkg --unpack /pkg/hamkor_*.deb")
+    machine.runs(f"dpkg --unpack /pkg/{DEB}")
     assert machine.service("ActiveState") == "inactive"
     machine.runs("dpkg --configure hamkor")
     assert machine.service("MainPID") not in (pid, "0")

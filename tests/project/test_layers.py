@@ -44,7 +44,8 @@ LAYERS: dict[str, set[str]] = {  # the longest prefix that fits decides; the sta
     "sim/vectors/formats/hit.py": {"sim.vectors", "protocol", "keys", "nacl"},  # it pins what libsodium does
     "sim/compat/demo.py": {"sim", "node.cli", "node.system", "keys", "protocol"},
     "sim/exercise": BELOW_NODE | {"sim", "node"},  # it runs the commands that people type
-    "sim/command.py": BELOW_NODE | {"sim", "node.engine", "node.cli.terminal.progress"},
+    "sim/command.py": BELOW_NODE | {"sim", "node.engine", "node.cli.terminal.progress", "node.text.i18n"},
+    "sim/demo.py": {"sim", "keys", "node.text.i18n"},
     "sim/plot.py": BELOW_NODE | {"sim", "matplotlib"},
 }
 BASICS = {"node.system", "node.text", "node.home", "node.api"}

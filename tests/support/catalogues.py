@@ -22,7 +22,6 @@ from tests.support.paths import ROOT
 FOLDER = ROOT / "node" / "locale"
 KEYWORDS = {  # which argument is a sentence that somebody sees
     "_": 0, "noted": 0, "translatable": 0, "Problem": 1,
-    "NoEffectError": 0, "SheetChoiceError": 0, "TypeChoiceError": 0,  # errors that are not in keys.errors
     "mapping": 1, "exactly": 2, "_array": 3, "take": 1, "read_file": 2, "_body": 2,  # what is wrong, by its name
     **{name: int(name == "AdmissionError") for name, kind in vars(errors).items() if isinstance(kind, type)},
 }  # fmt: skip
@@ -33,8 +32,15 @@ SAID = [  # files whose functions return sentences that somebody sees
 LOGGED = (ROOT / "protocol" / "message.py",)  # what a peer sent wrongly: only the log of a node says so, in English
 SOURCES = sorted(
     path
-    for floor in ("keys", "protocol", "ledger", "node", "sim/exercise")
-    for path in (ROOT / floor).rglob("*.py")
+    for pattern in (
+        "keys/**/*.py",
+        "protocol/**/*.py",
+        "ledger/**/*.py",
+        "node/**/*.py",
+        "sim/*.py",
+        "sim/exercise/*.py",
+    )
+    for path in ROOT.glob(pattern)
     if path not in LOGGED and "vectors" not in path.parts
 )
 
@@ -43,6 +49,16 @@ SOURCES = sorted(
 def parsed(path: Path) -> ast.Module:
     """A source file's syntax tree."""
     return ast.parse(path.read_text("utf-8"))
+
+
+@cache
+def local_error_names() -> set[str]:
+    """The subclasses of LocalError that are defined outside `keys.errors`. Their messages reach the user too."""
+    bases = {
+        name for name, kind in vars(errors).items() if isinstance(kind, type) and issubclass(kind, errors.LocalError)
+    }
+    classes = (node for path in SOURCES for node in parsed(path).body if isinstance(node, ast.ClassDef))
+    return {node.name for node in classes if any(getattr(base, "id", "") in bases for base in node.bases)} - bases
 
 
 @cache
@@ -70,7 +86,7 @@ def messages(source: ast.AST, *, whole: bool) -> list[str]:
     """
     found = []
     for node in ast.walk(source):
-        place = KEYWORDS.get(called(node))
+        place = 0 if called(node) in local_error_names() else KEYWORDS.get(called(node))
         if place is not None and isinstance(node, ast.Call) and len(node.args) > place:
             found += texts(node.args[place])
         elif whole and isinstance(node, ast.Return) and node.value is not None:

@@ -1,10 +1,11 @@
 """Reads and writes the files that people name. A write is complete or does not happen, and never replaces a key."""
 
+import os
 from collections.abc import Iterator, Sequence
 from itertools import count
 from pathlib import Path
 
-from keys.errors import HomeError, LocalError
+from keys.errors import HomeError, KeyFileError, LocalError
 from keys.files import create_file, replace_file
 from keys.keyfile import KdfCost, KeyOwner, create_key_file
 from keys.mark import mark_path
@@ -54,6 +55,14 @@ def write_key(path: Path, key: SigningKey, secret: bytes, card: Card, card_file:
         for created in (path, mark_path(path)):  # it has signed nothing but its card
             created.unlink(missing_ok=True)
         raise
+
+
+def check_folder_of(path: Path) -> None:
+    """Raise KeyFileError if the folder of a new key file is missing or read-only. Call it before any prompt."""
+    if not path.parent.is_dir():
+        raise KeyFileError("{path} cannot be written: there is no folder {folder}", path=path, folder=path.parent)
+    if not os.access(path.parent, os.W_OK, effective_ids=True):
+        raise KeyFileError("{path} cannot be written: the folder is read-only for this account", path=path)
 
 
 def check_target(path: Path, kind: str = "") -> None:

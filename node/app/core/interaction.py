@@ -92,6 +92,10 @@ class Prompter:
         """Return a passphrase that the person types without its being shown."""
         raise _cannot_ask(prompt)
 
+    def hidden_typing(self) -> AbstractContextManager[None]:
+        """Return a block in which nothing that the person types is shown, even between two prompts."""
+        return nullcontext()
+
     def progress(self, unit: str) -> AbstractContextManager[ProgressDisplay]:
         """Return a display of progress that lasts for a `with` block. `unit` names what is counted, or is empty."""
         return nullcontext(_HiddenProgress())

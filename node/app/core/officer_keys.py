@@ -3,19 +3,26 @@
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
-from typing import Final
+from typing import Final, Protocol
 
 from keys.errors import HamkorError
 from keys.keyfile import KeyOwner
 from keys.unlocked_key import find_unlocked_key
 from node.app.core.key_files import officer_keys_in
-from node.app.core.session import Session
+from node.home import Home
 from node.system.accounts import account_folder
 
 SHIFT_S: Final = 8 * 3600
 
 
-def other_officer(session: Session, path: Path, owner: KeyOwner) -> tuple[Path, KeyOwner] | None:
+class HasHome(Protocol):
+    """The part of a `Session` that is needed here. Its `home` raises HamkorError if this machine has no node."""
+
+    @property
+    def home(self) -> Home: ...
+
+
+def other_officer(session: HasHome, path: Path, owner: KeyOwner) -> tuple[Path, KeyOwner] | None:
     """Return the key file and owner of an officer other than `owner` who uses this account, or None."""
     unlocked = find_unlocked_key()
     keys = [*([(unlocked.path, unlocked.owner)] if unlocked is not None else []), *officer_keys(session, path)]
@@ -24,7 +31,7 @@ def other_officer(session: Session, path: Path, owner: KeyOwner) -> tuple[Path, 
     )
 
 
-def officer_keys(session: Session, path: Path | None) -> Iterator[tuple[Path, KeyOwner]]:
+def officer_keys(session: HasHome, path: Path | None) -> Iterator[tuple[Path, KeyOwner]]:
     """Yield each officer's key file and owner: beside `path`, in the node's home and in the account's folder."""
     folders = {path.parent} if path is not None else set()
     with suppress(HamkorError):  # some accounts have none

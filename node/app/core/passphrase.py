@@ -21,21 +21,24 @@ _TRIES: Final = 3
 _SHIFT_MS: Final = 8 * 3_600_000
 
 
-def try_passphrases(path: Path, ask: Callable[[], bytes], *, offer_unlock: bool = True) -> tuple[SigningKey, KeyOwner]:
+def try_passphrases(
+    path: Path, ask: Callable[[], bytes], *, unlock_advice: Callable[[Path], str] | None = None
+) -> tuple[SigningKey, KeyOwner]:
     """Decrypt a key file with up to three passphrases from `ask`. Raises PassphraseError after the last.
 
-    With `offer_unlock`, an officer is told of `hamkor unlock` at the second prompt of a shift.
+    At the second prompt of a shift, an officer is shown what `unlock_advice` returns for the key, if anything.
     """
-    offer_unlock = offer_unlock and read_owner(path).rank == "officer"
-    for tries_left in reversed(range(_TRIES)):
-        if offer_unlock and _count_prompt(path) == 2:
-            notify(Notice("", _("To type it only once per shift: hamkor unlock")))
-        try:
-            return load_key_file(path, ask())
-        except PassphraseError:
-            if not tries_left:
-                raise
-            notify(Notice(_("Wrong passphrase. Check the keyboard layout and Caps Lock."), is_alarm=True))
+    is_officer = read_owner(path).rank == "officer"
+    with current_prompter().hidden_typing():  # people type the next try while one is being checked
+        for tries_left in reversed(range(_TRIES)):
+            if unlock_advice and is_officer and _count_prompt(path) == 2 and (advice := unlock_advice(path)):
+                notify(Notice("", advice))
+            try:
+                return load_key_file(path, ask())
+            except PassphraseError:
+                if not tries_left:
+                    raise
+                notify(Notice(_("Wrong passphrase. Check the keyboard layout and Caps Lock."), is_alarm=True))
     raise AssertionError("the last try returns or raises")
 
 

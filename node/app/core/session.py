@@ -2,10 +2,11 @@
 
 import os
 from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager, suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING
+from shlex import quote
+from typing import TYPE_CHECKING, Final
 
 from keys.errors import HamkorError, KeyFileError, PassphraseError, UsageError
 from keys.keyfile import KeyOwner, load_key_file, read_owner
@@ -16,6 +17,7 @@ from keys.unlocked_key import find_unlocked_key
 from node.api.incomplete import Coverage
 from node.app.core.interaction import Unranked, can_ask, choose, current_prompter, notify, progress
 from node.app.core.key_files import no_key_error, officer_keys_in
+from node.app.core.officer_keys import other_officer
 from node.app.core.passphrase import (
     ask_passphrase,
     choose_passphrase,
@@ -30,6 +32,7 @@ from node.home import Home, open_home
 from node.home.layout import find_home
 from node.system.accounts import account_folder
 from node.system.clock import CLOCK_FILE, wall_ms
+from node.system.suggested_commands import for_this_node
 from node.text.formatting import when
 from node.text.i18n import _, translate
 from node.text.notices import Notice
@@ -41,6 +44,8 @@ if TYPE_CHECKING:
     from node.client.sealed_access import DecryptedView
     from node.client.writing import BeforeSubmit
     from protocol.frame import Draft
+
+_ALWAYS_PROMPTING: Final = ("audit", "erase", "review erase")  # they ask for the passphrase of an unlocked key too
 
 
 @dataclass
@@ -122,7 +127,7 @@ class Session:
         has_warned = owner.rank == "officer" and tell_plain(  # any other key is refused below
             self.home, owner.public, already_said=bool(self.memory.readers_shown), remember=False
         )
-        signer, _owner = self.signer(path)
+        signer, _owner = self.signer(path, signs=kind)
         with self.node() as node, progress(is_shown=show_progress and len(drafts) > 1) as bar:
             ids = self.sign(node, signer, path, kind, drafts, lambda done: bar.count(done, len(drafts)))
         if has_warned:  # a refused write must not use the warning up
@@ -214,11 +219,15 @@ class Session:
             raise KeyFileError("the passphrase cannot be empty; nothing was created")
         return passphrase
 
-    def unlock(self, path: Path, *ranks: str) -> tuple[SigningKey, KeyOwner]:
-        """Return the key in a file with its owner, asking for the passphrase.
+    def hidden_typing(self) -> AbstractContextManager[None]:
+        """Return a block in which to ask for a passphrase and check it. Whatever is typed meanwhile stays hidden."""
+        return current_prompter().hidden_typing() if self._prompts_for_passphrase() else nullcontext()
 
-        Raises KeyFileError if its rank is wrong.
-        """
+    def _prompts_for_passphrase(self) -> bool:
+        return self.passphrase_fd is None and current_prompter().can_ask_passphrase()
+
+    def key_owner(self, path: Path, *ranks: str) -> KeyOwner:
+        """Return the owner of a key file, which needs no passphrase. Raises KeyFileError if its rank is wrong."""
         owner = read_owner(path)
         if owner.rank not in ranks:
             raise KeyFileError(
@@ -228,25 +237,53 @@ class Session:
                 name=owner.name,
                 ranks=either(ranks),
             )
-        unprotected = unprotected_key(path) if self.passphrase_fd is None else None
-        return unprotected or self.open_key(path, f"{owner.name} ({path})")
+        return owner
+
+    def unlock(self, path: Path, *ranks: str, signs: str = "", node: Node | None = None) -> tuple[SigningKey, KeyOwner]:
+        """Return the key in a file with its owner, asking for the passphrase. Raises KeyFileError for a wrong rank.
+
+        `signs` is the kind of entry that the key is about to sign. A key that cannot do so, such as a revoked one, is
+        refused before the person is asked for its passphrase. Pass `node` if one is open already.
+        """
+        owner = self.key_owner(path, *ranks)
+        if self.passphrase_fd is None and (unprotected := unprotected_key(path)):
+            return unprotected
+        if signs and self._prompts_for_passphrase():
+            from node.client.writing import resubmit  # not above: most commands only read
+
+            with self.node() if node is None else nullcontext(node) as opened_node:
+                resubmit(opened_node, owner.public, path, signs)  # makes the checks that precede every signature
+        return self.open_key(path, f"{owner.name} ({path})")
 
     def open_key(self, path: Path, what: str) -> tuple[SigningKey, KeyOwner]:
         """Decrypt a key file. A person has three tries for the passphrase, and more if typed answers would be lost."""
-        if self.passphrase_fd is not None or not current_prompter().can_ask_passphrase():
+        if not self._prompts_for_passphrase():
             return load_key_file(path, self.passphrase(what))
+        advice = None if self.command == "unlock" else self.unlock_advice
         while True:
             try:
-                return try_passphrases(path, lambda: self.passphrase(what), offer_unlock=self.command != "unlock")
+                return try_passphrases(path, lambda: self.passphrase(what), unlock_advice=advice)
             except PassphraseError:
                 if not (self.memory.has_answers or self.memory.choices) or not goes_on():
                     raise
 
-    def signer(self, path: Path) -> tuple[SigningKey, KeyOwner]:
-        """Return the officer's key in a file with its owner. The passphrase is asked for at most once in a session."""
+    def unlock_advice(self, path: Path) -> str:
+        """Return how to unlock an officer's key for a shift, or "" if that would be refused or would not help."""
+        if self.command in _ALWAYS_PROMPTING or other_officer(self, path.resolve(), read_owner(path)) is not None:
+            return ""
+        key_option = "" if self.key_option is None else f" --key {quote(str(path))}"
+        return _("To type it only once per shift: {command}").format(
+            command=for_this_node("hamkor unlock") + key_option
+        )
+
+    def signer(self, path: Path, *, signs: str = "") -> tuple[SigningKey, KeyOwner]:
+        """Return the officer's key in a file with its owner. The passphrase is asked for at most once in a session.
+
+        `signs` is as for `unlock`.
+        """
         unlocked = self.open_signer(path)
         if unlocked is None:
-            unlocked = self.memory.unlocked[path] = self.unlock(path, "officer")
+            unlocked = self.memory.unlocked[path] = self.unlock(path, "officer", signs=signs)
         return unlocked
 
     def open_signer(self, path: Path) -> tuple[SigningKey, KeyOwner] | None:

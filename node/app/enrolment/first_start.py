@@ -26,7 +26,7 @@ from node.app.enrolment.new_home import (
     take_in,
 )
 from node.app.enrolment.new_key import create_key, new_key_path, node_place, roles_of
-from node.app.enrolment.visit import Visit
+from node.app.enrolment.visit import Visit, inviting_agency
 from node.app.network.start import can_start, start_node
 from node.client.sealed_access import fetch_people
 from node.home.layout import SETTINGS, is_closed
@@ -110,8 +110,7 @@ def open_code(session: Session, typed: str) -> OpenCode:
     if is_member and charter.network_id != session.home.charter().network_id:
         raise LocalError("this code is for a different network than the node on this computer")
     authority = authority_in(invitation)
-    host = authority.of(answer.node) if answer.node else None
-    return OpenCode(visit, invitation, charter.network, authority, host.agency if host else "")
+    return OpenCode(visit, invitation, charter.network, authority, inviting_agency(authority, answer.node))
 
 
 def create_newcomer(session: Session, opened: OpenCode, newcomer: Newcomer) -> Path:

@@ -12,7 +12,7 @@ from keys.signing import SEED_BYTES, SigningKey
 from ledger.search.language.folding import fold
 from node.api.calls.status import StatusRequest
 from node.api.request import send
-from node.app.core.files import card_path, numbered_paths, read_card, write_key
+from node.app.core.files import card_path, check_folder_of, numbered_paths, read_card, write_key
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.system.accounts import account_folder
@@ -30,6 +30,7 @@ def create_key(
     for existing in (path, card_path(path)):
         if existing.exists():
             raise KeyFileError("{taken} exists already; nothing was changed: choose another name", taken=existing)
+    check_folder_of(path)
     write_key(path, signer, session.passphrase(name, new=True), card, card_path(path), COSTS[kdf])
     return card
 

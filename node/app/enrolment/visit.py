@@ -8,10 +8,12 @@ from keys.entropy import system_entropy
 from keys.errors import BusyError, HamkorError, LocalError, UsageError
 from keys.sealing import NONCE_BYTES
 from keys.signing import PublicKey
+from ledger.authority.evaluate import Authority
 from node.client.enrolment import split_address, visit
 from node.home.addresses import address_of
 from node.home.layout import whole_address
 from node.system.proxy import parse_proxy
+from node.text.i18n import _
 from protocol.spoken_words import from_words
 from protocol.visit import GUEST_BYTES, SECRET_BYTES, Answer, GuestQuestion, open_answer, seal_question
 
@@ -22,6 +24,27 @@ _FAILED_MAX: Final = 5  # consecutive failed polls
 
 class WrongWordsError(LocalError):
     """The host does not know the code that the guest has typed."""
+
+
+def inviting_agency(authority: Authority, host_key: PublicKey | None) -> str:
+    """Return the agency of the node that answered a code, or "" if its invitation does not say."""
+    host = authority.of(host_key) if host_key else None
+    return host.agency if host else ""
+
+
+def why_not_certified(state: str, agency: str, inviting: str) -> str:
+    """Explain a visit that ended in `state` without a certificate from `agency`. Return "" if no more is known."""
+    if state not in ("waits", "refused"):
+        return ""
+    if inviting and inviting != agency:
+        text = _(
+            "The code is from {inviting}, which cannot certify the people and nodes of {agency}. Only {agency} can."
+        )
+    elif state == "waits":
+        text = _("The code was created without a key of {agency}, so nothing is certified yet.")
+    else:
+        text = _("The person who gave you the code did not confirm, or their command stopped. Ask them why.")
+    return text.format(inviting=inviting, agency=agency)
 
 
 class Visit:

@@ -65,7 +65,11 @@ _FRACTION: Final = re.compile(r"\d{4}-.{14}\.\d")
 _TEXTS_MAX: Final = 1000  # distinct texts that are cached for one field
 _PARSED_CHARS_MAX: Final = 2000  # a longer text is no date, number or code, and is left to the schema check
 _PARSED_ITEMS_MAX: Final = 1000  # likewise a longer list
-_BOOLEANS: Final = {"yes": True, "true": True, "no": False, "false": False}
+_BOOLEANS: Final = {
+    fold(word): meaning
+    for meaning, words in ((True, ("yes", "true", "ha", "да")), (False, ("no", "false", "yo‘q", "нет")))
+    for word in words
+}
 
 
 def fill_record(
@@ -297,7 +301,7 @@ class _FieldPlan:
         if kind == "integer" and isinstance(value, str) and value.strip().isdecimal() and len(value) < 100:
             return int(value)
         if kind == "boolean" and isinstance(value, str):
-            return _BOOLEANS.get(value.casefold(), value)
+            return _BOOLEANS.get(fold(value), value)
         if kind == "string" and type(value) is int:
             value = str(value)
         return self._texts[value.strip()] if isinstance(value, str) else value

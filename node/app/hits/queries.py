@@ -248,7 +248,9 @@ def _find_own_desk(session: Session, node: Node, sealed: Sealed) -> AgencyDesk:
     agency = session.key[1].agency
     desk = load_desks(node, sealed).get(agency)
     if desk is None:
-        hint = translatable("its admin can set one up: hamkor desk --phone NUMBER --key AGENCY.key")
+        hint = translatable(
+            "its admin can set one up: {command}", command="hamkor desk --phone NUMBER --key AGENCY.key"
+        )
         raise LocalError("{agency} has no desk yet", agency=agency, hint=hint)
     return desk
 

@@ -12,7 +12,7 @@ _TROUBLES: Final = {
     "signing": noted("its key cannot sign"),
     "clock": noted("its clock is wrong"),
     "program": noted("it must be upgraded"),
-    "other": noted("hamkor status on that node shows another problem"),
+    "other": noted("it has another problem, which its own status shows"),
 }
 
 

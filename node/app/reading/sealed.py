@@ -84,7 +84,7 @@ def unlock_if_wanted(session: Session, path: Path, name: str) -> bool:
             session.memory.unlocked[path] = load_key_file(path, passphrase)
         return bool(passphrase)
     try:
-        session.memory.unlocked[path] = try_passphrases(path, prompt)
+        session.memory.unlocked[path] = try_passphrases(path, prompt, unlock_advice=session.unlock_advice)
     except (EOFError, PassphraseError):
         notify(Notice(_("Records sealed for you were not decrypted, and are missing from this answer.")))
         return False

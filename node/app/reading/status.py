@@ -5,7 +5,7 @@ from shlex import join
 
 from keys.translatable import split_advice
 from node.api.calls.status import StatusAnswer
-from node.home.command_lines import start_command
+from node.home.command_lines import command_for, start_command
 from node.home.layout import Home, is_closed, is_copy
 from node.requests.status.checkpoint_lines import held_back_entries
 from node.requests.status.facts import requires_attention, status_notices
@@ -51,7 +51,7 @@ def next_command(home: Home) -> str:
     """Return the command that brings a home closer to running: it starts the node, or gives the home a key."""
     if is_copy(home):
         return join(["hamkor", "restore", str(home.path)])
-    return start_command(home.path) if is_closed(home) or home.key_path.exists() else "hamkor rekey"
+    return start_command(home.path) if is_closed(home) or home.key_path.exists() else command_for(home.path, "rekey")
 
 
 def sentence(answer: StatusAnswer, start: str = "hamkor run") -> str:

@@ -256,7 +256,7 @@ def _sign_orders(
     path, unlocked = session.key[0], session.memory.unlocked
     signer = unlocked[path][0] if path in unlocked else None
     if signer is None or isinstance(signer, OpenedKey):  # An open key may read, but erasing needs the passphrase.
-        signer, _owner = session.unlock(path, "officer", "admin", "agency")
+        signer, _owner = session.unlock(path, "officer", "admin", "agency", signs="erasure")
     reason = _remove_personal_words(session, signer, rows, reason)
     with as_usage_error():
         drafts = [("erasure", encode_erasure(Erasure(batch, ground, reason)), ()) for batch in batches]

@@ -113,7 +113,7 @@ def change_reader_list(session: Session, name: str, *, add: Sequence[str], remov
         if not _confirm_change(session, catalogue, reader_list, added, removed):
             return ListChangeResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
         if owner.rank == "admin":
-            session.memory.unlocked[path] = session.unlock(path, "admin")
+            session.memory.unlocked[path] = session.unlock(path, "admin", signs="readers", node=node)
         signer = session.signer(path)[0]
         with as_usage_error():
             definitions = [(draft.kind, draft.body, ()) for draft in state(catalogue, reader_list)]

@@ -42,7 +42,7 @@ def write_sealed(
     """
     path = session.own_key()
     assert path is not None, "whoever writes has named a key"
-    signer, _owner = session.signer(path)
+    signer, _owner = session.signer(path, signs="sealed")
     with session.node() as node:
         send(node, PrepareRequest(key=signer.public, kind="sealed"))  # fails early if the key may not write
         sealed = fetch(session.home, node)

@@ -6,6 +6,7 @@ from typing import Final
 from node.app.reading.store import damage_notices
 from node.app.stick.sync import ExchangeReport
 from node.system.clock import wall_ms
+from node.system.suggested_commands import for_this_node
 from node.text.formatting import abbreviate_list, moment
 from node.text.i18n import _, translate
 
@@ -48,10 +49,10 @@ def exchange_notes(report: ExchangeReport) -> Iterator[str]:
         yield text.format(count=report.load.files_elsewhere)
     if report.older:
         text = _("{nodes}: an older version runs there and cannot read this file. Give them a bundle: {command}")
-        yield text.format(nodes=abbreviate_list(report.older, _NAMES_MAX), command=_EXPORT_FOR_0_1)
+        yield text.format(nodes=abbreviate_list(report.older, _NAMES_MAX), command=for_this_node(_EXPORT_FOR_0_1))
     if report.unheard:
         text = _("{nodes}: not heard from yet. An older version cannot read this file and needs a bundle: {command}")
-        yield text.format(nodes=abbreviate_list(report.unheard, _NAMES_MAX), command=_EXPORT_FOR_0_1)
+        yield text.format(nodes=abbreviate_list(report.unheard, _NAMES_MAX), command=for_this_node(_EXPORT_FOR_0_1))
 
 
 def exchange_warnings(report: ExchangeReport) -> Iterator[str]:

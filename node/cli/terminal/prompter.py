@@ -103,6 +103,11 @@ class TerminalPrompter(Prompter):
         except EOFError:
             raise UsageError("no passphrase was given") from None
 
+    def hidden_typing(self) -> AbstractContextManager[None]:
+        from node.cli.terminal.echo import echo_off  # imported late, like getpass
+
+        return echo_off()
+
     def progress(self, unit: str) -> AbstractContextManager[ProgressDisplay]:
         return ProgressBar(unit)
 

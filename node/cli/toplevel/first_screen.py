@@ -23,6 +23,7 @@ from node.cli.toplevel.parser import parse
 from node.home.command_lines import command_for
 from node.home.layout import SETTINGS, Home
 from node.system.clock import wall_ms
+from node.system.suggested_commands import for_this_node
 from node.text.formatting import when
 from node.text.i18n import _
 
@@ -104,7 +105,7 @@ def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, si
         lines = [bold(node_name) + ending, officer_name]
     if requires_attention(status):
         first_trouble = next(troubles(status), ("", ""))[1]
-        lines += [*hanging_lines("", f"{sentence(status)}: {first_trouble}", 2, red), "  hamkor status"]
+        lines += [*hanging_lines("", f"{sentence(status)}: {first_trouble}", 2, red), for_this_node("  hamkor status")]
     elif not status["running"] or not status["certified"]:
         lines += hanging_lines("", sentence(status, next_command(Home(session.home_path))), 2, red)
     elif peer_count and not linked and not stale_warning:

@@ -20,10 +20,10 @@ from node.text.i18n import _, translate
 _LISTED: Final = 5  # findings of each kind
 
 
-def print_audit(found: Mapping[str, Any], network: str, missing: Mapping[str, int] | None = None) -> None:
+def print_audit(found: Mapping[str, Any], network: str, explanation: Sequence[str] = ()) -> None:
     """Print an audit's verdict, what was checked, and the findings by kind, the most serious first.
 
-    `missing` says for each source how many entries it lacks that another source has.
+    The lines of `explanation` follow the verdict on several sources.
     """
     for part in audit_parts(found):
         if part.name is not None:
@@ -51,17 +51,9 @@ def print_audit(found: Mapping[str, Any], network: str, missing: Mapping[str, in
                     say("    " + message.format(count=len(group) - _LISTED))
         say()
     if "sources" in found:
-        if missing and _only_lacks_entries(found):
-            text = _("Each source is sound, but some lack entries that another has, as an older copy does: {counts}.")
-            counts = (_("{source} lacks {count}").format(source=name, count=count) for name, count in missing.items())
-            say(text.format(counts=", ".join(counts)))
         say(f"{_('all together')}: {verdict_text(found)}")
-
-
-def _only_lacks_entries(found: Mapping[str, Any]) -> bool:
-    """Return whether every source is sound, and they differ only in how much of each log they have."""
-    kinds = {finding["kind"] for finding in (*found["faults"], *found["notes"])}
-    return kinds == {"held-back"} and all(source["verdict"] == "sound" for source in found["sources"])
+        for line in explanation:
+            say(line)
 
 
 def _print_first(rows: Sequence[str]) -> None:
@@ -76,7 +68,7 @@ def _location_prefix(finding: Mapping[str, Any]) -> str:
     """Return the log and entry of a finding, as a prefix for its text; "" if it has neither."""
     owner = finding["owner"] or (str(finding["key"])[:12] if finding["key"] else "")
     who = f"{owner} ({finding['agency']})" if finding["agency"] else owner
-    place = "" if finding["seq"] is None else f"seq {finding['seq']}"
+    place = "" if finding["seq"] is None else _("seq {seq}").format(seq=finding["seq"])
     short_id = str(finding["id"])[:12] if finding["id"] else ""
     text = ", ".join(part for part in (" ".join(safe(who).split()), place, short_id) if part)
     return f"{text}: " if text else ""

@@ -62,7 +62,8 @@ def _check_may_write(ledger: Ledger, key: PublicKey, kind: str) -> Standing:
             "key {key} has no certificate on this node",
             key=key.hex()[:12],
             hint=translatable(
-                "have its card certified by its agency (hamkor certify), and let this node receive the certificate"
+                "have its card certified by its agency ({command}), and let this node receive the certificate",
+                command="hamkor certify",
             ),
         )
     if standing.ended is not None and standing.ended.reason == "stolen":

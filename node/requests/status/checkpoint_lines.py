@@ -199,8 +199,8 @@ def next_step(node: Author, *, released: bool) -> Notice:
     if released:
         upgrade = _("{node} runs hamkor 0.1, which accepts void certificates: upgrade it")
         return Notice(upgrade.format(node=_name_or_digits(node)))
-    audit = _("on both nodes: hamkor export NAME.bundle; then: hamkor audit ONE.bundle OTHER.bundle --charter CHARTER")
-    return Notice("", audit)
+    audit = _("on both nodes: {command}; then: hamkor audit ONE.bundle OTHER.bundle --charter CHARTER")
+    return Notice("", audit.format(command="hamkor export NAME.bundle"))
 
 
 def _about_checkpoint(text: str, checkpoint_id: str) -> Notice:

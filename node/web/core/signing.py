@@ -42,7 +42,7 @@ class PageSession(Session):
         """The page's home, whose files were read when it started."""
         return self._home
 
-    def unlock(self, path: Path, *_ranks: str) -> tuple[SigningKey, KeyOwner]:
+    def unlock(self, path: Path, *_ranks: str, **_checks: object) -> tuple[SigningKey, KeyOwner]:
         """Return the key after checking its passphrase, even though it is already open. Raises NoPassphraseError."""
         if path == self._home.key_path:
             return load_key_file(path, self.node_passphrase)

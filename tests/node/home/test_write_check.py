@@ -2,6 +2,7 @@
 
 import errno
 import os
+import re
 import shutil
 import subprocess
 import threading
@@ -133,7 +134,7 @@ def test_a_node_whose_store_is_gone_gets_it_back(
     shutil.rmtree(node.home.store_path)
     write_settings(Home(node.home.path, replace(node.home.settings, peers=())))
     assert main(["--home", str(node.home.path), "find", "report"]) == HomeError.exit_code
-    assert "is missing; start the node (hamkor run)" in capsys.readouterr().err
+    assert re.search(r"is missing; start the node \(hamkor --home \S+ run\)", capsys.readouterr().err)
 
     cluster.start([node])
     assert "is waiting to connect to a node" in str(node.status()["unwell"])

@@ -19,6 +19,6 @@ def heads(session: Session, *, output: Path) -> int:
     if session.json:
         print_json({"file": str(output), "logs": count})
     else:
-        text = _("{file}: {count} logs; on the other node run: hamkor export FILE --for {name}")
-        say(text.format(file=output, count=count, name=output.name))
+        text = _("{file}: {count} logs; on the other node run: {command}")
+        say(text.format(file=output, count=count, command=f"hamkor export FILE --for {output.name}"))
     return 0

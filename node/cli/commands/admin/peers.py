@@ -1,4 +1,4 @@
-"""`hamkor peers`: list the other nodes with their version, link, backlog and faults.
+"""`hamkor peers`: list the other nodes with their version, connection, backlog and faults.
 
 A node that runs an older version sends fewer keys, so those that were added since 0.1 are read with `get`.
 """
@@ -54,14 +54,17 @@ def _print_fleet(peer_rows: Sequence[PeerRow]) -> None:
                 peer["name"],
                 peer["unit"],
                 _version_text(peer),
-                _link_word(peer),
+                _connection_word(peer),
                 moment(peer["heard_ms"], now_ms),
                 backlog["entries"] if backlog else None,
                 moment(backlog["since_ms"], now_ms) if backlog and backlog["entries"] else "",
                 _state_word(peer),
             )
         )
-    table((_("node"), _("unit"), _("version"), _("link"), _("last heard"), _("behind"), _("since"), _("state")), rows)
+    table(
+        (_("node"), _("unit"), _("version"), _("connection"), _("last heard"), _("behind"), _("since"), _("state")),
+        rows,
+    )
 
 
 def _print_traffic(peer_rows: Sequence[PeerRow]) -> None:
@@ -96,7 +99,7 @@ def _version_text(peer: PeerRow) -> str:
     return (peer.get("program") or "").removeprefix("hamkor ") if is_known else ""
 
 
-def _link_word(peer: PeerRow) -> str:
+def _connection_word(peer: PeerRow) -> str:
     if peer.get("unlinked"):
         return _("blocked")
     if peer.get("through") and not peer["banned"]:

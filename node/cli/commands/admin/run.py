@@ -89,8 +89,9 @@ def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
                 command=" ".join(passphrase_lines()),
             ) from None
     else:
-        secret = session.passphrase(translatable("the node in {path}", path=home.path))
-        signer, owner = load_key_file(home.key_path, secret)
+        with session.hidden_typing():
+            secret = session.passphrase(translatable("the node in {path}", path=home.path))
+            signer, owner = load_key_file(home.key_path, secret)
     if owner.rank != "node":
         raise KeyFileError(
             "{key_path} contains the key of {rank} {name}, not a node key",

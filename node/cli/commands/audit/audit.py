@@ -37,7 +37,7 @@ from node.home import Home
 from node.home.bundle_import import DAMAGED
 from node.home.copies import newest_backup
 from node.home.layout import SETTINGS
-from node.reports.audit import audit_csv, audit_page
+from node.reports.audit import audit_csv, audit_page, explain_older_sources
 from node.system.subprocesses import python
 from node.text.i18n import _, noted, translate
 from protocol.bundle import is_bundle, is_damaged
@@ -102,10 +102,11 @@ def audit(
         return _report_unreadable(session, error)
     try:
         report = audit_run.run()
+        explanation = explain_older_sources(report, audit_run.missing, charter)
         if csv is not None:
             write_new(csv, audit_csv(report))
         if html is not None:
-            write_new(html, audit_page(report, trusted.network))
+            write_new(html, audit_page(report, trusted.network, explanation))
     except KeyboardInterrupt:
         return audit_run.interrupted()
     except HamkorError as error:
@@ -114,7 +115,7 @@ def audit(
     if session.json:
         print_json(report)
     else:
-        print_audit(report, trusted.network, audit_run.missing)
+        print_audit(report, trusted.network, explanation)
     return 0 if report["verdict"] == "sound" else 1
 
 

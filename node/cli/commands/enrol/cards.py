@@ -104,8 +104,8 @@ def show_card(session: Session, *, card: Path) -> int:
 def _recreate_card(session: Session, path: Path) -> None:
     """Recreate a card from the key file, which lacks only the requested roles and a node's addresses."""
     owner = read_owner(path)
-    signer, _ = load_key_file(
-        path, session.passphrase(translatable("{name} ({path}), to recreate its card", name=owner.name, path=path))
-    )
+    what = translatable("{name} ({path}), to recreate its card", name=owner.name, path=path)
+    with session.hidden_typing():
+        signer, _owner = load_key_file(path, session.passphrase(what))
     card = Card(owner.rank, signer.public, owner.name, owner.agency, owner.unit, roles_of(owner.rank, ()))
     write_new(card_path(path), encode_card_file(card, signer))

@@ -71,13 +71,14 @@ def certify(
     home = session.home
     for card in applicants if can_ask() else ():
         note(_("To be certified: {card}").format(card=card_text(card)))
-    signer, owner = session.unlock(key, "agency", "admin")
+    owner = session.key_owner(key, "agency", "admin")
     acts = [certificate(card, owner, rank, unit, role) for card in applicants]
     with open_node(home) as node:
         people = fetch_people(home.charter(), node)
     acts = with_own_names(people, owner.public, acts, same_person=same_person)
     with as_usage_error():
         drafts = [("act", encode_act(act), ()) for act in acts]
+    signer, _owner = session.unlock(key, "agency", "admin", signs="act")
     with open_node(home) as node:
         ids = session.sign(node, signer, key, "act", drafts)
     if session.json:

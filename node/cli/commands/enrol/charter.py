@@ -21,6 +21,7 @@ from protocol.charter import (
     decode_charter_file,
     draft_charter,
     encode_charter_file,
+    founder_name,
     merge_charters,
     sign_charter,
     verify_charter,
@@ -93,7 +94,8 @@ def sign(session: Session, *, charter: Path, key: Path, output: Path | None) -> 
     """Run `hamkor charter sign`, which adds a signature to the file or to a copy of it."""
     signed = _read_charter(charter)
     check_founding_date(signed.charter.founded_ms, wall_ms(), insisted=session.clock_is_right)
-    signer, _ = session.unlock(key, "agency")
+    founder_name(signed.charter, session.key_owner(key, "agency").public)  # refuses before the passphrase is asked for
+    signer, _owner = session.unlock(key, "agency")
     warn_if_unanimous(signed.charter.threshold, len(signed.charter.agencies))
     signed = sign_charter(signed, signer)
     if output is None and not begins(charter, b"hamkor "):  # it came by mail, and goes back so

@@ -26,7 +26,7 @@ from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from keys.translatable import translatable
 from node.api.submit import other_network_error, refuse_other_network
 from node.app.core.file_input import all_handed
-from node.app.core.files import card_path, write_key
+from node.app.core.files import card_path, check_folder_of, write_key
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
@@ -311,9 +311,9 @@ def _say_how_to_finish(home: Home) -> None:
     note(
         _(
             "The charter is signed and the node in {path} is ready, but the founders may not have one another's "
-            "certificates. Do not found the network again: each founder runs hamkor invite -o FILE, and the others "
+            "certificates. Do not found the network again: each founder runs {command}, and the others "
             "run hamkor join FILE. A founder without a node runs hamkor setup FILE --key KEY"
-        ).format(path=home.path)
+        ).format(path=home.path, command="hamkor invite -o FILE")
     )
 
 
@@ -603,6 +603,7 @@ def _open_or_create_root_key(session: Session, *, plan: FoundingPlan) -> tuple[S
     card = Card("agency", signer.public, plan.title or "", plan.agency or "")
     with as_usage_error():
         encode_card_file(card, signer)
+    check_folder_of(path)
     if not session.json:
         say(
             _("{path} will be the root key of {agency}: all its certificates depend on this key.").format(

@@ -5,6 +5,7 @@ A code is valid for one machine and ten minutes. The running node answers the ma
 """
 
 import io
+import shlex
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
@@ -16,7 +17,7 @@ from keys.keyfile import KeyOwner
 from keys.signing import SigningKey
 from node.api.calls.members import VisitAnswer, VisitorFile, VisitRequest
 from node.api.request import send
-from node.app.core.files import read_card, rewrite, write_new
+from node.app.core.files import numbered_paths, read_card, rewrite, write_new
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
@@ -37,7 +38,7 @@ from node.home.layout import peer_id, refuse_copy, whole_address
 from node.system.interfaces import machine_hosts
 from node.text.i18n import _
 from protocol.acts import encode_act
-from protocol.card import Card, decode_card_file
+from protocol.card import decode_card_file
 from protocol.invitation import Invitation, decode_invitation, encode_invitation
 from protocol.limits import INVITATION_ADDRESSES_MAX
 from protocol.spoken_words import to_words
@@ -115,14 +116,16 @@ def invitation_of(home: Home) -> tuple[Invitation, int]:
 
 def invite_by_code(session: Session, home: Home, *, key: Path | None, for_officer: bool = False) -> int:
     """Show a code, and wait for the machine that types it. The key is unlocked before anybody is called."""
-    certifier = None
-    if key is not None:
-        unlocked = session.memory.unlocked
-        certifier = unlocked[key] = unlocked.get(key) or session.unlock(key, "agency", "admin")
     with open_node(home) as node:
         if not node.running:
             raise BusyError(
                 "to invite by code, start the node first: hamkor run; or write a file instead: hamkor invite -o FILE"
+            )
+        certifier = None
+        if key is not None:
+            unlocked = session.memory.unlocked
+            certifier = unlocked[key] = unlocked.get(key) or session.unlock(
+                key, "agency", "admin", signs="act", node=node
             )
         meeting = send(node, VisitRequest(state="open", file=encode_invitation(invitation_of(home)[0])))
         try:
@@ -163,7 +166,8 @@ def _print_code(session: Session, home: Home, meeting: VisitAnswer, *, for_offic
     say(f"  {'' if for_officer else 'hamkor setup '}{(hosts or ['ADDRESS'])[0]} {words}")
     say()
     if not for_officer and can_ask():
-        say(_("For an officer's key, type hamkor officer new there, and then this address and these words."))
+        text = _("For an officer's key, type {command} there, and then this address and these words.")
+        say(text.format(command="hamkor officer new"))
     if len(hosts) > 1:
         say(_("This machine has other addresses too: {hosts}").format(hosts=", ".join(hosts[1:])))
     say(_("Waiting for the other machine ..."))
@@ -202,7 +206,7 @@ def _decide_on_guest(
     if not session.json:
         say(_("Connection from {host}: {card}").format(host=delivery["from"], card=card_text(card)))
     if key is None or certifier is None or certifier[1].agency != card.agency:
-        return _save_card_for_agency(session, node, secret, card)
+        return _save_card_for_agency(session, node, secret, delivery["file"], certifier[1] if certifier else None)
     signer, owner = certifier
     if card.rank != "node" and session.yes:
         raise UsageError("--yes certifies only nodes, and this is a person's card; repeat the command without --yes")
@@ -244,16 +248,24 @@ def _take_certificate(session: Session, home: Home, node: Node, secret: bytes, d
     return 0
 
 
-def _save_card_for_agency(session: Session, node: Node, secret: bytes, card: Card) -> int:
-    """Save a guest's card in a file, for its agency to certify elsewhere."""
-    meeting = send(node, VisitRequest(secret=secret, state="waits"))
-    path = Path(f"{card.name}.card".replace("/", "-"))
-    write_new(path, meeting["brought"][0]["file"])
+def _save_card_for_agency(
+    session: Session, node: Node, secret: bytes, card_file: bytes, certifier: KeyOwner | None
+) -> int:
+    """Save a guest's card in a new file, for its agency to certify elsewhere, and say why it was not certified here."""
+    card = decode_card_file(card_file)
+    path = next(path for path in numbered_paths(Path(card.name.replace("/", "-")), ".card") if not path.exists())
+    write_new(path, card_file)
+    send(node, VisitRequest(secret=secret, state="waits"))
     if session.json:
         print_json({"card": str(path), "name": card.name, "agency": card.agency})
     else:
+        if certifier is None:
+            say(_("{name} is not certified yet, because this command was run without --key.").format(name=card.name))
+        else:
+            text = _("{name} belongs to {agency}; {own} can certify only its own people and nodes")
+            say(text.format(name=card.name, agency=card.agency, own=certifier.agency))
         say(_("{agency} must certify it, on the machine that has the agency's key:").format(agency=card.agency))
-        say(f"  hamkor certify '{path}' --key {card.agency}.key")
+        say("  " + shlex.join(["hamkor", "certify", str(path), "--key", f"{card.agency}.key"]))
     return 0
 
 

@@ -8,14 +8,15 @@ from node.app.core.files import card_path, read_card
 from node.app.core.interaction import agreed
 from node.app.core.session import Session
 from node.app.core.typed_text import text_of
-from node.app.enrolment.new_home import import_invitation
+from node.app.enrolment.new_home import authority_in, import_invitation
 from node.app.enrolment.new_key import new_key_path, node_place, roles_of
-from node.app.enrolment.visit import Visit
+from node.app.enrolment.visit import Visit, inviting_agency, why_not_certified
 from node.cli.commands.enrol.cards import make_key, say_card
 from node.cli.terminal.output import alarm, note, say
 from node.cli.terminal.prompt import line
 from node.client.sealed_access import fetch_people
 from node.text.i18n import _, translate
+from protocol.card import decode_card_file
 from protocol.charter import decode_charter_file, verify_charter
 from protocol.invitation import decode_invitation
 
@@ -100,11 +101,15 @@ def _deliver_card(session: Session, visit: Visit, card_file: bytes) -> str:
     offered = visit.ask().file
     if offered is None or not offered.startswith(b"hamkor invitation "):
         raise LocalError("this code is for founding a network: hamkor found")
-    network_id = verify_charter(decode_charter_file(decode_invitation(offered).charter_file)).network_id
+    invitation = decode_invitation(offered)
+    network_id = verify_charter(decode_charter_file(invitation.charter_file)).network_id
     if node_place(session)[0] and network_id != session.home.charter().network_id:
         raise LocalError("this code is for a different network than the node on this computer")
     say(_("Waiting for {host} to confirm ...").format(host=visit.host))
     answer = visit.wait(card_file)
+    inviting = inviting_agency(authority_in(invitation), answer.node)
+    if reason := why_not_certified(answer.state, decode_card_file(card_file).agency, inviting):
+        alarm(reason)
     if answer.state == "done" and answer.file is not None:
         with suppress(HamkorError, OSError):  # if the node is another account's, sync brings it the certificate
             import_invitation(session.home, decode_invitation(answer.file))

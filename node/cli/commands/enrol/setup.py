@@ -9,7 +9,6 @@ from io import BytesIO
 from pathlib import Path
 
 from keys.errors import FormatError, HamkorError, LocalError, UsageError
-from keys.keyfile import read_owner
 from keys.mark import Mark, mark_path
 from keys.signing import PublicKey
 from ledger.authority.evaluate import Authority
@@ -17,7 +16,7 @@ from node.app.core.file_input import handed
 from node.app.core.interaction import Likeliest, Unranked, agreed, can_ask, choose
 from node.app.core.session import Session
 from node.app.enrolment.new_home import NodePlan, authority_in, new_home, node_named, own_key, refuse_home, take_in
-from node.app.enrolment.visit import Visit
+from node.app.enrolment.visit import Visit, inviting_agency, why_not_certified
 from node.app.reading.store import open_reader, write_bundle
 from node.cli.commands.enrol.certify import certify_own_node
 from node.cli.commands.enrol.new_node import add_node_options, ask_unattended, confirm_own_node, say_where_it_listens
@@ -90,7 +89,10 @@ def _set_up_by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
     home, file = _create_node(session, invitation, visit.addresses(), plan=plan, inviter=answer.node)
     if not session.json:
         say(_("Waiting for {host} to confirm ...").format(host=visit.host))
+    inviting = inviting_agency(authority_in(invitation), answer.node)
     answer = _wait_for_decision(visit, file)
+    if session.key_option is None and (reason := why_not_certified(answer.state, plan.agency or "", inviting)):
+        alarm(reason)
     if answer.state == "done" and answer.file is not None:
         take_in(home, decode_invitation(answer.file))
     if session.json:
@@ -153,10 +155,18 @@ def _create_node(
 ) -> tuple[Home, bytes]:
     """Ask for missing options and create the node. Return its home and its card or, with --key, its certificate."""
     authority, key_path = authority_in(invitation), session.key_option
-    names, host = sorted(authority.council.members), authority.of(inviter) if inviter else None
+    names = sorted(authority.council.members)
     if key_path is not None:
-        plan.agency = plan.agency or read_owner(key_path).agency
-    plan.agency = plan.agency or _ask_agency(names, host.agency if host else "")
+        certifier = session.key_owner(key_path, "agency", "admin")
+        plan.agency = plan.agency or certifier.agency
+        if plan.agency != certifier.agency:
+            raise UsageError(
+                "{path} is a key of {own}, so it cannot certify a node of {agency}",
+                path=key_path,
+                own=certifier.agency,
+                agency=plan.agency,
+            )
+    plan.agency = plan.agency or _ask_agency(names, inviting_agency(authority, inviter))
     if can_ask():  # a script may still reuse a name; `certify` then says how to revoke the older node
         ask_free_name(authority, plan=plan)
     ask_names(plan=plan)

@@ -61,7 +61,7 @@ def desk(session: Session, *, phone: str | None, unit: str | None, round_: int |
             return 0 if desks else 1
         if key is None:
             raise UsageError("setting up a desk needs the agency's root key, or an admin's: --key FILE")
-        signer, owner = session.unlock(key, "agency", "admin")
+        owner = session.key_owner(key, "agency", "admin")
         old_desk = desks.get(owner.agency)
         body, certificate = _plan_desk(node, people, owner, old_desk, unit)
         round_ms = round_ * _HOUR_MS if round_ else body.round_ms
@@ -73,6 +73,7 @@ def desk(session: Session, *, phone: str | None, unit: str | None, round_: int |
         if not _confirm_desk(session, people, build_desk(people, owner.agency, body), old_desk, certificate):
             note(_("nothing was signed"))
             return 1
+        signer, _owner = session.unlock(key, "agency", "admin", signs=DESK, node=node)
         if certificate is not None:
             session.sign(node, signer, key, "act", [("act", encode_act(certificate), ())])
             people = fetch_people(sealed.charter, node)

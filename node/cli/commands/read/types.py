@@ -57,7 +57,7 @@ def _field_rows(schema: Mapping[str, Any], prefix: str) -> Iterator[tuple[str, s
         if resolved.get("type") == "array":
             allowed = _("a list")
         elif resolved.get("type") in ("integer", "boolean"):
-            allowed = _("a whole number") if resolved["type"] == "integer" else "yes, no"
+            allowed = _("a whole number") if resolved["type"] == "integer" else _("yes, no")
         yield f"{prefix}{name}{mark}", _(resolved.get("description", "")), allowed
         nested_schema = resolve(resolved.get("items", {})) if resolved.get("type") == "array" else resolved
         if nested_schema.get("properties"):

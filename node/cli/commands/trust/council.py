@@ -418,7 +418,7 @@ def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
         body,
         refs,
         answer,
-        _("other agencies approve with: hamkor council approve {id} --key ROOT.key"),
+        _("other agencies approve with: {command}").format(command="hamkor council approve {id} --key ROOT.key"),
         key=key,
     )
 
@@ -596,7 +596,7 @@ def _confirm_and_sign(
     if not confirmed(yes=session.yes):
         note(_("nothing was signed"))
         return 1
-    signer, _owner = session.unlock(key, "agency")
+    signer, _owner = session.unlock(key, "agency", signs="act")
     with session.node() as node:
         drafts = [("act", body, tuple(refs))]
         act_id = session.sign(node, signer, key, "act", drafts)[0]

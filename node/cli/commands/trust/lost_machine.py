@@ -77,7 +77,7 @@ def sign_revocations(session: Session, key: Path, acts: Sequence[Revoke], names:
         return []
     with as_usage_error():
         drafts = [("act", encode_act(act), ()) for act in acts]
-    signer, _owner = session.memory.unlocked[key] = session.unlock(key, "agency", "admin")
+    signer, _owner = session.memory.unlocked[key] = session.unlock(key, "agency", "admin", signs="act")
     with session.node() as node:
         return session.sign(node, signer, key, "act", drafts)
 

@@ -18,7 +18,7 @@ from ledger.compartments.ring import Ring
 from ledger.entries.ledger import Ledger, load
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
-from node.app.core.files import card_path, read_card, write_key
+from node.app.core.files import card_path, check_folder_of, read_card, write_key
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
 from node.app.enrolment.new_home import NO_PASSPHRASE_COST
@@ -32,6 +32,7 @@ from node.client.writing import write
 from node.home import Home
 from node.home.layout import dialable, is_alive, refuse_copy
 from node.requests.audit_log.journal import ReadingJournal
+from node.system.suggested_commands import for_this_node
 from node.text.i18n import _
 from protocol.card import Card
 
@@ -116,7 +117,6 @@ def _unlock_for_pending_readings(session: Session, home: Home, name: str) -> Sig
         return None
     if not count or not home.key_path.exists():
         return None
-    passphrase = b""
     if read_cost(home.key_path) != NO_PASSPHRASE_COST:
         if session.passphrase_fd is None and not sys.stdin.isatty():
             note(
@@ -126,10 +126,10 @@ def _unlock_for_pending_readings(session: Session, home: Home, name: str) -> Sig
             )
             return None
         prompt = _("the old key of {name}, to log {count} readings of sealed records (Enter discards them)")
-        passphrase = session.passphrase(prompt.format(name=name, count=count))
-        if not passphrase:
-            return None
-    return load_key_file(home.key_path, passphrase)[0]
+        with session.hidden_typing():
+            passphrase = session.passphrase(prompt.format(name=name, count=count))
+            return load_key_file(home.key_path, passphrase)[0] if passphrase else None
+    return load_key_file(home.key_path, b"")[0]
 
 
 @contextmanager
@@ -147,6 +147,7 @@ def _replace_key_file(session: Session, old_path: Path, path: Path, *, kdf: str)
     for new_file in (path, card_path(path)):
         if new_file.exists():
             raise KeyFileError("{file} already exists; nothing was changed: choose another name", file=new_file)
+    check_folder_of(path)
     home = None
     with suppress(HamkorError):  # without a home, only the mark says where the old log ends
         home = session.home
@@ -292,18 +293,20 @@ def _print_next_steps(
     certifier = _("another agency's council") if card.rank == "agency" else card.agency
     say(_("ask {agency} to run this with its own key file:").format(agency=certifier))
     for step in steps:
-        say("  " + step)
+        say("  " + (step if card.rank == "agency" else for_this_node(step)))
     if card.rank == "officer":
         say(_("then give the new key access to records sealed for you alone, such as TLP RED:"))
-        say(f"  hamkor rekey --key {shlex.quote(str(session.key_option))} --hand-to {shlex.quote(str(path))}")
+        say(for_this_node("  hamkor rekey ") + shlex.join(["--key", str(session.key_option), "--hand-to", str(path)]))
     return 0
 
 
 def take_over(session: Session, old_path: Path, path: Path) -> int:
     """Give the new, certified key every secret that the old key opens, by sealing them to it."""
-    old_signer, (signer, owner) = session.signer(old_path)[0], session.signer(path)
+    session.key_owner(old_path, "officer")
+    owner = session.key_owner(path, "officer")
+    send(session, PrepareRequest(key=owner.public, kind="keys"))  # fails early if the key is not certified
+    old_signer, signer = session.signer(old_path)[0], session.signer(path)[0]
     with session.node() as node:
-        send(node, PrepareRequest(key=signer.public, kind="keys"))  # fails early if the key is not certified
         catalogue, ring = fetch(session.home, node).held, Ring(signer)
         ring.take(catalogue, Ring(old_signer))
         drafts = draft_missing_keys(catalogue, ring, list_suppliable_keys(catalogue, ring), system_entropy)

@@ -79,7 +79,7 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
     if not confirmed(yes=session.yes):
         note(_("nothing was signed"))
         return 1
-    signer, _owner = session.unlock(key, "agency", "admin")
+    signer, _owner = session.unlock(key, "agency", "admin", signs="act")
     with session.node() as node:
         act_id = session.sign(node, signer, key, "act", [("act", body, ())])[0]
     if session.json:
@@ -102,19 +102,18 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
         )
     )
     if reason != "replaced":  # the reason that `rekey` and `restore` suggest, once the new key exists
-        say(_advise_new_key(subject).format(key=key))
+        say(_advise_new_key(subject).format(key=key, rekey="hamkor rekey"))
     print_delivery(session, WriteResult((act_id,)))
     return 0
 
 
 def _advise_new_key(subject: Standing) -> str:
-    """Return how to replace a revoked key, with a placeholder for the certifier's key file."""
+    """Return how to replace a revoked key, with placeholders for the owner's command and the certifier's key file."""
     if subject.rank == "node":
         return _(
-            "if that node is still in use, create a new key on it (hamkor rekey); then: hamkor certify NEW.card "
-            "--key {key}"
+            "if that node is still in use, create a new key on it ({rekey}); then: hamkor certify NEW.card --key {key}"
         )
-    return _("create a new key: hamkor rekey --key OLD.key -o NEW.key; then: hamkor certify NEW.card --key {key}")
+    return _("create a new key: {rekey} --key OLD.key -o NEW.key; then: hamkor certify NEW.card --key {key}")
 
 
 def find_key_by_name(ledger: Ledger, name: str) -> Standing:

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from keys.errors import UsageError
+from ledger.authority.units import owner_of
 from ledger.compartments.people import People
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
@@ -30,15 +31,23 @@ def declare(parser: Parser) -> None:
 def team(session: Session, *, unit: str, agency: list[str], key: Path) -> int:
     """Sign the list of a team's agencies. It replaces this agency's earlier lists for that team."""
     home = session.home
-    signer, owner = session.unlock(key, "agency", "admin")
+    owner = session.key_owner(key, "agency", "admin")
     with open_node(home) as node:
         sealed = fetch(home, node)
         people = sealed.held.people
         root_keys = {code: people.member(code) for code in agency}
         _check_members(people, root_keys)
-        earlier_ids = [earlier.id for earlier in team_words(sealed, node, signer.public).get(unit, ())]
+        unit_agency = owner_of(unit, people.authority.agencies)
+        if unit_agency is not None and set(agency) != {unit_agency}:
+            raise UsageError(
+                "{unit} belongs to {agency} alone; the name of a joint team must not begin with an agency's code",
+                unit=unit,
+                agency=unit_agency,
+            )
+        earlier_ids = [earlier.id for earlier in team_words(sealed, node, owner.public).get(unit, ())]
         with as_usage_error():
             body = encode_team(make_team(unit, [root for root in root_keys.values() if root is not None], earlier_ids))
+        signer, _owner = session.unlock(key, "agency", "admin", signs="team", node=node)
         ids = session.sign(node, signer, key, "team", [("team", body, ())])
     if session.json:
         print_json({"ids": ids})

@@ -22,7 +22,7 @@ def test_an_officer_moves_to_another_agency(town: Town) -> None:
 
 def test_an_officer_leaves(town: Town, monkeypatch) -> None:
     record = town.report("eski --to Tosheva", "Umarov")
-    assert "hamkor stolen" in town.ok("revoke tosheva --reason left --yes", "scc")
+    assert "hamkor --home mia-hq stolen" in town.ok("revoke tosheva --reason left --yes", "scc")
     assert "scc Tosheva: key" in town.page(record).partition("keep what they already received")[2]
     monkeypatch.setattr("node.cli.commands.enrol.namesakes.needed", lambda _: "Tosheva N.")
     card = town.card("Tosheva", "scc", "scc-hq", "namesake")

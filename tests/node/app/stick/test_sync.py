@@ -322,7 +322,7 @@ def test_people_are_told_of_a_node_that_needs_a_bundle(ring: Round) -> None:
     ring.write(0)
     status, said = ring.run(0, "stick", ring.stick)
     assert status == 0
-    assert re.search(r"note +node-2: an older version .* hamkor export FILE --released", said)
+    assert re.search(r"note +node-2: an older version .* hamkor --home \S+ export FILE --released", said)
     assert re.search(r"note +node-1: not heard from yet\. An older version", said)
     ring.stop(1)
     assert ring.stop(0)["unheard"] == []

@@ -89,7 +89,7 @@ def test_copy_that_was_put_back_as_the_home_is_restored_where_it_is(shell: Shell
     assert "node.card" in shell.ok("--home", "copy", "status")
     assert "Boysun" in shell.ok("--home", "copy", "find", "boysun")
     (shell.folder / "copy" / "node.key").unlink()
-    assert "hamkor rekey" in shell.ok("--home", "copy", "status")
+    assert "hamkor --home copy rekey" in shell.ok("--home", "copy", "status")
 
 
 def test_copy_of_an_earlier_version_needs_the_names(shell: Shell) -> None:
@@ -164,7 +164,7 @@ def test_audit_says_which_sound_source_lacks_entries(network: Network, shell: Sh
     status, printed, _error = shell.here("audit", "copy", network.folder / "mia", "--charter", "copy/charter")
     assert status == 1
     assert "Each source is sound" in printed
-    assert "mia lacks" in printed.splitlines()[-2]
+    assert "mia lacks" in printed.partition("all together: FAULTY")[2]
 
 
 def test_file_from_a_usb_drive_leads_to_the_stick_command(network: Network, shell: Shell) -> None:

@@ -65,7 +65,8 @@ def id_in(screen):
 
 def test_answer_is_asked_for_outlives_wrong_passphrases_and_arrives_whole(sit, office):
     screen = sit(0, "ask", "unit-1", typed=["Whose 75B443KA? —sealed", "Whose 75B443KA?"], secrets=["a", "b", "secret"])
-    assert re.search(r"--sealed has no effect.*hamkor unlock.*Sent to unit-1 at \d\d:\d\d", screen)
+    assert re.search(r"--sealed has no effect.*Wrong passphrase.*Sent to unit-1 at \d\d:\d\d", screen)
+    assert "unlock" not in screen, "it would be refused, because the officers' keys are in one folder"
     asked = id_in(screen)
     screen = sit(1, "reply", asked, typed=[ANSWER, "n"], secrets="abc", status=4)
     assert re.match(r"To unit-0, in reply to: Whose 75B443KA\?.*Your text is saved", screen)

@@ -353,7 +353,7 @@ def test_copied_officer_key_signs_nothing_and_the_command_says_how_to_go_on(netw
         shutil.copy2(network.folder / name, copy / name)
     words = ("--home", "scc", "add", "case", "title=two", "--key")
     status, error = network.refused(*words, copy / "tosheva.key", secret=SECRET)
-    assert (status, "hamkor rekey" in error) == (8, True)
+    assert (status, "hamkor --home scc rekey" in error) == (8, True)
     told = network.run("--home", "scc", "rekey", "--key", "tosheva.key", "-o", "tosheva2.key", "--kdf", "interactive")
     assert network.refused(*words, "tosheva.key", secret=SECRET)[0] == 8  # replaced
     for command in told["commands"]:
