@@ -218,6 +218,8 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
         return describe_tag_or_link(
             "link", f"{fields.get('relation', '')}:{fields['to']}", gone=bool(fields.get("remove"))
         )
+    if step == "tag" and fields.keys() == {"remove"}:  # a single field is shown without its name
+        return describe_tag_or_link("tag", code_label("remove", fields["remove"]), gone=True)
     if step == "retract" and fields.get("undo"):
         return _("no longer retracted")
     if step == "retract":

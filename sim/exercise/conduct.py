@@ -86,7 +86,7 @@ class Conductor:
                 if unit in self.network.away:
                     command = "hamkor online" if up else "hamkor offline"
                     template = _("{unit} plays on its own machine; call them and ask them to type: {command}")
-                    template = template.replace("{command}", command)
+                    template = template.replace("{command}", f"\n  {command}")  # the screen cuts long lines
                 else:
                     self.network.links(unit, up=up)
                 lines.append(template.format(unit=unit))

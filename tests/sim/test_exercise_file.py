@@ -17,6 +17,7 @@ from sim.exercise.board import Deed
 from sim.exercise.case import LANGUAGES, Case, Text, spoken_in
 from sim.exercise.cexf import convert, draft
 from sim.exercise.command import case_of, shipped
+from sim.exercise.conduct import Conductor
 from sim.exercise.course import Course
 from sim.exercise.file import parse_case
 from sim.exercise.lead import Lead
@@ -366,3 +367,13 @@ def test_instructors_screen_fits_the_terminal(name: str, height: int) -> None:
     assert len(lines) == height - 2
     assert lines[-7].startswith("pause ")
     assert lines[-1].startswith("end ")
+
+
+def test_command_for_a_remote_team_is_not_cut_off_the_screen(monkeypatch: pytest.MonkeyPatch) -> None:
+    case, _raw = case_of("joint-seizure")
+    network = SimpleNamespace(now_ms=lambda: BEGINS_MS, nodes={}, away={"imt-3"})
+    conductor = Conductor(network, case, "en", played=False)  # type: ignore[arg-type]
+    monkeypatch.setattr(conductor, "_write_inject", lambda *_arguments: "")
+    lead = Lead(conductor)
+    lead.obey("cut imt-3")
+    assert lead.view(79, 24)[-1].endswith("hamkor offline")

@@ -8,7 +8,7 @@ from typing import Any, Final, cast
 
 import trio
 
-from keys.errors import BusyError, IndexDamagedError, StorageError
+from keys.errors import BusyError, IndexDamagedError, LocalError, StorageError
 from keys.translatable import translatable
 from node.api.arguments import Request
 from node.api.calls.checkpoints import AttestAnswer, AttestRequest, NoteRequest
@@ -49,6 +49,7 @@ from node.daemon.control.watch import MatchStream
 from node.daemon.driver import Driver
 from node.daemon.links.ping import heard_ms
 from node.daemon.signing.node_writer import submitted
+from node.daemon.support.program_files import REPLACED, is_replaced
 from node.engine.peer import Peer
 from node.home.health import may_be_swapped
 from node.requests.backend import SendItems
@@ -223,6 +224,8 @@ class LiveRequests:
 
     async def on_reindex(self, _request: ReindexRequest) -> ReindexAnswer:
         """Start a rebuild of the index, and return once the old one is gone."""
+        if is_replaced():  # no indexer could start, so the node would be left without an index
+            raise LocalError(REPLACED)
         self._driver.indexing.rebuild()
         while self._driver.indexing.rebuilding:
             await trio.sleep(0.01)

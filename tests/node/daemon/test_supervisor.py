@@ -3,11 +3,15 @@
 import sys
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 import trio
 from trio.testing import MockClock
 
+from keys.errors import LocalError
+from node.api.calls.operating import ReindexRequest
+from node.daemon.control.handlers import LiveRequests
 from node.daemon.support import program_files
 from node.daemon.support.supervisor import Services, report_failure
 
@@ -45,3 +49,11 @@ def test_replaced_program_files_are_named_as_the_cause(tmp_path: Path, monkeypat
     assert program_files.is_replaced()
     file.write_text("old")
     assert not program_files.is_replaced(), "the same program was installed again"
+
+
+def test_reindex_keeps_the_index_if_the_program_was_replaced(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(program_files, "_checksums", {str(tmp_path / "removed.py"): 1})
+    requests = Mock(**{"_driver.indexing.rebuilding": False})
+    with pytest.raises(LocalError, match="restart the node"):
+        trio.run(LiveRequests.on_reindex, requests, ReindexRequest())
+    requests._driver.indexing.rebuild.assert_not_called()

@@ -6,7 +6,7 @@ from keys.errors import UsageError
 from node.cli.commands.write.fix import changes
 from node.cli.views.record_page import history_lines
 from node.text.changes import change_lines, dropped
-from node.text.labels import value_text
+from node.text.labels import step_sentence, value_text
 
 HEROIN = {
     "substance": "heroin",
@@ -78,3 +78,8 @@ def test_a_change_to_the_weighed_mass_alone_is_shown() -> None:
     tablets = {"substance": "tramadol", "amount": "500", "unit": "tablet", "mass_g": "120", "mass_from": "scale"}
     (line,) = change_lines({"items": [tablets]}, {"items": [tablets | {"mass_g": "900"}]})
     assert line.endswith(" 120 → 900")
+
+
+def test_removed_tag_does_not_read_as_an_added_one() -> None:
+    assert step_sentence("tag", {"add": ["konvoy"]}) == "tag: konvoy"
+    assert step_sentence("tag", {"remove": ["konvoy", "unclear"]}) == "tag: − konvoy, unclear"
