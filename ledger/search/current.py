@@ -1,6 +1,6 @@
 """Computes the current state of records (`ledger/records/state.py`). Every output reads it from here.
 
-    for state in CurrentStates(ledger, index, now_ms).of_records(ids):
+    for _entry, state in CurrentStates(ledger, index, now_ms).with_entries(ids):
         print(state.status, state.fields, state.counted_as)
 
 Sealed records have an in-memory ledger and index of their own, and go through the same code.
@@ -53,16 +53,12 @@ class CurrentStates:
         self._find_elsewhere = elsewhere
         self._counted: dict[bytes, bytes] = {}  # each seizure that was looked at -> the report that counts for it
 
-    def of_records(self, records: Iterable[bytes]) -> Iterator[RecordState]:
-        """Yield the state of each record, in the same order. The cost of each does not depend on the ledger's size.
+    def with_entries(self, records: Iterable[bytes]) -> Iterator[tuple[Entry, RecordState]]:
+        """Yield each record's creating entry and state, in order. The ledger's size does not affect the cost of each.
 
         An id is skipped if its entry is not here, is not a record, is malformed, or is not indexed yet. A sealed entry
         is skipped too, unless it is gone: that much is known without its key.
         """
-        return (state for _entry, state in self.with_entries(records))
-
-    def with_entries(self, records: Iterable[bytes]) -> Iterator[tuple[Entry, RecordState]]:
-        """Yield what `of_records` does, each state with its record's creating entry, which is read only once."""
         remaining = iter(records)
         while batch := list(islice(remaining, _BATCH_RECORDS)):
             entries = [entry for entry in self._ledger.entries_of(batch) if entry.kind in ("record", "sealed")]

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 from node.text.audience import shows_codes
 from node.text.i18n import _, noted
 from node.text.labels import (
+    DERIVED_MASS_PARTS,
     amount_text,
     code_label,
     describe_item,
@@ -25,7 +26,6 @@ if TYPE_CHECKING:
     from node.api.calls.teamwork import CustodyStep
 
 _MAIN_PARTS: Final = frozenset({"substance", "form", "amount", "unit"})  # of a seized drug; `describe_item` shows them
-_MASS_PARTS: Final = frozenset({"mass_g", "mass_from"})
 _CAVEATS: Final = {
     "changed_since": noted("the text has CHANGED SINCE"),
     "completes_nothing": noted("does not complete the handover"),
@@ -119,7 +119,7 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
 def _stated_parts(drug: Mapping[str, Value]) -> dict[str, Value]:
     """Return the parts of a seized drug, without its mass if that was only calculated from the amount."""
     is_calculated = str(drug.get("mass_from", "")).startswith("amount in ")
-    return {name: part for name, part in drug.items() if not (is_calculated and name in _MASS_PARTS)}
+    return {name: part for name, part in drug.items() if not (is_calculated and name in DERIVED_MASS_PARTS)}
 
 
 def _differing_names(one: Mapping[str, Value], other: Mapping[str, Value]) -> set[str]:

@@ -154,7 +154,7 @@ _LIKE_THOUSANDS: Final = re.compile(r"([1-9][0-9]{0,2})\.([0-9]{3})")
 THOUSANDTHS: Final = {"kg": "g", "g": "mg", "l": "ml"}
 _PLURALS: Final = {"tablet": "tablets", "package": "packages"}  # Russian abbreviates them, and Uzbek counts without
 _UNTITLED: Final = re.compile("[a-z_]+=.*, [a-z_]+=")  # the summary of a record without a title lists all its fields
-_DERIVED: Final = frozenset({"mass_g", "mass_from"})  # these fields are computed from the amount
+DERIVED_MASS_PARTS: Final = frozenset({"mass_g", "mass_from"})  # they are computed from an item's amount
 
 
 def label(field: str) -> str:
@@ -396,7 +396,7 @@ def page_lines(field: str, value: Value) -> str:
             return value_text(value)
         if not _is_item(value):
             return "\n".join(f"{label_beside(name, element)}: {value_text(element)}" for name, element in value.items())
-        named_parts = {"substance", "amount", "unit", "form"} | _DERIVED
+        named_parts = {"substance", "amount", "unit", "form"} | DERIVED_MASS_PARTS
         other_parts = [
             f"{label(name)} {value_text(element)}" for name, element in value.items() if name not in named_parts
         ]

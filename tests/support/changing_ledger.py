@@ -48,7 +48,8 @@ class ChangingLedger(World):
             self.order_erasure(signer, entry)
 
     def state(self, record: EntryId, *, now_ms: int | None = None, marked: bool = True) -> RecordState:
-        [state] = CurrentStates(self.ledger, self.index, now_ms or self.now_ms, marked=marked).of_records([record])
+        states = CurrentStates(self.ledger, self.index, now_ms or self.now_ms, marked=marked)
+        [(_entry, state)] = states.with_entries([record])
         return state
 
     def ask(self, op: str, **fields: Any) -> Any:

@@ -24,7 +24,7 @@ _UNITS: Final = {
     "year": "years?|god(?:a|u)?|let|g|yil(?:lik|da)?",
 }
 _UNIT: Final = "(?:" + "|".join(f"(?P<{name}>{words})" for name, words in _UNITS.items()) + r")\.?"
-_MONTHS_IN: Final = {"month": 1, "quarter": 3, "year": 12}
+MONTHS_IN: Final = {"month": 1, "quarter": 3, "year": 12}
 _THIS: Final = "this|current|et(?:ot|u|a|om|oy)|tekush[a-z]+|shu|bu|ushbu|joriy"
 _LAST: Final = "last|previous|proshl[a-z]+|proshedsh[a-z]+|predidush[a-z]+|[ou]tgan|oldingi|avvalgi"
 _CALENDAR: Final = re.compile(f"(?:(?P<this>{_THIS})|{_LAST}) {_UNIT}")
@@ -76,10 +76,10 @@ def _parse_single_period(words: str, now_ms: int, before_ms: int | None = None) 
     """
     today = local(now_ms).date()
     if match := _CALENDAR.fullmatch(words):
-        current = _find_calendar_period(today, _get_unit(match))
-        return current if match["this"] else _find_calendar_period(current[0] - timedelta(days=1), _get_unit(match))
+        current = find_calendar_period(today, _get_unit(match))
+        return current if match["this"] else find_calendar_period(current[0] - timedelta(days=1), _get_unit(match))
     if match := _YEAR.fullmatch(words):
-        return _find_calendar_period(date(int(match[1]), 1, 1), "year")
+        return find_calendar_period(date(int(match[1]), 1, 1), "year")
     if match := _QUARTER.fullmatch(words):
         quarter_text = match["short"] or match["number"]
         month = (
@@ -87,7 +87,7 @@ def _parse_single_period(words: str, now_ms: int, before_ms: int | None = None) 
             - 2
         )
         year = int(match["before"] or match["after"] or today.year - (month > today.month))
-        return _find_calendar_period(date(year, month, 1), "quarter") if 1900 <= year < 2100 else None
+        return find_calendar_period(date(year, month, 1), "quarter") if 1900 <= year < 2100 else None
     if (match := _RECENT.fullmatch(words)) and (match["recent"] or _get_unit(match) in ("day", "week")):
         return _subtract_units(today, int(match["count"]), _get_unit(match)) + timedelta(days=1), today
     words = _MONTH_WORD.sub("", words)
@@ -105,25 +105,25 @@ def _get_unit(match: re.Match[str]) -> str:
     return next(name for name in _UNITS if match[name])
 
 
-def _find_calendar_period(day: date, unit: str) -> Days:
+def find_calendar_period(day: date, unit: str) -> Days:
     """Return the first and last day of the calendar day, week, month, quarter or year that contains `day`."""
     if unit == "day":
         return day, day
     if unit == "week":
         return day - timedelta(days=day.weekday()), day + timedelta(days=6 - day.weekday())
-    first = date(day.year, day.month - (day.month - 1) % _MONTHS_IN[unit], 1)
-    return first, _find_month_start(first, _MONTHS_IN[unit]) - timedelta(days=1)
+    first = date(day.year, day.month - (day.month - 1) % MONTHS_IN[unit], 1)
+    return first, month_start(first, MONTHS_IN[unit]) - timedelta(days=1)
 
 
 def _subtract_units(day: date, count: int, unit: str) -> date:
     """Return the day `count` units before `day`. If that month is too short, return its last day."""
-    if unit not in _MONTHS_IN:
+    if unit not in MONTHS_IN:
         return day - timedelta(days=count * (7 if unit == "week" else 1))
-    first, last = _find_calendar_period(_find_month_start(day, -count * _MONTHS_IN[unit]), "month")
+    first, last = find_calendar_period(month_start(day, -count * MONTHS_IN[unit]), "month")
     return min(first + timedelta(days=day.day - 1), last)
 
 
-def _find_month_start(day: date, months_later: int) -> date:
+def month_start(day: date, months_later: int) -> date:
     """Return the first day of the month that is `months_later` months after the month of `day`."""
     year, month = divmod(day.year * 12 + day.month - 1 + months_later, 12)
     return date(year, month + 1, 1)

@@ -8,11 +8,12 @@ from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.search.language.periods import month_start
 from node.api.calls.match_table import MatchTableRequest
 from node.api.calls.seizures import StatsRequest, StatsRow
 from node.api.calls.states import StateRow
 from node.api.request import send
-from node.app.analysis.periods import Period, month_start
+from node.app.analysis.periods import Period
 from node.app.cases.linked import load_linked
 from node.app.core.session import Session
 from node.app.records.stats import StatsResult, count_seizures

@@ -5,8 +5,8 @@ from datetime import date, timedelta
 from typing import Final, Self
 
 from keys.errors import UsageError
+from ledger.search.language.periods import MONTHS_IN, find_calendar_period, month_start
 
-MONTHS_IN: Final = {"month": 1, "quarter": 3, "year": 12}
 _YEARS: Final = range(1990, 2100)
 _DAY: Final = timedelta(days=1)
 
@@ -22,8 +22,7 @@ class Period:
     @classmethod
     def around(cls, kind: str, day: date) -> Self:
         """Return the calendar month, quarter or year that contains a day."""
-        first = date(day.year, day.month - (day.month - 1) % MONTHS_IN[kind], 1)
-        return cls(kind, first, month_start(first, MONTHS_IN[kind]) - _DAY)
+        return cls(kind, *find_calendar_period(day, kind))
 
     @property
     def query(self) -> str:
@@ -65,9 +64,3 @@ def choose_period(kind: str, first: date, last: date, today: date) -> Period:
             "since {since} is later than until {until}, so nothing can match", since=str(first), until=str(last)
         )
     return Period("dates", first, last)
-
-
-def month_start(day: date, months_later: int) -> date:
-    """Return the first day of the month that is `months_later` months after that of `day`."""
-    year, month = divmod(day.year * 12 + day.month - 1 + months_later, 12)
-    return date(year, month + 1, 1)

@@ -11,11 +11,12 @@ from starlette.responses import HTMLResponse, Response
 from keys.errors import UsageError
 from ledger.records.workflow import area
 from ledger.search.language.gazetteer import region_name, substance_name
+from ledger.search.language.periods import MONTHS_IN
 from node.api.calls.seizures import StatsAnswer
 from node.api.calls.teamwork import OperationsRequest
 from node.api.request import send
 from node.app.analysis.figures import PeriodFigures, SeizedAmounts, change_percent, load_figures, read_amounts
-from node.app.analysis.periods import MONTHS_IN, Period, choose_period
+from node.app.analysis.periods import Period, choose_period
 from node.app.reading.gaps import unheard_notices
 from node.app.reading.reader import agency_titles
 from node.app.records.report import gather_report

@@ -56,8 +56,8 @@ def test_an_erased_or_void_record_has_no_content_even_before_the_index_follows(w
     world.order_erasure(world.key("mia"), closed)
     world.erase(erased)
     world.revoke(world.key("mia"), world.mia.public, erased)
-    states = CurrentStates(world.ledger, stale_index, world.now_ms).of_records([closed, erased, void])
-    assert [(state.status, state.cause, state.fields) for state in states] == [
+    states = CurrentStates(world.ledger, stale_index, world.now_ms).with_entries([closed, erased, void])
+    assert [(state.status, state.cause, state.fields) for _entry, state in states] == [
         ("gone", cause, {}) for cause in ("closed", "erased", "void")
     ]
     rows = world.ask("states", records=[erased, void])["rows"]
