@@ -39,7 +39,7 @@ class FindAnswer(SealedCoverage):
 
     format: int
     hits: list[SearchMatch]
-    total: NotRequired[int]  # only if it was asked for; it stops at COUNTED_MAX
+    total: NotRequired[int]  # only if it was asked for; it stops at COUNTED_MAX, or at `total_max`
     cursor: int  # how many arrivals the index had
     not_heard: list[SilentNode]
     unreadable: int  # matches on damaged parts of the store
@@ -60,6 +60,7 @@ class FindRequest(NodeRequest[FindAnswer]):
     limit: MatchLimit = 50
     after: int | None = None  # only records that arrived or changed after this arrival
     total: bool = False  # also count the matches beyond the limit
+    total_max: int | None = None  # if it is at most LIMIT_MAX: stop that count here, which saves a second search
     partly: bool = False  # fill the list with records that match only some of the words
     links: bool = False  # include each record's links
     earlier: bool = True  # also list the records that have the words only in values that do not count now

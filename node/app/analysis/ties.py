@@ -7,16 +7,19 @@ year of birth, unless the chart has several. Places are left out: a border post 
 
 from collections import deque
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import combinations
 from typing import Final
 
 from ledger.search.language.selectors import phones, plates
+from node.api.arguments import LIMIT_MAX
 from node.api.calls.rows import EntryView
-from node.api.calls.search import FindRequest
+from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
 from node.app.cases.linked import load_linked
 from node.app.core.session import Session
+from node.app.subjects.excerpt import EXCERPT_COUNTED_MAX, EXCERPT_RECORDS_MAX, Excerpt, has_more_than, leaves_out
 from node.app.subjects.identity import Likeness, Mention, Subject, mentions_in
 from node.client import Node
 from node.text.field_lines import lines_of
@@ -44,6 +47,7 @@ class ChartChoice:
     until: str = ""
     selected: Subject | None = None
     path_from: Subject | None = None  # the path leads from here to the selected point
+    is_brief: bool = True  # only an excerpt of each search is loaded
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,6 +69,7 @@ class TieChart:
     joined: dict[Subject, Subject] = field(default_factory=dict)  # a name alone -> the one person whom it may mean
     alerts: set[str] = field(default_factory=set)  # the ids of those in force that the searches found
     is_full: bool = False  # some records were left out
+    excerpt: Excerpt | None = None  # only if the choice is brief, and more records match
 
     def point_of(self, subject: Subject | None) -> Subject | None:
         point = self.joined.get(subject, subject) if subject else None
@@ -98,23 +103,60 @@ def subject_named(kind: str, text: str) -> Subject | None:
 
 def load_chart(session: Session, node: Node, choice: ChartChoice) -> TieChart:
     """Load the records that the choice asks for, as far as they fit. Retracted and masked ones tie nothing."""
+    chart = _load_records(session, node, choice)
+    if chart.excerpt and not chart.list_ties(ChartChoice()):  # it would suggest that there are no ties
+        return _load_records(session, node, replace(choice, is_brief=False))
+    return chart
+
+
+def _load_records(session: Session, node: Node, choice: ChartChoice) -> TieChart:
     loader = _ChartLoader(choice.followed[:1])
     loader.add(load_linked(session, node, choice.records))
     searches: list[tuple[Subject | None, str]] = [(None, choice.query)] if choice.query else []
     searches += [(subject, _query_for(subject)) for subject in choice.followed[:FOLLOWED_MAX]]
-    complete = []
+    complete: list[Subject] = []
+    used_ids: set[str] = set()
+    cut_totals: list[int] = []
     for subject, words in searches:
-        is_name = subject is not None and subject.kind == "Person"
-        request = FindRequest(words=words, limit=_MATCHES_MAX, is_name=is_name, **session.purpose())
-        matches = send(node, request)["hits"] if words.strip() else []
+        matches, total = _find_matches(session, node, words, subject, is_brief=choice.is_brief)
         loader.add([match for match in matches if is_current_match(match)], subject)
         loader.alerts |= {match["id"] for match in matches if is_alert_in_force(match)}
-        loader.is_full |= len(matches) >= _MATCHES_MAX
+        used_ids |= {match["id"] for match in matches}
+        if choice.is_brief and leaves_out(total, len(matches)):
+            cut_totals.append(total)
+        elif total > len(matches):
+            loader.is_full = True
+        elif subject and not loader.is_full:
+            complete.append(subject)
         if loader.is_full:
             break
-        complete += [subject] if subject else []
     loader.is_full |= len(choice.followed) > FOLLOWED_MAX
-    return loader.build(complete)
+    chart = loader.build(complete)
+    if cut_totals:  # several searches may share records, so their totals cannot be added
+        is_exact = len(searches) == 1 and cut_totals[0] < EXCERPT_COUNTED_MAX
+        chart.excerpt = Excerpt(len(used_ids), max(*cut_totals, len(used_ids)), is_exact)
+    return chart
+
+
+def _find_matches(
+    session: Session, node: Node, words: str, subject: Subject | None, *, is_brief: bool
+) -> tuple[list[SearchMatch], int]:
+    """Return the latest matches of a search with all its alerts in force, and at least how many matches it has.
+
+    If they are many, the alerts come first, so that they still fit on the chart.
+    """
+    if not words.strip():
+        return [], 0
+    count = EXCERPT_RECORDS_MAX if is_brief else _MATCHES_MAX
+    request = partial(FindRequest, words=words, is_name=bool(subject and subject.kind == "Person"), **session.purpose())
+    answer = send(node, request(limit=count + 1, total=is_brief, total_max=EXCERPT_COUNTED_MAX))
+    matches = answer["hits"]
+    if not has_more_than(answer, EXCERPT_RECORDS_MAX):
+        return matches, len(matches)
+    is_cut = has_more_than(answer, count)
+    alerts = send(node, request(limit=LIMIT_MAX, unexpired_alerts=True))["hits"] if is_cut else matches
+    taken = {match["id"]: match for match in (*filter(is_alert_in_force, alerts), *matches[:count])}
+    return [*taken.values()], answer.get("total", len(taken) + is_cut)
 
 
 def shortest_path(ties: Iterable[ChartTie], start: Subject, end: Subject) -> list[Subject]:

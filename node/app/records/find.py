@@ -48,6 +48,7 @@ def search(
     *,
     limit: int,
     total: bool = True,
+    total_max: int | None = None,
     partly: bool = True,
     with_older_alerts: bool = True,
     refuses_unknown: bool = True,
@@ -55,13 +56,13 @@ def search(
 ) -> SearchResult:
     """Return at most `limit` records that match `query`, newest first.
 
-    `total` also counts the matches beyond the limit, and `partly` fills the list with partial matches.
+    `total` also counts the matches beyond the limit, up to any `total_max`. `partly` adds partial matches.
     With `with_older_alerts`, a full list costs a second request. `links` adds the links of each match.
 
     Raises:
         UsageError: the query is malformed; or, with `refuses_unknown`, a mistyped selector is why nothing matches.
     """
-    request = FindRequest(words=query, limit=limit, total=total, partly=partly, links=links)
+    request = FindRequest(words=query, limit=limit, total=total, total_max=total_max, partly=partly, links=links)
     answer = send(node, request.with_purpose(session.purpose()))
     matches = [row for row in answer["hits"] if "fits" not in row]
     note_subjects(session, query, matches)
@@ -70,7 +71,7 @@ def search(
         from node.app.reading.suggestions import refuse_unknown  # imported late: only selectors need it
 
         refuse_unknown(node, query)
-    may_hide_alerts = with_older_alerts and len(matches) == limit and "type:" not in query
+    may_hide_alerts = with_older_alerts and len(matches) + answer["unreadable"] >= limit and "type:" not in query
     older_alerts = _find_older_alerts(session, node, query, matches) if may_hide_alerts else []
     return SearchResult(
         answer,

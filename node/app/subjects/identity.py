@@ -8,10 +8,13 @@ import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from enum import IntEnum
+from functools import lru_cache
 from typing import Final, NamedTuple
 
 from ledger.records.field_values import names
 from ledger.search.language.folding import fold, words_of
+from ledger.search.language.gazetteer import substance_of
+from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.person_names import name_keys, read_person
 from ledger.search.language.selectors import phone_written, phones, plate_key, plates
 from ledger.search.one_name import OWN_NAME_FIELDS
@@ -20,6 +23,7 @@ from node.text.entities import entities_in
 
 _NUMBER_FILTER: Final = re.compile(r"(?:(plate|phone):)?([^:]*)", re.IGNORECASE)
 _PHONE_LETTERS: Final = re.compile(r"[\d\s()+.-]+")
+_CACHED_NAMES_MAX: Final = 16  # the records of one person repeat a few names, which are slow to read
 
 
 class Likeness(IntEnum):
@@ -98,6 +102,16 @@ def read_subject(words: str) -> Subject | None:
     return _read_name(text) if not kind and '"' not in text and "@" not in text and read_person(text).pairs else None
 
 
+def is_unlikely_name(words: str) -> bool:
+    """Return whether `read_subject` takes these words for a name, although they look ordinary or include a drug."""
+    subject = read_subject(words)
+    if subject is None or subject.kind != "Person":
+        return False
+    folded = words_of(fold(words))
+    has_name = subject.year or subject.name.istitle() or any(is_surname(word) or is_given_name(word) for word in folded)
+    return not has_name or any(map(substance_of, folded))
+
+
 def mentions_in(fields: Fields, kinds: Collection[str] = ("Person", "Vehicle", "Phone")) -> Iterator[Mention]:
     """Yield the subjects in a record's fields. The names of a person's own record get its date of birth."""
     born = str(fields.get("date_of_birth") or "")[:4]
@@ -114,6 +128,7 @@ def mentions_in(fields: Fields, kinds: Collection[str] = ("Person", "Vehicle", "
             yield Mention(subject, "targets", text)
 
 
+@lru_cache(_CACHED_NAMES_MAX)
 def _read_name(text: str, year: str = "") -> Subject:
     """Return the person in a text. One whose text has no surname and given name, such as a nickname, is that text."""
     person = read_person(text)

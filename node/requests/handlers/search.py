@@ -11,6 +11,7 @@ from keys.errors import DamagedError
 from ledger.records.view import short_id, summary
 from ledger.search.alert_chain import earlier_alerts
 from ledger.search.best_fit import find_partial_matches
+from ledger.search.matches import find_mixed_names
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from node.api.arguments import COUNTED_MAX, LIMIT_MAX
@@ -52,9 +53,14 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     search = partial(sources.searched.find, authors=authors, after=after)
     current_states = sources.current_states(marked=query.marked)
     preloader = _Preloader(sources, current_states)
-    hits = search(query, request.limit, read=preloader.read_documents if request.limit <= LIMIT_MAX else None)
-    is_cut = request.total and len(hits) == request.limit < COUNTED_MAX
-    total = len(sources.searched.match_kinds(query, COUNTED_MAX, authors, after)) if is_cut else len(hits)
+    if request.total and request.total_max and request.limit < request.total_max <= LIMIT_MAX:
+        candidates = search(replace(query, is_name=False), request.total_max)
+        hits, mixed_count = _take_matches(sources, query, candidates, request.limit, preloader)
+        total = len(candidates) - (mixed_count if len(candidates) < request.total_max else 0)
+    else:
+        hits = search(query, request.limit, read=preloader.read_documents if request.limit <= LIMIT_MAX else None)
+        is_cut = request.total and len(hits) == request.limit < COUNTED_MAX
+        total = len(sources.searched.match_kinds(query, COUNTED_MAX, authors, after)) if is_cut else len(hits)
     if after >= 0:
         hits += _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})
     partial_fits: dict[EntryId, PartialMatch] = {}
@@ -89,6 +95,25 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     if request.total:
         answer["total"] = total
     return answer
+
+
+def _take_matches(
+    sources: Sources, query: Query, candidates: list[Hit], limit: int, preloader: _Preloader
+) -> tuple[list[Hit], int]:
+    """Return the first `limit` candidates that pass `Query.is_name`, and how many were seen to fail it.
+
+    That check reads each record, so the later candidates are spared it.
+    """
+    if not query.is_name:
+        return candidates[:limit], 0
+    hits: list[Hit] = []
+    checked_count = 0
+    while batch := candidates[checked_count : checked_count + limit - len(hits)]:
+        ids = [hit.id for hit in batch]
+        mixed = find_mixed_names(sources.ledger, sources.index, query, ids, preloader.read_documents)
+        hits += [hit for hit in batch if hit.id not in mixed]
+        checked_count += len(batch)
+    return hits, checked_count - len(hits)
 
 
 def _newly_ended_alerts(

@@ -37,6 +37,9 @@ def chart(call: PageCall) -> Response:
     choice = call.shift.charts.get(call.part("token"))
     if choice is None or not (choice.followed or choice.query or choice.records):
         return call.go("/")
+    if call.part("all"):  # it is remembered, so that later changes and the export apply to the same records
+        choice = replace(choice, is_brief=False)
+        call.shift.charts.add(choice, call.part("token"))
     graph = _load(call, choice)
     ties, start = graph.list_ties(choice), graph.point_of(next(iter(choice.followed), None))
     selected, path_from = graph.point_of(choice.selected) or start, graph.point_of(choice.path_from)
@@ -73,7 +76,8 @@ def change(call: PageCall) -> Response:
     choice = call.shift.charts.get(call.part("token"))
     if choice is None:
         return call.go("/")
-    choice = _with_followed(choice, _read_subjects(call, "entity"))
+    if followed := _read_subjects(call, "entity"):  # whoever expands a point asks for all its records
+        choice = replace(_with_followed(choice, followed), is_brief=False)
     hidden = {*choice.hidden, *_read_subjects(call, "hide")} - {*_read_subjects(call, "unhide")}
     choice = replace(
         choice, hidden=frozenset(hidden), selected=next(iter(_read_subjects(call, "select")), choice.selected)

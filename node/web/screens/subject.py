@@ -30,13 +30,14 @@ _GROUPS: Final = ("seizure", "intel")  # the types by which the events can be fi
 
 def subject_screen(call: PageCall, words: str) -> Response | None:
     """Show what is known about the subject of a search, or return None if its words name no single subject."""
+    shows_all = bool(call.part("all"))
     with call.reading() as node:
-        dossier = load_dossier(call.session, node, words)
+        dossier = load_dossier(call.session, node, words, is_brief=not shows_all)
         if dossier is None:
             return None
         cases = load_cases_of(call.session, node, dossier.named_in)
         link_warning = check_freshness(call.session, node).warning
-    search_result, shows_all = dossier.search, bool(call.part("all"))
+    search_result = dossier.search
     groups = {name: [one for one in dossier.events if _group_of(one.row["type"]) == name] for name in (*_GROUPS, "")}
     group = call.part("only") if call.part("only") in (*_GROUPS, "other") else ""
     events = groups[_group_of(group)] if group else dossier.events
@@ -55,9 +56,10 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         cases=cases,
         events=shown_events,
         group=group,
+        shows_all=shows_all,
         group_sizes={name or "other": len(rows) for name, rows in groups.items() if rows},
         cut=cut,
-        search_cut=_describe_search_cut(call, dossier) if dossier.is_cut and not cut else "",
+        search_cut=_describe_search_cut(call, dossier) if dossier.is_cut and not (cut or dossier.excerpt) else "",
         associates=dossier.associates[: None if shows_all else _ASSOCIATES_SHOWN_MAX],
         alerts=_load_alert_states(call, dossier),
         photos=_list_photos(call, dossier),

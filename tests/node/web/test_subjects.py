@@ -1,5 +1,6 @@
 """The screen of a plate, phone or person, and what it joins."""
 
+import json
 import re
 from collections.abc import Iterator
 from html import unescape
@@ -7,7 +8,8 @@ from html import unescape
 import pytest
 
 from node.app.subjects import dossier
-from node.app.subjects.identity import read_subject
+from node.app.subjects.identity import is_unlikely_name, read_subject
+from node.client import connection
 from node.web.screens import subject as subject_screen
 from tests.support.page_world import Units, Window, form_inputs, running_units, serving
 
@@ -142,7 +144,106 @@ def test_subject_with_too_many_records_says_so_and_keeps_its_older_alert(
     for limit, expected in ((3, "On record: 3 "), (2, "On record: 3+"), (1, "On record: 2+")):
         monkeypatch.setattr(dossier, "RECORDS_MAX", limit)
         monkeypatch.setattr(subject_screen, "RECORDS_MAX", limit)
-        screen = search(window, plate)
+        screen = window.get(window.send("/find", {"words": plate}) + "?all=1")
         assert expected in screen
         assert "Alert in force" in screen
         assert (f"shown: {limit} of 3" in screen) == (limit < 3)
+
+
+@pytest.fixture(scope="module")
+def courier(units: Units) -> str:
+    """A person whose alert and own record are older than 30 seizures, each with another vehicle."""
+    name = "Normatov Sherzod"
+    units.write("karimov", "alert", "send", "--to=imt-4", f"--target={name}", "--target=80X800XX", "Wanted for opium")
+    units.write("karimov", "add", "person", f"names={name}", "date_of_birth=1975-02-03")
+    add_seizures(units, [{"suspects": [name], "vehicles": [f"80A{number}AA"]} for number in range(100, 130)])
+    return name
+
+
+def add_seizures(units: Units, rows: list[dict[str, object]]) -> None:
+    path = units.folder / "seizures.jsonl"
+    common = {"seized_at": "2024-05-06 12:00", "region": "UZ-SU", "items": "opiy 5 g kukun"}
+    path.write_text("\n".join(json.dumps(common | row) for row in rows))
+    units.write("karimov", "add", "seizure", "--file", str(path))
+
+
+@pytest.mark.live
+def test_subject_opens_with_an_excerpt_that_keeps_its_alert_and_facts(window: Window, courier: str) -> None:
+    address = window.send("/find", {"words": courier})
+    screen = window.get(address)
+    assert "built from 22 of 32 matching records" in screen
+    assert "Wanted for opium" in screen.partition('id="subject"')[0]
+    assert "1975" in part(screen, "facts")
+    assert ("80A129AA" in screen, "80A100AA" in screen) == (True, False)
+    screen = window.get(address + unescape(re.search('id="excerpt".*?href="([^"]*)', screen)[1]))
+    assert ("built from" in screen, "80A100AA" in screen, "On record: 32 " in screen) == (False, True, True)
+
+
+@pytest.mark.live
+@pytest.mark.parametrize("form", [{"entity": "Person:Normatov Sherzod"}, {"query": "Normatov"}])
+def test_chart_opens_with_an_excerpt_that_keeps_its_alert(window: Window, courier: str, form: dict[str, str]) -> None:
+    address = window.send("/links", form)
+    screen = window.get(address)
+    assert "built from 21 of 32 matching records" in screen
+    assert "80X800XX, Alert in force" in screen
+    assert (screen.count('data-entity="Vehicle:80A'), "ring whole" in screen) == (20, False)
+    window.get(address + re.search('id="excerpt".*?href="([^"]*)', screen)[1])
+    screen = window.get(window.send(address, {"select": "Vehicle:80A100AA"}))
+    assert (screen.count('data-entity="Vehicle:80A'), "built from" in screen) == (30, False)
+    screen = window.get(window.send(window.send("/links", form), {"entity": f"Person:{courier}"}))
+    assert (screen.count('data-entity="Vehicle:80A'), "ring whole" in screen) == (30, True)
+
+
+@pytest.mark.live
+def test_chart_keeps_an_alert_beyond_all_bounds_and_admits_that_it_stopped_counting(
+    window: Window, courier: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("node.app.analysis.ties.EXCERPT_COUNTED_MAX", 25)
+    monkeypatch.setattr("node.app.analysis.ties._MATCHES_MAX", 25)
+    address = window.send("/links", {"entity": f"Person:{courier}"})
+    assert "built from 21 of 25 or more" in window.get(address)
+    screen = window.get(f"{address}?all=1")
+    assert "The chart is full" in screen
+    assert "80X800XX, Alert in force" in screen
+
+
+@pytest.mark.live
+def test_later_namesake_does_not_hide_a_person(units: Units, window: Window) -> None:
+    own = {"suspects": ["Ergashev Olim 1960"], "vehicles": ["85A001AA"]}
+    add_seizures(
+        units, [own, *({"suspects": ["Ergashev Olim 1999"], "vehicles": [f"85B{n}BB"]} for n in range(100, 122))]
+    )
+    assert "85A001AA" in part(search(window, "Ergashev Olim 1960"), "associates")
+    assert "85A001AA" in window.get(window.send("/links", {"entity": "Person:Ergashev Olim 1960"}))
+
+
+@pytest.mark.live
+def test_ordinary_words_are_searched_as_a_name_only_if_their_table_has_it(
+    units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    assert [*map(is_unlikely_name, ("spare wheel", "chen wei", "saidov rustam", "01B204CA"))] == [
+        True,
+        True,
+        False,
+        False,
+    ]
+    units.write("karimov", *SEIZURE, "suspects=Chen Wei", "narrative=It was in the spare wheel")
+    assert 'id="subject"' in search(window, "chen wei")
+    asked, request = [], connection.request
+    monkeypatch.setattr(
+        connection, "request", lambda path, fields, *wait: asked.append(fields) or request(path, fields, *wait)
+    )
+    assert "Chen Wei" in search(window, "spare wheel")
+    assert [fields["op"] for fields in asked if "words" in fields] == ["match_table", "find"]
+
+
+@pytest.mark.live
+def test_excerpt_of_a_plate_keeps_its_older_alert_and_facts(units: Units, window: Window) -> None:
+    plate = "90Y900YY"
+    units.write("karimov", "alert", "send", "--to=imt-4", f"--target={plate}", "Search the tanks")
+    units.write("karimov", "add", "vehicle", f"plate={plate}", "make=Kamaz")
+    add_seizures(units, [{"vehicles": [plate], "suspects": [f"Aliyev Olim {year}"]} for year in range(1960, 1985)])
+    screen = search(window, plate)
+    assert "built from 22 of 27 matching records" in screen
+    assert "Search the tanks" in screen.partition('id="subject"')[0]
+    assert "Kamaz" in part(screen, "facts")
