@@ -2,6 +2,7 @@
 
 import sqlite3
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from math import cos, isqrt, radians
 from typing import Final, TypeAlias
 
@@ -113,6 +114,11 @@ def build_filters(
         ]
         values += [latitude, longitude, km * 1000]
     return where, values
+
+
+def narrows_only_by_type(query: Query, now_ms: int) -> bool:
+    """Return whether `narrow_scan` has nothing to go by but the query's types."""
+    return not any(_list_candidate_queries(replace(query, types=()), now_ms))
 
 
 def narrow_scan(db: sqlite3.Connection, query: Query, now_ms: int, limit: int) -> Condition:

@@ -1,1 +1,1 @@
-"""The matches of a search: `finder.py` finds them, and `tally.py` sorts and counts them."""
+"""The matches of a search: `finder.py` finds them, `order.py` sorts them, and `tally.py` counts them."""

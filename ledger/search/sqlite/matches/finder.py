@@ -10,7 +10,13 @@ from typing import Final
 
 from ledger.search.index import MATCHED_MAX, Hit, MatchKind
 from ledger.search.query import Query
-from ledger.search.sqlite.conditions import UNEXPIRED_ALERTS, Condition, build_filters, narrow_scan
+from ledger.search.sqlite.conditions import (
+    UNEXPIRED_ALERTS,
+    Condition,
+    build_filters,
+    narrow_scan,
+    narrows_only_by_type,
+)
 from ledger.search.sqlite.current_words import IS_STEP_CURRENT
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
@@ -33,6 +39,8 @@ _UNEXPIRED_ALERT_ENTRIES: Final = (
     f"WITH alerts AS ({UNEXPIRED_ALERTS}) SELECT doc FROM alerts UNION ALL SELECT s.arrival FROM alerts a"  # noqa: S608
     " CROSS JOIN docs d ON d.arrival = a.doc CROSS JOIN steps s ON s.record = d.record"
 )
+_TYPES: Final = "FROM docs INDEXED BY docs_type WHERE counts AND type >= :start AND type < :end"
+_TYPE_RANGE: Final = f"SELECT (SELECT min(type) {_TYPES}), (SELECT max(type) {_TYPES})"
 _IDS: Final = (
     "SELECT j.value, coalesce((SELECT record FROM docs WHERE arrival = j.value),"
     " (SELECT id FROM steps WHERE arrival = j.value)) FROM json_each(?) j"
@@ -100,12 +108,33 @@ class MatchFinder:
 
     def _filter_records(self, limit: int) -> list[int]:
         """Return the newest records that pass the filters of a query without words."""
-        narrowing, values = narrow_scan(self._db, self._query, self._now_ms, limit)
-        conditions = " AND ".join(filter(None, [narrowing, *self._where, "d.arrival > ?"]))
-        sql = f"SELECT d.arrival FROM docs d WHERE {conditions} ORDER BY d.arrival DESC LIMIT ?"  # noqa: S608
+        query = self._query
+        only_type = self._find_only_type()
+        narrowing: Condition = ("", [])
+        if only_type is None or not narrows_only_by_type(query, self._now_ms):
+            narrowing = narrow_scan(self._db, query, self._now_ms, limit)
+        if only_type is None or narrowing[0]:
+            arrivals = self._scan("", narrowing, limit)
+        else:  # the index of types lists one type in the order of arrival, but has no void records
+            arrivals = self._scan("INDEXED BY docs_type", ("d.counts AND d.type = ?", [only_type]), limit)
+            arrivals += self._scan("INDEXED BY docs_void", ("NOT d.counts", []), limit)
+        return sorted(arrivals, reverse=True)[:limit]
+
+    def _find_only_type(self) -> str | None:
+        """Return the type that the query asks for, if the name of exactly one stored type begins as it says."""
+        if len(self._query.types) != 1:
+            return None
+        (prefix,) = self._query.types
+        first, last = self._db.execute(_TYPE_RANGE, {"start": prefix, "end": f"{prefix}\U0010ffff"}).fetchone()
+        return first if first == last else None
+
+    def _scan(self, index: str, narrowing: Condition, limit: int) -> list[int]:
+        """Return the newest records that pass both `narrowing` and the filters, unordered."""
+        conditions = " AND ".join(filter(None, [narrowing[0], *self._where, "d.arrival > ?"]))
+        sql = f"SELECT d.arrival FROM docs d {index} WHERE {conditions} ORDER BY d.arrival DESC LIMIT ?"  # noqa: S608
         sql = f"SELECT json_group_array(arrival) FROM ({sql})"  # noqa: S608
-        (arrivals,) = self._db.execute(sql, (*values, *self._values, self._after, limit)).fetchone()
-        return sorted(json.loads(arrivals), reverse=True)
+        (arrivals,) = self._db.execute(sql, (*narrowing[1], *self._values, self._after, limit)).fetchone()
+        return [*json.loads(arrivals)]
 
     def _collect(
         self, expression: str, limit: int, current: dict[int, MatchKind], earlier: dict[int, MatchKind]

@@ -2,12 +2,14 @@
 
 from collections import Counter
 from dataclasses import replace
+from decimal import Decimal
 from itertools import product
+from pathlib import Path
 from random import Random
 
 import pytest
 
-from ledger.search.index import MatchKind, MatchOrder, MatchTally
+from ledger.search.index import MatchKind, MatchOrder, PlacedMatch
 from ledger.search.query import parse_query
 from ledger.search.sqlite.projection import Projection
 from protocol.entry import EntryId
@@ -49,10 +51,10 @@ def indexed(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
     return office, index
 
 
-def list_first(tally: MatchTally, order: MatchOrder) -> list[EntryId]:
-    matches = sorted(tally.first, key=lambda match: (match.at_ms, match.id), reverse=True)
+def list_first(matches: list[PlacedMatch], order: MatchOrder) -> list[PlacedMatch]:
+    matches = sorted(matches, key=lambda match: (match.at_ms, match.id), reverse=True)
     matches.sort(key=lambda match: match.key, reverse=not order.ascending)
-    return [match.id for match in sorted(matches, key=lambda match: match.rank)][: order.limit]
+    return sorted(matches, key=lambda match: match.rank)[: order.limit]
 
 
 @pytest.mark.parametrize("has_purpose", [False, True])
@@ -81,9 +83,54 @@ def test_counting_fewer_matches_changes_neither_order_nor_total(
     everything = index.tally(kinds, query, MatchOrder("date", False, 1000))
     assert (everything.total, everything.has_all_counts) == (len(everything.first), True)
     assert everything.counts["month"] == Counter(f"{local(match.at_ms):%Y-%m}" for match in everything.first)
-    for by, ascending, limit in product(("date", "amount", "unit"), (False, True), (1, 5, 30)):
+    for by, ascending, limit in product(("date", "amount", "unit"), (False, True), (0, 1, 2, 5, 30)):
         order = MatchOrder(by, ascending, limit)
         whole, brief = index.tally(kinds, query, order), index.tally(kinds, query, order._replace(counts_max=20))
-        assert list_first(brief, order) == list_first(whole, order)
+        assert (
+            brief.first == whole.first == list_first(index.tally(kinds, query, order._replace(limit=1000)).first, order)
+        )
         assert (brief.total, brief.marked, brief.has_all_counts) == (whole.total, whole.marked, False)
         assert brief.counts["type"] == {"seizure": 20}
+
+
+def test_heaviest_are_found_among_many_by_the_sum_of_their_items(tmp_path: Path) -> None:
+    office, index = Office(), Projection(tmp_path / "search.db")
+    masses_mg: dict[EntryId, int] = {}
+
+    def seize(*grams: str, **fields: object) -> EntryId:
+        items = [{"substance": "hashish", "amount": amount, "unit": "g"} for amount in grams]
+        record = office.record(office.mia, place="Angor", items=items, **fields)
+        masses_mg[record] = round(sum(map(Decimal, grams)) * 1000)
+        return record
+
+    seize("40", "40", "40")  # no item is as heavy as those of the latest records
+    seize("99.9996", seized_at="2100-01-01T00:00:00+05:00")  # rounded, it equals the next, and its date is later
+    seize("0.0025")
+    for number in range(1, 101):
+        seize(str(number))
+    retracted, marked = seize("900"), seize("800", handling={"tlp": "AMBER"})
+    office.step(office.mia, retracted, "retract", reason="a mistake")
+    office.follow(index)
+    query = replace(parse_query("angor", 0), marked=True)
+    kinds = index.match_kinds(query, 1000, now_ms=0)
+    for has_purpose in (True, False):
+        query, masses_mg[marked] = replace(query, marked=has_purpose), 800_000 * has_purpose
+        everything = index.tally(kinds, query, MatchOrder("amount", False, 1000)).first
+        assert {match.id: match.key for match in everything} == masses_mg
+        assert everything[-1].id == retracted
+        for limit in range(1, 6):
+            order = MatchOrder("amount", False, limit)
+            assert index.tally(kinds, query, order).first == list_first(everything, order)
+
+
+def test_one_type_gives_the_same_records_as_a_list_of_types(tmp_path: Path) -> None:
+    office, index = BusyOffice(3), Projection(tmp_path / "search.db")
+    for type_name in ("case", "contact", "person"):
+        office.add(office.scc, type_name, title="Termiz")
+    office.follow(index)
+    with index.connection() as db:
+        db.execute("UPDATE docs SET counts = 0 WHERE arrival % 5 = 0")  # void records are missing from an index
+    for name, filters, limit in product(("seizure", "ca", "c", "rfi"), ("", "since:2021"), (3, 1000)):
+        one = replace(parse_query(f"type:seizure {filters}", 0), types=(name,))
+        expected = index.match_kinds(replace(one, types=(name, "unknown")), limit, now_ms=0)
+        assert [*index.match_kinds(one, limit, now_ms=0)] == [*expected]
