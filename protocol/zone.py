@@ -7,7 +7,8 @@ independent of zones or names its zone.
 from datetime import datetime, timedelta, timezone
 from typing import Final
 
-ZONE: Final = timezone(timedelta(hours=5))
+ZONE_OFFSET_S: Final = 5 * 3600
+ZONE: Final = timezone(timedelta(seconds=ZONE_OFFSET_S))
 ZONE_NAME: Final = "UTC+05:00"
 _MS_MAX: Final = 253_402_282_799_999  # the last ms of the year 9999 there
 

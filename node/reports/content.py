@@ -98,6 +98,7 @@ class ReportContent(TypedDict):
     records_total: int  # including those beyond the list's limit
     match_count: int  # records of any type that match
     cut: str  # a sentence that says so if the list is incomplete
+    is_preview: bool  # only the first few records were read, and the others were not counted
     regions: dict[str, ReportTotals]
     substances: list[SubstanceTotals]
     months: list[MonthTotals]

@@ -27,11 +27,12 @@ h2 { margin: 1rem 0 .3rem; } p.period { font-size: 1.15rem; margin: 0; } svg.map
 """
 
 
-def render_paper(report: ReportContent) -> str:
-    """Return the paper as an HTML page in the current language."""
+def render_paper(report: ReportContent, whole_address: str = "") -> str:
+    """Return the paper as an HTML page in the current language. A preview links to `whole_address`."""
     title, period = _("Report on drug seizures"), period_text(report["since_ms"], report["until_ms"], report["made_ms"])
-    records = section(_("Records"), _records_table(report)) if report["records"] else ""
-    is_short = len(report["records"]) <= _ON_FIRST_SHEET
+    preview_note = _preview_note(report, whole_address) if report["is_preview"] else ""
+    records = section(_("Records"), preview_note + _records_table(report)) if report["records"] or preview_note else ""
+    is_short = len(report["records"]) <= _ON_FIRST_SHEET and not preview_note
     parts = [f'<h1>{escaped(title)}</h1>\n<p class="period">{escaped(period)}</p>']
     if report["selection"]:
         parts.append(f'<p class="made">{escaped(_("Only: {selection}").format(selection=report["selection"]))}</p>')
@@ -46,6 +47,14 @@ def render_paper(report: ReportContent) -> str:
     sealed = _("SEALED, only for: {readers}").format(readers=report["readers"]) if report["sealed"] else ""
     mark = " · ".join(filter(None, (sealed, marked_words(report["marked"], sealed=False, translate=_))))
     return whole_page(f"{title}. {period}", language(), parts, mark, report["network"], style=_STYLE)
+
+
+def _preview_note(report: ReportContent, whole_address: str) -> str:
+    """Return a box that says how much of the annex a preview has, with a link to the whole paper."""
+    text = _("This preview lists {shown} of {total} seizures. Print gives the whole report.")
+    text = text.format(shown=len(report["records"]), total=sum(row["count"] for row in report["agencies"]))
+    link = f'<a id="whole" href="{escaped(whole_address)}">{escaped(_("Show the whole report"))}</a>'
+    return f'<div class="warning" role="note">{escaped(text)} {link}</div>'
 
 
 def paper_lines(report: ReportContent) -> list[str]:

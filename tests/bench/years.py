@@ -32,17 +32,19 @@ from tests.support.cluster import Cluster, seeded, sign_run, until
 from tests.support.page_world import PASSPHRASE, Units, Window, account_page
 
 _SIGNED: Final = "--passphrase-fd 0"
+_REPORT: Final = "report last month -o report.html"
+_WHOLE_REPORT: Final = "/picture/report"  # the file that the command writes, so it has the command's goal
 _COMMAND_GOALS: Final = {  # for each command line, the most that it may cost
     "": 2, "news": 3, "news --since 1d": 3, "handover": 4,
     "alert list": 2, "rfi due": 2, "rfi list": 2, "op list": 2, "evidence list": 2,
-    "stats": 3, "stats last month": 3, "stats --by region": 3, "report last month -o report.html": 3,
+    "stats": 3, "stats last month": 3, "stats --by region": 3, _REPORT: 3,
     "PLATE": 3, "find NAME": 3, "find heroin": 3, "show ID": 3, "history ID": 3,
     "same": 3, "review": 3, "conflicts": 3, "log": 3, "peers": 3,
     f"comment ID seen {_SIGNED}": 4, f"add vehicle plate=PLATE --yes {_SIGNED}": 4,
 }  # fmt: skip
 _SCREEN_GOAL: Final = 3
 _SCREENS: Final = (
-    "/", "/frame", "/board", "/custody", "/handover", "/review", "/cases", "/network", "/picture", "/picture/report",
+    "/", "/frame", "/board", "/custody", "/handover", "/review", "/cases", "/network", "/picture", "/picture/preview",
     "/new/seizure", "/r/ID/correct", "/import",
 )  # fmt: skip
 _SEARCHES: Final = ("PLATE", "NAME", "heroin")
@@ -114,8 +116,10 @@ def measure_screens(desk: Desk, table: Table, round_count: int) -> None:
         works = {
             name: partial(_measure_screen_s, window, path, (page_pid, desk.node_pid)) for name, path in paths.items()
         }
-        seconds = rounds(round_count, **works)
-    record_s = seconds.pop("/r/ID")
+        works[_WHOLE_REPORT] = partial(_measure_screen_s, window, _WHOLE_REPORT, (page_pid, desk.node_pid))
+        seconds = rounds(round_count, **works, status=partial(_measure_command_s, desk, ["status"]))
+    record_s, report_s, status_s = (seconds.pop(name) for name in ("/r/ID", _WHOLE_REPORT, "status"))
+    table.add(_build_row(desk, f"page {_WHOLE_REPORT}", report_s, "status", status_s, _COMMAND_GOALS[_REPORT]))
     for name, cost_s in seconds.items():
         table.add(_build_row(desk, f"page {name}", cost_s, "one record", record_s, _SCREEN_GOAL))
 

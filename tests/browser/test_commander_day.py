@@ -1,5 +1,6 @@
 """A commander: reads last month against the one before, opens one drug's seizures, and prints the report."""
 
+import json
 from collections.abc import Iterator
 
 import pytest
@@ -20,6 +21,13 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
             ("tosheva", "2024-03-20", "tramadol 400 tabletka"),
         ):
             running.write(officer, "add", "seizure", f"seized_at={day} 10:00", "region=UZ-SU", f"items={item}")
+        rows = running.folder / "rows.jsonl"
+        seizures = (
+            {"seized_at": f"2022-05-{day:02} 12:00", "region": "UZ-SU", "items": "opiy 5 g kukun"}
+            for day in range(1, 24)
+        )
+        rows.write_text("\n".join(map(json.dumps, seizures)))
+        running.write("karimov", "add", "seizure", "--file", str(rows))
         until(running.cluster.converged, 60, "both nodes hold the same")
         yield running
 
@@ -53,3 +61,17 @@ def test_report_follows_the_month_and_a_row_opens_its_seizures(officer: Officer)
     officer.do("press", "Escape")
     officer.follow("[data-substance=heroin]")
     officer.see("h1", "On record: 1")
+
+
+def test_print_in_a_preview_prints_the_whole_report(officer: Officer) -> None:
+    officer.go("location.assign('/picture?kind=month&first=20220501')")
+    officer.click("#paper")
+    frame = "document.querySelector('#viewer iframe')"
+    text = f"{frame}.contentDocument.body?.innerText ?? ''"
+    until(lambda: "This preview lists 20 of 23 seizures." in officer.do("run", text), 60, "the preview")
+    officer.shoot("report-preview")
+    note_rows = f"() => (window.printedRows = {frame}.contentDocument.querySelectorAll('.rows tbody tr').length)"
+    officer.do("run", f"{frame}.addEventListener('load', () => ({frame}.contentWindow.print = {note_rows}))")
+    officer.click("#viewer [type=button]")
+    until(lambda: officer.do("run", "window.printedRows ?? 0"), 60, "the printing")
+    assert officer.do("run", "window.printedRows") == 23

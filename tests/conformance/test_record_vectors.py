@@ -7,6 +7,7 @@ import pytest
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.records.handling import document_mark
+from ledger.search.query import Query
 from ledger.search.reviews import review_ms
 from ledger.search.sqlite.projection import MemoryIndex
 from ledger.search.sqlite.sqlite_index import Search
@@ -25,8 +26,11 @@ def indexed(case: Case) -> tuple[Ledger, MemoryIndex]:
 def test_an_event_counts_once(case: Case) -> None:
     ledger, index = indexed(case)
     seizures = index.seizures(arrived.entry.id for arrived in ledger.arrived(0)[0])
-    assert sorted(one.hex() for one in seizures.keys() - index.repeated()) == case["counted"]
-    assert [[one.hex() for one in pair] for pair in index.same_events()[1]] == case["possible"]
+    doubles = index.doubles(Query(), now_ms=0)
+    assert sorted(one.hex() for one in seizures.keys() - doubles.counted_as.keys()) == case["counted"]
+    assert [[one.hex() for one in pair] for pair in doubles.possible] == case["possible"]
+    totals = index.totals_by(["agency"], Query(), now_ms=0)["agency"]
+    assert sum(total.count for total in totals) == len(case["counted"])
 
 
 def answer(what: str, known: bytes, ledger: Ledger, index: MemoryIndex) -> object:

@@ -74,7 +74,7 @@ class SearchSuite:
         assert (index.cursor(), index.counts(), index.marked(), index.sealed(0, 9)) == (0, {"": 0}, 0, [])
         assert found(index, "sariosiyo", office) == []
         assert index.document(office.ledger, office.first) is None
-        assert index.totals("region", Query(), now_ms=0) == []
+        assert index.totals_by(["region"], Query(), now_ms=0) == {"region": []}
         assert index.attested(office.node.public) == {}
         index.close()
         assert index.cursor() == 0, "it opens again"
@@ -87,7 +87,8 @@ class SearchSuite:
             said = [index.document(office.ledger, one.record) for one in every]
             return [
                 every, [one[1].to_bytes() for one in said if one], index.counts(), index.cursor(),
-                index.same_events(), index.totals("substance", Query(), now_ms=0), found(index, "sariosiyo", office),
+                index.doubles(Query(), now_ms=0), index.totals_by(["substance"], Query(), now_ms=0),
+                found(index, "sariosiyo", office),
             ]  # fmt: skip
 
         at_once = (office.follow(index), answers())[1]
@@ -163,16 +164,16 @@ class SearchSuite:
     def test_counts_an_event_once_when_both_agencies_say_so(self, index: IndexWriter, office: Office) -> None:
         office.follow(index)
         pair = tuple(sorted((office.first, office.same)))
-        assert index.same_events() == ([], [pair])
+        doubles = index.doubles(Query(), now_ms=0)
+        assert (doubles.counted_as, doubles.possible) == ({}, [pair])
         assert index.said_same() == {pair: {"mia"}}
         assert index.link_targets([*pair, office.case], "same_event") == {office.same}
         assert index.link_targets(pair, "part_of") == set()
         assert index.seizure_reports([office.first, office.case]) == {office.first: ("mia", False, True)}
         office.link(office.scc, office.same, office.first)
         office.follow(index)
-        assert index.same_events() == ([frozenset(pair)], [])
-        assert index.repeated() == {max(pair)}
-        assert index.counted_as() == {max(pair): min(pair)}
+        doubles = index.doubles(Query(), now_ms=0)
+        assert (doubles.counted_as, doubles.possible) == ({max(pair): min(pair)}, [])
         office.step(office.mia, office.first, "amend", set={"vehicles": ["01A777BC"]})
         office.follow(index)
         [facts] = index.seizure_facts(parse_query("since:2026-01-05 until:2026-01-05", 0), 9, now_ms=0)
@@ -190,10 +191,10 @@ class SearchSuite:
         assert index.doubles(Query(), now_ms=0).counted_as == {max(pair): min(pair)}
         assert index.possibly_alike(Query(), 1, now_ms=0) == ([], True)
         assert [*index.ids_of(index.match_kinds(parse_query("denov", 0), 9, now_ms=0)).values()] == [office.case]
-        [heroin, opium] = index.totals("substance", Query(), now_ms=0)
+        [heroin, opium] = index.totals_by(["substance"], Query(), now_ms=0)["substance"]
         assert (heroin.key, heroin.count, heroin.mass_g) == ("heroin", 1, 1500)
         assert (opium.key, opium.other) == ("opium", {"piece": Decimal(3)})
-        assert index.totals("region", Query(), now_ms=0, hidden=[office.first])[0].count == 1
+        assert index.totals_by(["region"], Query(), now_ms=0, hidden=[office.first])["region"][0].count == 1
         assert set(index.counted(Query(), now_ms=0, marked_only=False)) == {office.first, office.same}
 
     def test_tells_which_records_are_marked_and_who_read_them(self, index: IndexWriter, office: Office) -> None:

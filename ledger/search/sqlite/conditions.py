@@ -141,6 +141,8 @@ def _list_candidate_queries(query: Query, now_ms: int) -> Iterator[Condition]:
     """Yield SQL queries, with their parameters. Each selects the arrivals of all matching records, and of others."""
     if query.unexpired_alerts:
         yield UNEXPIRED_ALERTS, [now_ms]
+    if query.counted_seizures:
+        yield "SELECT doc FROM seized WHERE at_ms >= ? AND at_ms < ? AND seizures", [*period_of(query)]
     if query.since_ms is not None or query.until_ms is not None:
         yield " UNION ALL ".join([_DATED, _MARKED, _VOID]), [*period_of(query)] * 3
     if 0 < len(query.types) <= _TYPES_MAX:

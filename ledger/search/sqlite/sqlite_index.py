@@ -400,7 +400,7 @@ class Search(BoardTables):
     ) -> tuple[list[frozenset[bytes]], list[tuple[bytes, bytes]]]:
         """Return the groups of records that are certainly one event, and the pairs that possibly are (SPEC.md 10.2).
 
-        `Index.same_events` has the details.
+        Statistics read the same facts from `doubles`, which costs less. This method is kept for released programs.
         """
         with self.connection() as db:
             groups = group_events(db, hidden, marked=marked)
@@ -413,22 +413,10 @@ class Search(BoardTables):
         with self.connection() as db:
             return read_links(db, relation, sources)
 
-    def repeated(self, hidden: Container[bytes] = (), *, marked: bool = True) -> set[bytes]:
-        """Return the reports that statistics skip, because another report of the same event is counted."""
-        return set(self.counted_as(hidden, marked=marked))
-
-    def counted_as(self, hidden: Container[bytes] = (), *, marked: bool = True) -> dict[bytes, bytes]:
-        """Return, for each report that statistics skip, the report of the same event that they count."""
-        with self.snapshot() as db:
-            if isinstance(hidden, Collection) and not hidden:
-                return SeizureSelection(db, Query(marked=marked), 0, None, ("", [])).doubles().counted_as
-            groups = group_events(db, hidden, marked=marked)
-        return {record: counted for record, counted in groups.counted_as.items() if record != counted}
-
     def doubles(
         self, query: Query, *, now_ms: int, authors: frozenset[bytes] | None = None, hidden: Collection[bytes] = ()
     ) -> DoubleReports:
-        """Return what `same_events` and `counted_as` say about the seizures that match `query`."""
+        """Return the second reports among the seizures that match `query`. `Index.doubles` has the details."""
         with self._select_seizures(query, now_ms, authors, hidden, skips_closed=bool(query.exact)) as seizures:
             return seizures.doubles()
 
@@ -491,12 +479,21 @@ class Search(BoardTables):
         authors: frozenset[bytes] | None = None,
         hidden: Collection[bytes] = (),
     ) -> list[Total]:
-        """Sum up the seizures that match `query` by "substance", "region", "month" or "agency", each event once.
+        """Return `totals_by` for one grouping. This method is kept for released programs."""
+        return self.totals_by([by], query, now_ms=now_ms, authors=authors, hidden=hidden)[by]
 
-        `Index.totals` has the details.
-        """
+    def totals_by(
+        self,
+        groupings: Collection[str],
+        query: Query,
+        *,
+        now_ms: int,
+        authors: frozenset[bytes] | None = None,
+        hidden: Collection[bytes] = (),
+    ) -> dict[str, list[Total]]:
+        """Sum up the seizures that match `query` by each of the groupings. `Index.totals_by` has the details."""
         with self._select_seizures(query, now_ms, authors, hidden, skips_closed=bool(query.exact)) as seizures:
-            return seizures.totals(by)
+            return seizures.totals(groupings)
 
     def heaviest(
         self,

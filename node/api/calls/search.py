@@ -1,5 +1,6 @@
 """Requests that search for records."""
 
+from collections.abc import Sequence
 from typing import NotRequired, TypedDict, final
 
 from node.api.arguments import MatchLimit, RequiredText, Truthy
@@ -63,9 +64,13 @@ class FindRequest(NodeRequest[FindAnswer]):
     total_max: int | None = None  # if it is at most LIMIT_MAX: stop that count here, which saves a second search
     partly: bool = False  # fill the list with records that match only some of the words
     links: bool = False  # include each record's links
+    # If any are named, a row may be brief, which costs half as much: it has only these fields, the whole id as "short",
+    # and no summary, tags, links, refs or matching steps.
+    brief_fields: Sequence[str] = ()
     earlier: bool = True  # also list the records that have the words only in values that do not count now
     is_name: bool = False  # the words are one person's name, so they must stand together
     unexpired_alerts: bool = False  # list only alerts, and skip those that are known to have expired or been retracted
+    counted_seizures: bool = False  # only seizures that statistics count are wanted, so other records may be skipped
 
 
 class IndexLag(TypedDict):

@@ -45,11 +45,12 @@ class CreditedRow(TypedDict):
 class StatsAnswer(SealedCoverage):
     by: str
     rows: list[StatsRow]
+    tables: NotRequired[dict[str, list[StatsRow]]]  # for each grouping in `also_by`; older nodes do not send it
     same: int  # reports that are not counted, because another report of the same seizure is
     possibly: list[list[str]]  # pairs of short ids that only one side calls the same seizure
     marked_left_out: int
     erased: int
-    credited: NotRequired[list[CreditedRow]]  # only by agency
+    credited: NotRequired[list[CreditedRow]]  # only if a grouping is by agency
     not_heard: list[SilentNode]
     not_searched: NotRequired[int]  # entries that the index lacks
     coming: NotRequired[IncomingEntries]
@@ -70,11 +71,16 @@ def _read_grouping(raw: Value, _name: str) -> str:
     return str(raw)
 
 
+def _read_groupings(raw: Value, name: str) -> list[str]:
+    return [*dict.fromkeys(_read_grouping(grouping, name) for grouping in raw)] if isinstance(raw, list) else []
+
+
 class StatsRequest(NodeRequest[StatsAnswer]):
     """Count the seizures that match a query. A joint seizure is counted once."""
 
     op = "stats"
     by: Annotated[str, _read_grouping]
+    also_by: Annotated[Sequence[str], _read_groupings] = ()  # further groupings, which cost less than a request each
     words: str = ""
     twins: bool = False  # also compare the reports with each other
 

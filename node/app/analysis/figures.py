@@ -16,10 +16,11 @@ from node.api.request import send
 from node.app.analysis.periods import Period
 from node.app.cases.linked import load_linked
 from node.app.core.session import Session
-from node.app.records.stats import StatsResult, count_seizures
+from node.app.records.stats import StatsResult, count_seizures, fetch_stats
 from node.client import Node
 from node.text.double_counting import credited_lines
 
+_COMPARED_BY: Final = ("substance", "agency", "unit")
 _MONTHS_SHOWN: Final = 12
 _LARGEST_SHOWN: Final = 5
 
@@ -60,20 +61,18 @@ class PeriodFigures:
 
 
 def load_figures(session: Session, node: Node, period: Period, today: date) -> PeriodFigures:
-    """Return the figures of a period that has begun. It costs about ten requests, each for the days that it shows."""
+    """Return the figures of a period that has begun. Each request reads only the days that it shows."""
     days, compared_days = period.up_to(today), period.compared_days(today)
-    regions = count_seizures(session, node, days.query, by="region")
-    tables: dict[str, list[ComparedRow]] = {}
-    credit_notes: list[str] = []
-    largest: list[StateRow] = []
-    for by in ("substance", "agency"):
-        tables[by], notes = _compare(session, node, by, days, compared_days)
-        credit_notes += notes
+    regions = count_seizures(session, node, days.query, by="region", also_by=_COMPARED_BY)
+    request = StatsRequest(words=compared_days.query, by=_COMPARED_BY[0], also_by=_COMPARED_BY[1:], **session.purpose())
+    earlier = fetch_stats(node, request)
+    rows_before = {request.by: earlier["rows"], **earlier["tables"]}
+    tables = {by: _compare(regions.answer["tables"][by], rows_before[by]) for by in _COMPARED_BY}
+    credit_notes = [*credited_lines(regions.answer.get("credited", ()))]
     try:
-        tables["unit"] = _compare(session, node, "unit", days, compared_days)[0]
         largest = _load_largest(session, node, days)
-    except UsageError:  # the node has not been restarted since the upgrade that added these two
-        tables["unit"] = []
+    except UsageError:  # the node has not been restarted since the upgrade that added this request
+        largest = []
     agencies = tables["agency"]  # a seizure has one agency, but may have several drugs
     total = ComparedRow("", _add_up([row.now for row in agencies]), _add_up([row.before for row in agencies]))
     months = _load_months(session, node, days, today)
@@ -90,12 +89,10 @@ def read_amounts(row: StatsRow) -> SeizedAmounts:
     return SeizedAmounts(row["count"], Decimal(row["mass_g"]), other)
 
 
-def _compare(session: Session, node: Node, by: str, *periods: Period) -> tuple[list[ComparedRow], list[str]]:
-    """Return a row for each key of either period, and the notes on credit in the first."""
-    answers = [send(node, StatsRequest(words=period.query, by=by, **session.purpose())) for period in periods]
-    now, before = (_by_key(answer["rows"]) for answer in answers)
-    rows = [ComparedRow(key, now.get(key, SeizedAmounts()), before.get(key, SeizedAmounts())) for key in now | before]
-    return rows, [*credited_lines(answers[0].get("credited", ()))]
+def _compare(rows_now: Iterable[StatsRow], rows_before: Iterable[StatsRow]) -> list[ComparedRow]:
+    """Return a row for each key of either period."""
+    now, before = _by_key(rows_now), _by_key(rows_before)
+    return [ComparedRow(key, now.get(key, SeizedAmounts()), before.get(key, SeizedAmounts())) for key in now | before]
 
 
 def _by_key(rows: Iterable[StatsRow]) -> dict[str, SeizedAmounts]:

@@ -1,32 +1,36 @@
 """Gathers the content of the report on a period's seizures."""
 
+from __future__ import annotations
+
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Final
+from functools import partial
+from typing import TYPE_CHECKING, Final
 
-from ledger.records.handling import strictest
 from ledger.search.language.gazetteer import region_codes, region_name, region_of, substance_name, substance_of
 from ledger.search.query import parse_query, split_query, with_period
 from node.api.arguments import COUNTED_MAX
-from node.api.calls.records import ShowRequest
 from node.api.calls.rows import Fields
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
 from node.api.calls.seizures import CreditedRow, StatsAnswer, StatsRequest, StatsRow
-from node.api.calls.status import StatusRequest
-from node.api.calls.teamwork import RfiRow, RfisRequest
-from node.api.calls.upkeep import ConflictRow, ConflictsRequest
+from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.request import Purpose, send
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.app.reading.reader import agency_titles, open_reading
+from node.app.records.stats import fetch_stats
 from node.client import Node
 from node.reports.content import ReportConflict, ReportContent, ReportRecord, ReportRfi, ReportTotals
 from node.system.clock import wall_ms
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _, language
-from node.text.labels import gist, label, type_label
+from node.text.labels import GIST, gist, label, type_label
 from node.text.record_state import message_text, state_word
-from protocol.schema import happened
+from protocol.schema import event_time_fields, happened
+
+if TYPE_CHECKING:
+    from node.api.calls.teamwork import RfiRow
+    from node.api.calls.upkeep import ConflictRow
 
 COUNTED_BY: Final = ("region", "substance", "month", "agency")
 _REPORT_ROWS_MAX: Final = 1000
@@ -41,13 +45,21 @@ class _Scope(Purpose, total=False):
 
 
 def gather_report(
-    session: Session, words: str, *, sealed: bool, full: bool, counts_all_types: bool = True
+    session: Session,
+    words: str,
+    *,
+    sealed: bool,
+    full: bool,
+    counts_all_types: bool = True,
+    preview_rows: int | None = None,
+    status: StatusAnswer | None = None,
 ) -> ReportContent:
     """Return the figures and records that match the query `words`.
 
     `sealed` includes sealed records. `full` is for the working page: it adds conflicts and open requests, and lists
     every matching record, not only the seizures that count. Without `counts_all_types`, records that the paper does
-    not list are not read, so "match_count" may lack them.
+    not list are not read, so "match_count" may lack them. With `preview_rows`, only so many records are read and the
+    others are not counted, but the figures include them all. `status` is the node's, if the caller has it already.
     """
     words = with_period(words, wall_ms())
     query = parse_query(words, wall_ms())
@@ -55,31 +67,33 @@ def gather_report(
     if not sealed:
         scope["plain"] = True
     with open_reading(session) as node:
-        status, titles = send(node, StatusRequest()), agency_titles(node)
+        status, titles = status or send(node, StatusRequest()), agency_titles(node)
         lists_seizures = not full and not query.types
         is_narrowed = lists_seizures and bool(words) and not counts_all_types
-        search = _find(node, f"type:seizure {words}" if is_narrowed else words or "since:1970", scope)
-        stats = {by: send(node, StatsRequest(words=words, by=by, twins=by == "region", **scope)) for by in COUNTED_BY}
-        conflicts = send(node, ConflictsRequest(**scope)) if full else []
-        rfis = send(node, RfisRequest(due=True, **scope))["rows"] if full else []
-        doubles = stats["region"]  # an older node sends none of the keys that `twins` adds
-        repeated_ids = set(doubles.get("repeated", ()))
+        find = partial(_find, node, scope, brief=lists_seizures, preview_rows=preview_rows)
+        search = find(f"type:seizure {words}" if is_narrowed else words or "since:1970")
+        is_preview = len(search["hits"]) == preview_rows
+        stats = fetch_stats(
+            node, StatsRequest(words=words, by=COUNTED_BY[0], also_by=COUNTED_BY[1:], twins=True, **scope)
+        )
+        conflicts, rfis = _fetch_open_matters(node, scope) if full else ([], [])
+        repeated_ids = set(stats.get("repeated", ()))  # an older node sends none of the keys that `twins` adds
         match_count = len(search["hits"] if full else _counted_matches(search["hits"], repeated_ids))
         if lists_seizures and not _is_cut(search):
             search = _only_seizures(search)
         elif lists_seizures and not is_narrowed:  # other records may have crowded seizures out of the list
-            search = _find(node, f"type:seizure {words}", scope)
+            search = find(f"type:seizure {words}")
         matches = search["hits"]
         listed = matches if full else _counted_matches(matches, repeated_ids)
         # The paper names the drugs of these second reports, so their marks apply to it, too.
-        second_reports = tuple(row["report"] for row in doubles.get("uncounted", ()))
+        second_reports = tuple(row["report"] for row in stats.get("uncounted", ()))
         quoted = listed + [match for match in matches if match["id"].startswith(second_reports)]
         readers = {match["id"]: _readers_text(node, match["id"], titles) for match in quoted if match.get("sealed")}
-    doubtful_pairs = [*doubles["possibly"], *doubles.get("alike", ())]
+    doubtful_pairs = [*stats["possibly"], *stats.get("alike", ())]
     doubtful_ids = tuple(short for pair in doubtful_pairs for short in pair)
     disclosed: list[SearchMatch | ConflictRow | RfiRow] = [*quoted, *conflicts, *rfis]
     disclosed = [row for row in disclosed if not row.get("masked")]
-    answers: list[FindAnswer | StatsAnswer] = [search, *stats.values()]
+    answers: list[FindAnswer | StatsAnswer] = [search, stats]
     total = search.get("total", len(matches))
     cut = _cut_sentence(len(matches), total)
     officer = officer_of(session)
@@ -97,30 +111,32 @@ def gather_report(
         "records_total": total,
         "match_count": match_count,
         "cut": cut,
-        "regions": _region_totals(stats["region"]["rows"]),
+        "is_preview": is_preview,
+        "regions": _region_totals(stats["rows"]),
         "substances": [
             {**row, "substance": row["key"], "name": substance_name(row["key"], language())}
-            for row in stats["substance"]["rows"]
+            for row in stats["tables"]["substance"]
         ],
-        "months": [{**row, "month": row["key"], "name": row["key"]} for row in stats["month"]["rows"]],
+        "months": [{**row, "month": row["key"], "name": row["key"]} for row in stats["tables"]["month"]],
         "agencies": [
-            {**row, "agency": row["key"], "name": titles.get(row["key"], row["key"])} for row in stats["agency"]["rows"]
+            {**row, "agency": row["key"], "name": titles.get(row["key"], row["key"])}
+            for row in stats["tables"]["agency"]
         ],
         "double": {
             "same": len(repeated_ids),
             "possibly": len(doubtful_pairs),
-            "compared": doubles.get("compared", 0),
-            "uncounted": doubles.get("uncounted", []),
-            "uncompared": doubles.get("uncompared", 0),
+            "compared": stats.get("compared", 0),
+            "uncounted": stats.get("uncounted", []),
+            "uncompared": stats.get("uncompared", 0),
         },
-        "credited": [_with_titles(row, titles) for row in stats["agency"].get("credited", ())],
+        "credited": [_with_titles(row, titles) for row in stats.get("credited", ())],
         "conflicts": [_conflict_row(row, field) for row in conflicts for field in row["conflicts"]],
         "requests": [_rfi_row(row) for row in rfis],
         "not_heard": status.get("not_heard") or [],
         "not_searched": max(answer.get("not_searched") or 0 for answer in answers),
         "marked_left_out": max(answer.get("marked_left_out") or 0 for answer in answers),
         "masked": [match for match in matches if match.get("masked")],
-        "marked": strictest(*(row["marked"] for row in disclosed)),
+        "marked": _strictest_mark([row["marked"] for row in disclosed if row["marked"]]),
         "with_sealed": sealed,
         "sealed": any(row.get("sealed") for row in disclosed) or (sealed and bool(cut)),
         "readers": _common_readers(set(readers.values()), is_cut=bool(cut)),
@@ -133,8 +149,35 @@ def _with_titles(row: CreditedRow, titles: Mapping[str, str]) -> CreditedRow:
     return {**row, "agency": agency, "reported_by": reported_by}
 
 
-def _find(node: Node, words: str, scope: _Scope) -> FindAnswer:
-    return send(node, FindRequest(words=words, limit=_REPORT_ROWS_MAX, total=True, earlier=False, **scope))
+def _find(node: Node, scope: _Scope, words: str, *, brief: bool, preview_rows: int | None) -> FindAnswer:
+    """Search for the records to list. With `brief`, ask only for the fields that the paper shows of a seizure."""
+    fields = [*GIST, "region", "place", *(name for name, _part in event_time_fields())] if brief else []
+    request = FindRequest(
+        words=words,
+        limit=preview_rows or _REPORT_ROWS_MAX,
+        total=preview_rows is None,
+        counted_seizures=brief and preview_rows is not None,
+        earlier=False,
+        brief_fields=fields,
+        **scope,
+    )
+    return send(node, request)
+
+
+def _fetch_open_matters(node: Node, scope: _Scope) -> tuple[list[ConflictRow], list[RfiRow]]:
+    """Return the open conflicts and the unanswered requests."""
+    from node.api.calls.teamwork import RfisRequest  # imported late: only the working page needs them
+    from node.api.calls.upkeep import ConflictsRequest
+
+    return send(node, ConflictsRequest(**scope)), send(node, RfisRequest(due=True, **scope))["rows"]
+
+
+def _strictest_mark(marks: Sequence[str]) -> str:
+    if not marks:
+        return ""
+    from ledger.records.handling import strictest  # imported late: it is slow to load, and few reports need it
+
+    return strictest(*marks)
 
 
 def _is_cut(search: FindAnswer) -> bool:
@@ -166,6 +209,8 @@ def _cut_sentence(listed_count: int, total: int) -> str:
 
 def _readers_text(node: Node, record_id: str, titles: Mapping[str, str]) -> str:
     """Return the readers of a sealed record, with agencies by their titles; "?" if they are not known."""
+    from node.api.calls.records import ShowRequest  # imported late: few reports have sealed records
+
     record = send(node, ShowRequest(prefix=record_id))
     access = record.get("sealed") if record else None
     rows = access["readers"] if isinstance(access, dict) else []

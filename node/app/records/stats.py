@@ -32,10 +32,10 @@ class StatsResult:
         return not self.answer["rows"] and not uncounted_notices(self.answer)
 
 
-def count_seizures(session: Session, node: Node, words: str, *, by: str) -> StatsResult:
+def count_seizures(session: Session, node: Node, words: str, *, by: str, also_by: Sequence[str] = ()) -> StatsResult:
     """Count the seizures that match a query and add up their masses, by substance, region, month or agency."""
     query = with_period(words, wall_ms())
-    answer = send(node, StatsRequest(words=query, by=by, twins=True, **session.purpose()))
+    answer = fetch_stats(node, StatsRequest(words=query, by=by, also_by=also_by, twins=True, **session.purpose()))
     answer.pop("repeated", None)
     gap_notices = unread_notices(answer)
     if count := answer.get("erased"):
@@ -44,12 +44,29 @@ def count_seizures(session: Session, node: Node, words: str, *, by: str) -> Stat
     return StatsResult(answer, gap_notices, double_count_notices(answer))
 
 
+def fetch_stats(node: Node, request: StatsRequest) -> StatsAnswer:
+    """Send a request for statistics. The answer has all of its "tables", even from a node of an older version."""
+    answer = send(node, request)
+    if request.also_by and "tables" not in answer:
+        answer["tables"] = {}
+        for by in request.also_by:
+            if by == "unit":  # such a node cannot group by unit
+                answer["tables"][by] = []
+                continue
+            single = send(node, StatsRequest.parse(request.fields() | {"by": by, "also_by": [], "twins": False}))
+            answer["tables"][by] = single["rows"]
+            if "credited" in single:
+                answer["credited"] = single["credited"]
+    return answer
+
+
 def double_count_notices(answer: StatsAnswer) -> list[Notice]:
     """Say what the figures count once although it was reported twice, and what they may count twice.
 
     Figures by agency also say what one agency has reported in another's name.
     """
-    notices = [Notice(line) for line in credited_lines(answer.get("credited", ()))]
+    credited = answer.get("credited", ()) if answer["by"] == "agency" else ()
+    notices = [Notice(line) for line in credited_lines(credited)]
     if count := answer["same"]:
         notices.append(Notice(_("{count} reports left out: the same event is counted once").format(count=count)))
     notices += uncounted_notices(answer)

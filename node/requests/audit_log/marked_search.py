@@ -14,7 +14,7 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.records.view import short_id
-from ledger.search.index import Hit, Index, MatchKind, PlacedMatch
+from ledger.search.index import Hit, Index, MatchKind, PlacedMatch, Total
 from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, SAME_EVENT, find_alike_pairs
 from ledger.search.marked_records import record_marks
 from ledger.search.matches import DocumentReader, find_mixed_names, without_mixed_names
@@ -111,8 +111,10 @@ class Searched:
             return 0
         return self._search.marked() or int(self._marks is not None)
 
-    def stats(self, query: Query, by: str, authors: Authors, *, twins: bool = False) -> dict[str, Value]:
-        """Return the statistics.
+    def stats(
+        self, query: Query, by: str, authors: Authors, *, twins: bool = False, also_by: Collection[str] = ()
+    ) -> dict[str, Value]:
+        """Return the statistics, with a further table for each grouping in `also_by`.
 
         "counted" lists the marked records in them, for the reading log and not for the caller.
         """
@@ -134,26 +136,19 @@ class Searched:
             pairs = [(record, doubles.counted_as[record]) for record in sorted(doubles.to_compare)]
             comparison["uncounted"], counted = self._find_uncounted_items(pairs, query)
             comparison["uncompared"] = len(repeated & elsewhere)
-        totals = search.totals(by, query, now_ms=now_ms, authors=authors, hidden=hidden)
+        groupings = {by, *also_by, *(["credit"] if "agency" in (by, *also_by) else [])}
+        totals = search.totals_by(groupings, query, now_ms=now_ms, authors=authors, hidden=hidden)
         if query.marked:
             counted |= set(search.counted(query, now_ms=now_ms, authors=authors))
             if marked_since:
                 counted |= marked_since.intersection(
                     search.counted(query, now_ms=now_ms, authors=authors, marked_only=False)
                 )
-        rows: list[Value] = [
-            {
-                "key": total.key,
-                "count": total.count,
-                "mass_g": f"{total.mass_g.normalize():f}",
-                "other": {unit: f"{amount.normalize():f}" for unit, amount in sorted(total.other.items())},
-            }
-            for total in totals
-        ]
         return {
             "by": by,
-            "rows": rows,
-            **({"credited": self._list_credited(query, authors, hidden)} if by == "agency" else {}),
+            "rows": _total_rows(totals[by]),
+            **({"tables": {grouping: _total_rows(totals[grouping]) for grouping in also_by}} if also_by else {}),
+            **({"credited": _credited_rows(totals["credit"])} if "credit" in totals else {}),
             "same": len(repeated),
             "possibly": self._shorten_pairs(possible),
             **comparison,
@@ -175,16 +170,6 @@ class Searched:
         all_seizures = self._search.counted(Query(), now_ms=self._now_ms(), marked_only=False) if is_past else []
         marked_since, elsewhere = self._marked_by_now(all_seizures), frozenset(self.elsewhere(query.marked))
         return marked_since, elsewhere, elsewhere if query.marked else marked_since | elsewhere
-
-    def _list_credited(self, query: Query, authors: Authors, hidden: Collection[bytes]) -> Value:
-        """Return the part of each agency's figures that another agency has reported, naming it `counting_agency`."""
-        rows: list[Value] = []
-        for total in self._search.totals("credit", query, now_ms=self._now_ms(), authors=authors, hidden=hidden):
-            agency, _, reported_by = total.key.rpartition(" ")
-            if agency != reported_by:
-                mass_g = f"{total.mass_g.normalize():f}"
-                rows.append({"agency": agency, "reported_by": reported_by, "count": total.count, "mass_g": mass_g})
-        return rows
 
     def _find_uncounted_items(self, pairs: Sequence[Pair], query: Query) -> tuple[list[Value], set[EntryId]]:
         """Return the drugs that only the second report of a seizure names, and the marked records that were compared.
@@ -241,6 +226,29 @@ class Searched:
             for start in range(0, len(records), _RECORDS_PER_REQUEST_MAX)
         ]
         return frozenset(record for part in parts for record in self._marks(part))
+
+
+def _total_rows(totals: Sequence[Total]) -> Value:
+    return [
+        {
+            "key": total.key,
+            "count": total.count,
+            "mass_g": f"{total.mass_g.normalize():f}",
+            "other": {unit: f"{amount.normalize():f}" for unit, amount in sorted(total.other.items())},
+        }
+        for total in totals
+    ]
+
+
+def _credited_rows(totals_by_credit: Sequence[Total]) -> Value:
+    """Return the part of each agency's figures that another agency has reported, naming it `counting_agency`."""
+    rows: list[Value] = []
+    for total in totals_by_credit:
+        agency, _, reported_by = total.key.rpartition(" ")
+        if agency != reported_by:
+            mass_g = f"{total.mass_g.normalize():f}"
+            rows.append({"agency": agency, "reported_by": reported_by, "count": total.count, "mass_g": mass_g})
+    return rows
 
 
 def _seized_items(seizure: Document) -> list[dict[str, Value]]:

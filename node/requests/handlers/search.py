@@ -15,6 +15,7 @@ from ledger.search.matches import find_mixed_names
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from node.api.arguments import COUNTED_MAX, LIMIT_MAX
+from node.requests.handlers.brief_matches import BriefMatches
 from node.requests.handlers.record import marked_views
 from node.requests.views.alert_chain import later_alerts_of, validity_of
 from node.requests.views.caveats import add_caveats, add_replaced
@@ -48,6 +49,7 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     """Return the records that match a query, newest first, followed by any partial matches that were asked for."""
     query, authors = _parse_words(sources, request)
     query = replace(query, earlier=request.earlier, is_name=request.is_name, unexpired_alerts=request.unexpired_alerts)
+    query = replace(query, counted_seizures=request.counted_seizures)
     cursor = sources.index.cursor()  # read this first, so that an entry that arrives meanwhile is repeated, not missed
     after = request.after if request.after is not None and -1 <= request.after <= SEQ_MAX else -1
     search = partial(sources.searched.find, authors=authors, after=after)
@@ -68,11 +70,13 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
         for fit in find_partial_matches(request.words, query, hits, request.limit - len(hits), search):
             hits.append(fit.hit)
             partial_fits[fit.hit.id] = fit
+    brief_rows = BriefMatches(sources, request.brief_fields) if request.brief_fields else None
     rows: list[SearchMatch] = []
     unreadable = 0
     for hit, preloaded in preloader.with_records(hits):
         try:
-            row = _match_row(sources, current_states, hit, preloaded, with_links=request.links)
+            row = brief_rows.row_of(hit, *preloaded) if brief_rows and preloaded else None
+            row = row or _match_row(sources, current_states, hit, preloaded, with_links=request.links)
         except DamagedError:
             unreadable += 1
             continue
@@ -249,7 +253,7 @@ def _add_remarks(sources: Sources, row: SearchMatch, step_ids: Iterable[EntryId]
 
 def stats(sources: Sources, request: StatsRequest) -> StatsAnswer:
     query, authors = _parse_words(sources, request)
-    figures = sources.searched.stats(query, request.by, authors, twins=request.twins)
+    figures = sources.searched.stats(query, request.by, authors, twins=request.twins, also_by=request.also_by)
     return cast("StatsAnswer", {**figures, "not_heard": sources.absent()})
 
 

@@ -342,15 +342,20 @@ def _merge_totals(request: Request, plain: StatsAnswer, sealed: SealedResult) ->
     summed_keys = ("same", "possibly", "alike", "repeated", "compared", "counted", "marked_left_out")
     answer = _with_counts(plain, sealed, *summed_keys, "uncounted", "uncompared", "credited")
     decrypted: StatsAnswer | None = sealed.get("answer")
-    rows = {row["key"]: row for row in plain["rows"]}
-    for row in decrypted["rows"] if decrypted else ():
+    answer["rows"] = _add_tables(str(request.get("by")), plain["rows"], decrypted["rows"] if decrypted else [])
+    if decrypted and "tables" in plain:
+        answer["tables"] = {by: _add_tables(by, rows, decrypted["tables"][by]) for by, rows in plain["tables"].items()}
+    return answer
+
+
+def _add_tables(by: str, plain_rows: list[StatsRow], sealed_rows: list[StatsRow]) -> list[StatsRow]:
+    rows = {row["key"]: row for row in plain_rows}
+    for row in sealed_rows:
         empty: StatsRow = {"key": row["key"], "count": 0, "mass_g": "0", "other": {}}
         rows[row["key"]] = _add_totals(rows.get(row["key"], empty), row)
-    if request.get("by") == "month":
-        answer["rows"] = sorted(rows.values(), key=lambda row: row["key"])
-    else:
-        answer["rows"] = sorted(rows.values(), key=lambda row: (-Decimal(row["mass_g"]), -row["count"], row["key"]))
-    return answer
+    if by == "month":
+        return sorted(rows.values(), key=lambda row: row["key"])
+    return sorted(rows.values(), key=lambda row: (-Decimal(row["mass_g"]), -row["count"], row["key"]))
 
 
 def _add_totals(first: StatsRow, second: StatsRow) -> StatsRow:

@@ -33,6 +33,7 @@ from node.web.screens.exports import EXPORTS, save_export
 from protocol.zone import local
 
 _DAYS_BACK: Final = {"24h": 1, "7d": 7, "30d": 30, "365d": 365}  # the values of "since" in older addresses
+_PREVIEW_ROWS: Final = 20
 _FILLS: Final = ("#ffffff", "#e9f2f3", "#c6dfe2", "#92c0c7", "#35798a", "#134f5c")
 
 
@@ -82,9 +83,24 @@ def picture(call: PageCall) -> Response:
 
 def report(call: PageCall) -> Response:
     """Return the document that `hamkor report` writes for the same period. It has its own styles and no script."""
-    since = call.part("since")
-    words = f"since:{since}" if since in _DAYS_BACK else _read_period(call, local(wall_ms()).date()).query
-    page = render_paper(gather_report(call.session, words, sealed=False, full=False, counts_all_types=False))
+    content = gather_report(call.session, _read_query(call), sealed=False, full=False, counts_all_types=False)
+    return HTMLResponse(render_paper(content), headers=framed(PRINTABLE_POLICY))
+
+
+def preview(call: PageCall) -> Response:
+    """Return the report with only the first rows of its annex, and a link to the whole, which "Print" follows."""
+    if call.session.why:  # the figures then include marked records, whose marks only the whole list can tell
+        return report(call)
+    content = gather_report(
+        call.session,
+        _read_query(call),
+        sealed=False,
+        full=False,
+        counts_all_types=False,
+        preview_rows=_PREVIEW_ROWS,
+        status=call.status,
+    )
+    page = render_paper(content, f"/picture/report?{call.request.url.query}")
     return HTMLResponse(page, headers=framed(PRINTABLE_POLICY))
 
 
@@ -103,6 +119,12 @@ def figures(answer: StatsAnswer, by: str) -> list[FigureRow]:
         masses = [_format_mass(amounts.mass_g)] if amounts.mass_g else []
         rows.append(FigureRow(_name_of(by, row["key"]), "\n".join([*masses, *_format_others(amounts)])))
     return rows
+
+
+def _read_query(call: PageCall) -> str:
+    """Return the search words for the period of a report's address."""
+    since = call.part("since")
+    return f"since:{since}" if since in _DAYS_BACK else _read_period(call, local(wall_ms()).date()).query
 
 
 def _read_period(call: PageCall, today: date) -> Period:
@@ -153,6 +175,7 @@ def _format_others(amounts: SeizedAmounts) -> list[str]:
 
 ADDRESSES: Final[dict[str, Responder]] = {
     "GET /picture": picture,
+    "GET /picture/preview": preview,
     "GET /picture/report": report,
     "POST /picture/export": export,
 }

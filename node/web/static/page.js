@@ -28,10 +28,21 @@ function view(link) {
   const title = (viewer.ariaLabel = link.textContent || link.firstElementChild.alt);
   const content = Object.assign(document.createElement(link.dataset.view), { src: link.href, title });
   content.onerror = () => content.replaceWith(Object.assign(document.createElement("iframe"), { src: link.href, title })); // it says why
-  Object.assign(viewer.querySelector("[type=button]"), { hidden: !("printable" in link.dataset), onclick: () => content.contentWindow.print() });
+  Object.assign(viewer.querySelector("[type=button]"), { hidden: !("printable" in link.dataset), onclick: () => printWhole(content) });
   viewer.onclose = () => viewer.lastElementChild.remove();
   viewer.append(content);
   viewer.showModal();
+}
+
+// Print the document in a frame. A preview links to the whole document, which is then loaded and printed in its place.
+function printWhole(frame) {
+  const link = frame.contentDocument?.querySelector("a#whole");
+  if (!link) return frame.contentWindow.print();
+  frame.onload = () => {
+    frame.onload = null;
+    if (frame.contentDocument?.contentType === "text/html") frame.contentWindow.print(); // an error is plain text
+  };
+  frame.contentWindow.location.replace(link.href);
 }
 
 const KEYS = { "/": search, F2: search, F4: () => location.assign("/new/seizure"), F8: answerNext };

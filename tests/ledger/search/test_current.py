@@ -6,6 +6,7 @@ import pytest
 
 from ledger.records.field_values import time_ms
 from ledger.search.current import CurrentStates
+from ledger.search.query import Query
 from tests.support.changing_ledger import ChangingLedger, drug
 
 NOON = "2026-02-01T12:00:00+05:00"
@@ -97,7 +98,8 @@ def test_a_seizure_counts_under_the_report_that_statistics_count(world: Changing
     world.say_same(officers[reports[0]], reports[0], reports[1])
     world.say_same(officers[reports[1]], reports[1], reports[0])
     world.step(officers[reports[-1]], reports[-1], "retract")
-    assert world.index.counted_as(), "some reports are of one seizure"
+    assert world.index.doubles(Query(), now_ms=0).counted_as, "some reports are of one seizure"
     for marked in (True, False):
         counted_as = {report: world.state(report, marked=marked).counted_as for report in reports}
-        assert {report: other for report, other in counted_as.items() if other} == world.index.counted_as(marked=marked)
+        doubles = world.index.doubles(Query(marked=marked), now_ms=0)
+        assert {report: other for report, other in counted_as.items() if other} == doubles.counted_as

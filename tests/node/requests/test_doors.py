@@ -137,8 +137,9 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
     return {
         "show": [*each, *({**one, "history": True} for one in each), {"prefix": marked.early}],
         "history": [*each, {"prefix": marked.early}], "record": each,
-        "find": [{"words": "type:" + ",".join(type_names()), "limit": 1000}, {"words": WORD}, {"words": "since:2000"}],
-        "stats": [{"by": by} for by in ("substance", "region", "month", "agency", "unit")],
+        "find": [{"words": "type:" + ",".join(type_names()), "limit": 1000}, {"words": WORD}, {"words": "since:2000"},
+                 {"words": "since:2000", "brief_fields": ["place", "items", "title", "narrative"]}],
+        "stats": [{"by": by, "also_by": ["agency"]} for by in ("substance", "region", "month", "agency", "unit")],
         "log": [{"limit": 1000}, {"key": key.hex(), "limit": 1000}, {"newest": True}], "conflicts": [{}],
         "consultations": [{}], "requests": [{}, {"due": True}], "alerts": [{}], "procedures": [{}], "custody": [{}],
         "operations": [{"all": True}], "records": [{"type": name} for name in type_names()],

@@ -141,7 +141,25 @@ def test_month_is_compared_with_the_one_before_and_the_paper_follows(window: Win
     assert "oct 46.5 kg 30 imt-4 3.5 kg ↓ 86% 1" in text_of(screen, "by-unit")
     assert re.search("hashish.*sealed.*3000 g", text_of(screen, "largest"))
     assert "partial" not in screen
-    assert "From 1 March 2023 to 31 March 2023" in window.get(unescape(re.search('"(/picture/report[^"]*)', screen)[1]))
+    assert "From 1 March 2023 to 31 March 2023" in window.get(
+        unescape(re.search('"(/picture/preview[^"]*)', screen)[1])
+    )
+
+
+def test_preview_has_the_figures_of_the_whole_report_and_links_to_it(window: Window) -> None:
+    preview = window.get("/picture/preview?kind=month&first=20230320")
+    assert "This preview lists 20 of 30 seizures." in preview
+    whole = window.get(unescape(re.search('id="whole" href="([^"]*)', preview)[1]))
+    assert "preview" not in whole
+    assert preview.partition("Prepared by")[0] == whole.partition("Prepared by")[0]
+    preview_rows, all_rows = (set(re.findall(r'<td class="s">\d\d\.03\.2023.*', page)) for page in (preview, whole))
+    assert (len(preview_rows), len(all_rows)) == (20, 30)
+    assert preview_rows < all_rows
+
+
+def test_preview_of_a_short_report_is_the_report(window: Window) -> None:
+    preview, whole = (window.get(f"/picture/{name}?kind=month&first=20230210") for name in ("preview", "report"))
+    assert re.sub("Prepared by.*", "", preview) == re.sub("Prepared by.*", "", whole)
 
 
 def test_part_of_a_month_is_marked_on_the_screen_and_on_paper(window: Window) -> None:

@@ -25,6 +25,7 @@ from ledger.search.index import SeizureReport
 from ledger.search.likeness import SAME_EVENT
 from ledger.search.same_event import group_reports
 from ledger.search.sqlite.docs_table import doc_of
+from protocol.zone import ZONE_OFFSET_S
 
 UNMARKED_VIEW: Final = 1  # bits of the column `views`
 FULL_VIEW: Final = 2
@@ -35,7 +36,8 @@ POSSIBLE: Final = 2
 _CODE_BYTES_MAX: Final = 64  # of a region or an agency, which is copied for each item
 # When the month of a time begins in Uzbekistan. A time beyond SQLite's calendar is a month by itself.
 MONTH_START: Final = (
-    "coalesce((strftime('%s', {0} / 1000.0 + 18000, 'unixepoch', 'start of month') - 18000) * 1000, {0})"
+    f"coalesce((strftime('%s', {{0}} / 1000.0 + {ZONE_OFFSET_S}, 'unixepoch', 'start of month') - {ZONE_OFFSET_S})"
+    " * 1000, {0})"
 )
 _ADD_TO_TOTALS: Final = f"""
   INSERT INTO month_totals VALUES (

@@ -6,31 +6,30 @@ up from single items, or subtracted from their month if that is less work. A que
 
 import json
 import sqlite3
-from collections import Counter, defaultdict
-from collections.abc import Collection, Iterator
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from decimal import Decimal
 from functools import cached_property
 from itertools import groupby
 from typing import Final, NamedTuple
 
 from ledger.search.index import DoubleReports, PlacedMatch, Total
-from ledger.search.likeness import SeizureFacts, select_possibly_alike, sum_amounts
+from ledger.search.likeness import SeizureFacts, select_by_amount, select_by_plate, sum_amounts
 from ledger.search.query import Query
 from ledger.search.same_event import SeizureGroups, group_events
 from ledger.search.sqlite.conditions import ENDLESS_MS, Condition, period_of, seizure_conditions
 from ledger.search.sqlite.seizures.rows import FULL_VIEW, MONTH_START, POSSIBLE, REPEATED_WITH_MORE, UNMARKED_VIEW
 from protocol.entry import EntryId
+from protocol.zone import ZONE_OFFSET_S
 
 _LONGEST_MONTH_MS: Final = 31 * 86_400_000
-_MONTH: Final = "coalesce(strftime('%Y-%m', s.at_ms / 1000.0 + 18000, 'unixepoch'), '')"
-_KEYS: Final = {  # the first column that rows are grouped by; the second is the author, if the key depends on it
-    "substance": "s.substance, 0",
-    "region": "s.region, 0",
-    "agency": "s.counting, 0",
-    "unit": "'', s.author",
-    "credit": "s.counting, s.author",
-    "month": f"{_MONTH}, 0",
-}
+_MONTH: Final = f"coalesce(strftime('%Y-%m', s.at_ms / 1000.0 + {ZONE_OFFSET_S}, 'unixepoch'), '')"
+# The groupings of each set are added up in one query, from the sums by the two columns. These have few combinations.
+_FAMILIES: Final = (
+    ({"region", "substance"}, "s.region, s.substance"),
+    ({"agency", "unit", "credit"}, "s.counting, s.author"),
+    ({"month"}, f"{_MONTH}, 0"),
+)
 _AMOUNT: Final = "(s.billions * 1e9 + s.ones + s.billionths / 1e9)"
 _FACTS: Final = (
     "SELECT record, agency, a.unit, at_ms, region, plates, substance, i.unit, amount, mass_g, mass_ng"
@@ -46,6 +45,18 @@ class _Span(NamedTuple):
     since_ms: int
     until_ms: int
     sign: int = 1
+
+
+class _Sum(NamedTuple):
+    """The sums of the rows that agree in the two columns of a family, and in their unit as it is in `seized`."""
+
+    first: str
+    second: str | int
+    unit: str
+    seizures: int
+    with_substance: int
+    items: int
+    billionths: int
 
 
 class SeizureSelection:
@@ -85,31 +96,20 @@ class SeizureSelection:
 
     # -- totals -----------------------------------------------------------------------------------
 
-    def totals(self, by: str) -> list[Total]:
-        """Sum up the seizures, each event once."""
-        counts, item_counts = Counter[str](), Counter[tuple[str, str]]()
-        billionths = Counter[tuple[str, str]]()
-        for key, unit, count, item_count, amount in self._read_sums(by):
-            counts[key] += count
-            item_counts[key, unit] += item_count
-            billionths[key, unit] += amount
-        amounts: dict[str, dict[str, Decimal]] = defaultdict(dict)
-        for key, unit in +item_counts:
-            amounts[key][unit] = Decimal(billionths[key, unit]).scaleb(-9)
-        totals = [
-            Total(key, counts[key], units.get("", Decimal(0)), {unit[1:]: units[unit] for unit in units if unit})
-            for key, units in amounts.items()
-        ]
-        return sorted(
-            totals, key=lambda total: total.key if by == "month" else (-total.mass_g, -total.count, total.key)
-        )
+    def totals(self, groupings: Collection[str]) -> dict[str, list[Total]]:
+        """Sum up the seizures by each of the groupings, each event once."""
+        totals: dict[str, list[Total]] = {}
+        for family, columns in _FAMILIES:
+            if wanted := family.intersection(groupings):
+                sums = list(self._read_sums(columns))
+                totals |= {by: self._add_up(by, sums) for by in wanted}
+        return totals
 
-    def _read_sums(self, by: str) -> Iterator[tuple[str, str, int, int, int]]:
-        """Yield parts of the totals: (key, unit as in `seized`, seizures, items, billionths of the amount)."""
+    def _read_sums(self, columns: str) -> Iterator[_Sum]:
+        """Yield the parts of the totals. Those of the days that are subtracted from their month are negative."""
         substances = set(self._query.substances)
-        count = "s.with_substance" if substances or by == "substance" else "s.seizures"
-        # The months' sums cannot tell how many seizures have any of several drugs.
-        counts_any = len(substances) > 1 and by != "substance"
+        count = "s.with_substance" if substances else "s.seizures"
+        counts_any = len(substances) > 1  # the months' sums cannot tell how many seizures have any of several drugs
         if counts_any:
             count = (
                 "NOT EXISTS (SELECT 1 FROM seized e WHERE e.at_ms = s.at_ms AND e.doc = s.doc AND e.n < s.n"
@@ -118,18 +118,42 @@ class SeizureSelection:
         for span in [self._period] if self._needs_records or counts_any else self._split_period():
             source, values = self._source(span, self._is_counted, self._has_substance, joins=self._needs_records)
             sql = (
-                f"SELECT {_KEYS[by]}, s.unit, sum({count}), {'count(*)' if span.table == 'seized' else 'sum(s.items)'},"
+                f"SELECT {columns}, s.unit, sum({count}), sum(s.with_substance),"
+                f" {'count(*)' if span.table == 'seized' else 'sum(s.items)'},"
                 f" sum(s.billions), sum(s.ones), sum(s.billionths) {source} GROUP BY 1, 2, 3"
             )
-            values = [json.dumps(sorted(substances)), *values] if counts_any else values
-            for key, author, unit, seizures, items, billions, ones, rest in self._db.execute(sql, values):
+            values, sign = [json.dumps(sorted(substances)), *values] if counts_any else values, span.sign
+            for *key, seizures, with_substance, items, billions, ones, rest in self._db.execute(sql, values):
                 amount = (billions * 10**9 + ones) * 10**9 + rest
-                yield self._name_key(by, key, author), unit, span.sign * seizures, span.sign * items, span.sign * amount
+                yield _Sum._make((*key, sign * seizures, sign * with_substance, sign * items, sign * amount))
 
-    def _name_key(self, by: str, key: str, author: int) -> str:
-        if by == "unit":
-            return self._workplaces[author][1]
-        return f"{key} {self._workplaces[author][0]}" if by == "credit" else key
+    def _add_up(self, by: str, sums: Iterable[_Sum]) -> list[Total]:
+        counts, item_counts = defaultdict[str, int](int), defaultdict[tuple[str, str], int](int)
+        billionths = defaultdict[tuple[str, str], int](int)
+        for part in sums:
+            key = self._name_key(by, part)
+            counts[key] += part.with_substance if by == "substance" else part.seizures
+            item_counts[key, part.unit] += part.items
+            billionths[key, part.unit] += part.billionths
+        amounts: dict[str, dict[str, Decimal]] = defaultdict(dict)
+        for (key, unit), item_count in item_counts.items():
+            if item_count > 0:
+                amounts[key][unit] = Decimal(billionths[key, unit]).scaleb(-9)
+        totals = [
+            Total(key, counts[key], units.get("", Decimal(0)), {unit[1:]: units[unit] for unit in units if unit})
+            for key, units in amounts.items()
+        ]
+        return sorted(
+            totals, key=lambda total: total.key if by == "month" else (-total.mass_g, -total.count, total.key)
+        )
+
+    def _name_key(self, by: str, part: _Sum) -> str:
+        if by == "substance":
+            return str(part.second)
+        if by in ("unit", "credit"):
+            agency, unit = self._workplaces[int(part.second)]
+            return unit if by == "unit" else f"{part.first} {agency}"
+        return part.first
 
     def _split_period(self) -> list[_Span]:
         """Return whole months and as few days as possible that add up to the period."""
@@ -203,12 +227,29 @@ class SeizureSelection:
             source, values = self._comparable_source(since_ms=newest_left_out[0])
             source, values = f"{source} AND (s.at_ms, s.doc) > (?, ?)", [*values, *newest_left_out]
         is_counted, more_values = self._is_counted
-        sql = (
-            f"SELECT s.doc, s.at_ms, s.plates, s.region || s.substance, iif(s.with_substance, {_AMOUNT}, NULL)"
-            f" {source} AND {is_counted} ORDER BY s.at_ms, s.doc, s.n"
-        )
-        docs = select_possibly_alike(self._db.execute(sql, (*values, *more_values)))
+        docs = self._select_possibly_alike(f"{source} AND {is_counted}", [*values, *more_values])
         return self._read_facts(list(docs)), newest_left_out is not None
+
+    def _select_possibly_alike(self, source: str, values: Sequence[object]) -> set[int]:
+        """Return the arrivals of the reports in a `_source` that are alike to another, and of a few more.
+
+        Reading rows into Python costs several times as much as reading whole columns. So the plates are read as a
+        column, and items only in the regions where a report names no plate. Elsewhere amounts make no reports alike.
+        """
+        sql = (
+            "SELECT json_group_array(s.doc), json_group_array(s.at_ms), json_group_array(s.plates),"
+            f" json_group_array(DISTINCT s.region) FILTER (WHERE s.plates = '') {source} AND s.plates IS NOT NULL"
+        )
+        *columns, regions = self._db.execute(sql, values).fetchone()
+        docs = select_by_plate(*map(json.loads, columns))
+        if regions != "[]":
+            sql = (
+                "SELECT s.doc, s.at_ms, s.plates != '', s.region || s.substance,"  # noqa: S608
+                f" iif(s.with_substance, {_AMOUNT}, NULL) {source}"
+                " AND s.region IN (SELECT value FROM json_each(?)) ORDER BY s.at_ms, s.doc, s.n"
+            )
+            docs |= select_by_amount(self._db.execute(sql, (*values, regions)))
+        return docs
 
     def _read_facts(self, docs: list[int]) -> list[SeizureFacts]:
         return [

@@ -14,7 +14,7 @@ from keys.signing import SigningKey
 from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.search.index import SeizureReport, Total
-from ledger.search.likeness import SeizureFacts, are_alike, find_alike_pairs, select_possibly_alike
+from ledger.search.likeness import SeizureFacts, are_alike, find_alike_pairs, select_by_amount, select_by_plate
 from ledger.search.query import Query, parse_query, wanted_authors
 from ledger.search.same_event import group_reports
 from ledger.search.sqlite.projection import MemoryIndex
@@ -184,9 +184,10 @@ def check_statistics(history: History) -> None:
             counted, repeated, possible = recompute(world, documents, query, hidden)
             doubles = world.index.doubles(query, now_ms=world.now_ms, authors=authors, hidden=hidden)
             assert (doubles.counted_as, doubles.possible) == (repeated, possible), words
-            for by in ("substance", "region", "agency", "month", "unit", "credit"):
-                totals = world.index.totals(by, query, now_ms=world.now_ms, authors=authors, hidden=hidden)
-                assert sorted(totals, key=lambda total: total.key) == add_up(counted, query, by), (words, by)
+            groupings = ("substance", "region", "agency", "month", "unit", "credit")
+            totals = world.index.totals_by(groupings, query, now_ms=world.now_ms, authors=authors, hidden=hidden)
+            for by in groupings:
+                assert sorted(totals[by], key=lambda total: total.key) == add_up(counted, query, by), (words, by)
 
 
 @pytest.mark.parametrize("seed", range(4))
@@ -215,7 +216,7 @@ def test_a_report_that_arrives_after_the_link_to_it_is_counted_once() -> None:
     start_ms = world.now_ms
     second = later.add(later.scc, "seizure", **fields)  # the same entry will get the same id in `world`
     world.say_same(world.mia, first, second)
-    assert not world.index.counted_as()
+    assert not world.index.doubles(Query(), now_ms=0).counted_as
     world.now_ms = start_ms
     assert world.add(world.scc, "seizure", **fields) == second
     assert [(total.count, total.mass_g) for total in world.index.totals("region", Query(), now_ms=0)] == [(1, 5)]
@@ -246,8 +247,12 @@ def test_preselection_keeps_every_report_that_is_alike_to_another(seed: int, day
         ]
         reports.append(SeizureFacts(bytes([number]), "mia", rng.choice("ab"), at_ms, "UZ-SU", plates, amounts))
     reports.sort(key=lambda report: report.at_ms)
-    selected = select_possibly_alike(
-        (report.record[0], report.at_ms, None if position else " ".join(report.plates), name, amount)
+    selected = select_by_plate(
+        [report.record[0] for report in reports],
+        [report.at_ms for report in reports],
+        [" ".join(report.plates) for report in reports],
+    ) | select_by_amount(
+        (report.record[0], report.at_ms, None if position else bool(report.plates), name, amount)
         for report in reports
         for position, (name, _unit, amount) in enumerate(report.amounts)
     )
@@ -256,6 +261,28 @@ def test_preselection_keeps_every_report_that_is_alike_to_another(seed: int, day
     assert selected >= alike
     assert days == 2 or selected == alike, "only crowded days are selected without comparing"
     assert find_alike_pairs([one for one in reports if one.record[0] in selected], ()) == find_alike_pairs(reports, ())
+
+
+def test_the_index_selects_the_same_pairs_as_comparing_every_report() -> None:
+    rng, world = Random(5), ChangingLedger()
+    plates = ["01A111AA", "01A222AA", "01 A333AA", "01\tA333AA", *(f"75B{number}BB" for number in range(100, 140))]
+    for _ in range(120):
+        region = rng.choice(["UZ-SU", "UZ-TK"])  # only in the first do some reports lack a plate
+        world.add(
+            rng.choice([world.mia, world.scc]),
+            "seizure",
+            seized_at=(START + timedelta(hours=rng.randrange(24 * 20))).isoformat(),
+            region=region,
+            vehicles=rng.sample(plates, rng.randint(region == "UZ-TK", 2)),
+            items=[
+                drug(name, rng.choice([100, 104, 300])) for name in rng.sample(["heroin", "opium"], rng.randint(1, 2))
+            ],
+        )
+    every_report = world.index.seizure_facts(Query(), 1000, now_ms=0)
+    selected, _is_cut = world.index.possibly_alike(Query(), 1000, now_ms=0)
+    alike = [one for one in every_report if any(one is not other and are_alike(one, other) for other in every_report)]
+    assert {bool(report.plates) for report in alike} == {True, False}
+    assert selected == alike
 
 
 def count_instructions(world: ChangingLedger, work: Callable[[], object]) -> int:
@@ -280,6 +307,7 @@ def add_many(world: ChangingLedger, officer: SigningKey, count: int, type_name: 
         ("stats", {"words": "Boboyev Botir", "by": "region", "twins": True}),
         ("find", {"words": "since:2025-03 until:2025-03"}),
         ("find", {"words": "type:case"}),
+        ("find", {"words": "type:seizure since:2025", "counted_seizures": True}),
         ("find", {"words": "type:alert geroin", "unexpired_alerts": True}),
         ("match_table", {"words": "type:seizure since:2025-03 until:2025-03", "heaviest": True}),
     ],

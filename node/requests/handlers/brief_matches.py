@@ -1,0 +1,63 @@
+"""Builds the rows of a long list of matches for a caller that reads only their fields, authors and states."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from node.requests.views.alert_chain import validity_of
+from node.requests.views.rows import author_row, plain_fields
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from ledger.records.state import RecordState
+    from ledger.search.index import Hit
+    from node.api.calls.rows import Author
+    from node.api.calls.search import SearchMatch
+    from node.requests.views.sources import Sources
+    from protocol.codec import Value
+    from protocol.entry import Entry
+
+_TYPES_WITH_REMARKS: Final = ("rfi", "alert")
+
+
+class BriefMatches:
+    """Builds the rows of one answer to a `FindRequest` that has `brief_fields`."""
+
+    def __init__(self, sources: Sources, field_names: Iterable[str]) -> None:
+        self._field_names = frozenset(field_names)
+        self._sources = sources
+        self._authors: dict[bytes, Author] = {}
+
+    def row_of(self, hit: Hit, entry: Entry, state: RecordState) -> SearchMatch | None:
+        """Return the brief row of a match, or None if a few fields cannot describe it, as if they are in conflict."""
+        ledger, document = self._sources.ledger, state.document
+        if document is None or state.type in _TYPES_WITH_REMARKS or hit.is_earlier or document.conflicts():
+            return None
+        if state.type == "seizure" and not _names_a_drug(state.fields.get("items")):
+            return None
+        if entry.key not in self._authors:
+            self._authors[entry.key] = author_row(ledger.authority, entry.key)
+        record_id = entry.id.hex()
+        return {
+            "id": record_id,
+            "short": record_id,
+            "kind": entry.kind,
+            "type": state.type,
+            "seq": entry.seq,
+            "time_ms": document.time_ms,
+            "author": self._authors[entry.key],
+            "refs": [],
+            "status": "ok",  # a record that does not count has no document
+            "marked": state.mark,
+            "fields": plain_fields({name: field for name, field in state.fields.items() if name in self._field_names}),
+            "summary": "",
+            "arrival": hit.arrival,
+            "matched": [],
+            "alike": hit.alike,
+            **validity_of(ledger, self._sources.index, state),
+        }
+
+
+def _names_a_drug(items: Value) -> bool:
+    return isinstance(items, list) and any(isinstance(seized, dict) and seized.get("substance") for seized in items)
