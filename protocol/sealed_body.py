@@ -123,7 +123,7 @@ def open_content(body: bytes, key: bytes, context: bytes) -> Content:
 def padded_size(size: int) -> int:
     """Return the padded size of a text of `size` bytes, end mark included: at least 256, then by Padmé.
 
-    Padmé (Nikitin and others, 2019) leaves sizes that begin with few binary digits, and adds at most 12 %.
+    Padmé (Nikitin and others, 2019) leaves sizes that begin with few binary digits, and from 256 on adds at most 1/16.
     """
     if size <= PADDED_BYTES_MIN:
         return PADDED_BYTES_MIN

@@ -6,12 +6,13 @@ from typing import TYPE_CHECKING, Final
 from node.text.audience import shows_codes
 from node.text.i18n import _, noted
 from node.text.labels import (
-    DERIVED_MASS_PARTS,
+    MASS_PARTS,
     amount_text,
     code_label,
     describe_item,
     describe_set_fields,
     format_amount_for_reader,
+    has_calculated_mass,
     is_bookkeeping,
     label,
     label_beside,
@@ -118,8 +119,8 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
 
 def _stated_parts(drug: Mapping[str, Value]) -> dict[str, Value]:
     """Return the parts of a seized drug, without its mass if that was only calculated from the amount."""
-    is_calculated = str(drug.get("mass_from", "")).startswith("amount in ")
-    return {name: part for name, part in drug.items() if not (is_calculated and name in DERIVED_MASS_PARTS)}
+    is_calculated = has_calculated_mass(drug)
+    return {name: part for name, part in drug.items() if not (is_calculated and name in MASS_PARTS)}
 
 
 def _differing_names(one: Mapping[str, Value], other: Mapping[str, Value]) -> set[str]:

@@ -154,7 +154,7 @@ _LIKE_THOUSANDS: Final = re.compile(r"([1-9][0-9]{0,2})\.([0-9]{3})")
 THOUSANDTHS: Final = {"kg": "g", "g": "mg", "l": "ml"}
 _PLURALS: Final = {"tablet": "tablets", "package": "packages"}  # Russian abbreviates them, and Uzbek counts without
 _UNTITLED: Final = re.compile("[a-z_]+=.*, [a-z_]+=")  # the summary of a record without a title lists all its fields
-DERIVED_MASS_PARTS: Final = frozenset({"mass_g", "mass_from"})  # they are computed from an item's amount
+MASS_PARTS: Final = frozenset({"mass_g", "mass_from"})  # of a seized drug: its mass, and how that is known
 
 
 def label(field: str) -> str:
@@ -294,6 +294,19 @@ def describe_item(item: Value) -> str:
     return item_text(item | {"form": ""} if is_unknown or item.get("unit") == item.get("form") else item)
 
 
+def has_calculated_mass(drug: Mapping[str, Value]) -> bool:
+    """Return whether a drug's mass was only calculated from its amount, and not stated by a person."""
+    return str(drug.get("mass_from", "")).startswith("amount in ")
+
+
+def stated_mass_text(drug: Mapping[str, Value]) -> str:
+    """Format the mass that a person has stated for a drug, as in " = 120 g (scale)"; "" if there is none."""
+    if "mass_g" not in drug or has_calculated_mass(drug):
+        return ""
+    source = f" ({drug['mass_from']})" if drug.get("mass_from") else ""
+    return f" = {amount_text(str(drug['mass_g']), 'g')}{source}"
+
+
 def time_text(value: Value) -> str:
     """Format an ISO 8601 time as somebody would type it, in Uzbekistan's zone. Anything else is returned as text."""
     try:
@@ -396,9 +409,9 @@ def page_lines(field: str, value: Value) -> str:
             return value_text(value)
         if not _is_item(value):
             return "\n".join(f"{label_beside(name, element)}: {value_text(element)}" for name, element in value.items())
-        named_parts = {"substance", "amount", "unit", "form"} | DERIVED_MASS_PARTS
+        named_parts = {"substance", "amount", "unit", "form"} | MASS_PARTS
         other_parts = [
             f"{label(name)} {value_text(element)}" for name, element in value.items() if name not in named_parts
         ]
-        return ", ".join([describe_item(value), *other_parts])
+        return ", ".join([describe_item(value) + stated_mass_text(value), *other_parts])
     return code_label("region" if field == "regions" else field, value)

@@ -15,8 +15,9 @@ from node.home.health import list_failed_parts
 from node.text.formatting import entry_note
 from node.text.i18n import translate, use
 from protocol.acts import Certify
+from protocol.body import Address
 from protocol.codec import decode, encode
-from protocol.sentences import of_act
+from protocol.sentences import of_act, of_address
 
 
 @pytest.fixture(autouse=True)
@@ -123,3 +124,7 @@ def test_why_a_node_is_not_well_is_told_in_the_readers_language() -> None:
     assert russian[1].endswith("nowhere в настройках — не адрес узла")
     assert "cannot" not in russian[0]
     assert "/srv/a" in russian[0]
+
+
+def test_a_node_without_an_address_is_not_said_to_be_reachable() -> None:
+    assert of_address(Address(())) == "has no address at which it can be reached"

@@ -75,6 +75,7 @@ class Session:
     home_option: Path | None = None
     key_option: Path | None = None
     passphrase_fd: int | None = None
+    accepts_passphrase_fd: bool = True  # whether the command has that option at all
     why: str | None = None
     json: bool = False
     yes: bool = False

@@ -34,6 +34,7 @@ from node.app.forms.parse_values import (
 from node.app.forms.past_dates import possible_date
 from node.app.forms.phones import parse_phone
 from node.app.forms.regions import parse_region
+from node.text.labels import has_calculated_mass
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, step_schemas, type_schema
 from protocol.zone import ZONE
@@ -122,7 +123,7 @@ def _with_mass(drug: dict[str, Value]) -> dict[str, Value]:
     """Return an item with "mass_g" computed from its amount, unless its unit is no mass or the mass was stated."""
     amount = decimal(drug.get("amount"))
     unit = str(drug.get("unit"))
-    is_derived = str(drug.get("mass_from", "")).startswith("amount in ")
+    is_derived = has_calculated_mass(drug)
     if amount is None or unit not in GRAMS or ("mass_g" in drug and not is_derived):
         return drug
     grams = rounded(f"{amount * GRAMS[unit]:f}")

@@ -8,7 +8,7 @@ from keys.translatable import translatable
 from ledger.records.document import FIELD
 from ledger.records.merged_field import ITEM_WORDS, ITEMS, MergedField, Option
 from node.app.forms.normalize import AS_WRITTEN, keep_words
-from node.text.labels import DERIVED_MASS_PARTS
+from node.text.labels import MASS_PARTS
 from protocol.codec import Value
 from protocol.schema import resolve, type_schema
 
@@ -74,7 +74,7 @@ def _is_answered(element: str, options: Iterable[Option], assigned: Collection[s
         return False
     disputed = {key for members in maps for key in members if members[key] != maps[0].get(key)}
     disputed.update(key for members in maps for key in maps[0] if key not in members)
-    typed = (disputed - DERIVED_MASS_PARTS) or disputed
+    typed = (disputed - MASS_PARTS) or disputed
     return all(f"{element}.{key}" in assigned for key in typed)
 
 

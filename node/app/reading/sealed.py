@@ -59,7 +59,10 @@ def decrypt_with_own_key(session: Session, sealed: Sealed, only: EntryId | None 
             return None
         if session.passphrase_fd is None and not current_prompter().can_ask_passphrase():
             text = _("sealed entries for {name}: {count}").format(name=owner.name, count=len(candidates))
-            notify(Notice(text, _("to read them, give the passphrase with --passphrase-fd N")))
+            if session.accepts_passphrase_fd:
+                notify(Notice(text, _("to read them, give the passphrase with --passphrase-fd N")))
+            else:
+                notify(Notice(text, _("to read them, run hamkor unlock first")))
             return None
         if only is None and not unlock_if_wanted(session, path, owner.name):
             return None

@@ -7,7 +7,7 @@ from typing import Final
 from node.app.core.interaction import choose
 from node.app.forms.parse_values import parse_item_with_checks
 from node.app.forms.questions import parse_grams
-from node.text.labels import amount_text, describe_item
+from node.text.labels import amount_text, describe_item, stated_mass_text
 from protocol.codec import Value
 
 _PURITY: Final = re.compile(r",? (100|[0-9]{1,2}(?:[.,][0-9]{1,6})?) ?%$")
@@ -32,10 +32,5 @@ def item_line(drug: Value) -> str:
     """Return the line from which `parse_item_line` reads this drug."""
     if not isinstance(drug, dict):
         return describe_item(drug)
-    parts = [describe_item({name: drug[name] for name in ("substance", "form", "amount", "unit") if name in drug})]
-    source = str(drug.get("mass_from", ""))
-    if "mass_g" in drug and not source.startswith("amount in "):
-        parts += ["=", amount_text(str(drug["mass_g"]), "g"), f"({source})" if source else ""]
-    if "purity_pct" in drug:
-        parts.append(f"{amount_text(str(drug['purity_pct']))}%")
-    return " ".join(filter(None, parts))
+    purity = f" {amount_text(str(drug['purity_pct']))}%" if "purity_pct" in drug else ""
+    return describe_item(drug) + stated_mass_text(drug) + purity

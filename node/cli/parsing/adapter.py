@@ -81,6 +81,7 @@ def session_of(args: Namespace) -> "Session":
         home_option=options.get("home"),
         key_option=key if isinstance(key, Path) else None,  # `log --key` names a log
         passphrase_fd=options.get("passphrase_fd"),
+        accepts_passphrase_fd="passphrase_fd" in options,
         why=options.get("why"),
         json=bool(options.get("json")),
         yes=bool(options.get("yes")),

@@ -16,7 +16,7 @@ from node.text.audience import shows_codes
 from node.text.changes import describe_step
 from node.text.formatting import entry_note, fit, masked_text, moment, shorten_ids, who_of
 from node.text.i18n import _
-from node.text.labels import GIST, code_label, value_text
+from node.text.labels import GIST, code_label, page_lines, value_text
 
 _NAME_CHARS: Final = 24
 
@@ -43,7 +43,8 @@ def _print_fields(record: ShowAnswer, *, is_brief: bool) -> None:
     width = min(_NAME_CHARS, max(map(len, labels.values()), default=0))
     for name in sorted(fields, key=lambda name: is_brief and name not in GIST):
         values = fields[name] if name == "items" and isinstance(fields[name], list) else [fields[name]]
-        text = "\n".join(value_text(value) if shows_codes() else code_label(name, value) for value in values)
+        format_for_person = page_lines if name == "items" else code_label
+        text = "\n".join(value_text(value) if shows_codes() else format_for_person(name, value) for value in values)
         if is_brief and f"{name}_as_written" in record["fields"]:  # only the day was typed
             text = text.removesuffix(" 00:00")
         if is_brief and name == "record":

@@ -1,6 +1,7 @@
 """A change of a seized drug names every part that a person has stated, and no part that was only calculated."""
 
 from node.text.changes import change_lines
+from node.text.labels import page_lines
 from protocol.codec import Value
 
 TABLETS: dict[str, Value] = {"substance": "tramadol", "form": "tablet", "amount": "500", "unit": "tablet"}
@@ -26,3 +27,9 @@ def test_a_calculated_mass_is_not_repeated() -> None:
     stored = heroin | {"mass_g": "2000", "mass_from": "amount in kg"}
     for new in (stored | {"amount": "3", "mass_g": "3000"}, heroin | {"amount": "3"}):
         assert lines([stored], [new]) == ["heroin 2 → 3 kg"]
+
+
+def test_a_record_shows_a_weighed_mass_but_not_a_calculated_one() -> None:
+    assert page_lines("items", [WEIGHED]).endswith(" = 120 g (scale)")
+    heroin: dict[str, Value] = {"substance": "heroin", "amount": "2", "unit": "kg"}
+    assert page_lines("items", [heroin | {"mass_g": "2000", "mass_from": "amount in kg"}]) == "heroin 2 kg"

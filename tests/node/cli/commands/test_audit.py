@@ -24,6 +24,7 @@ from ledger.storage.lmdb_store import open_lmdb
 from node.cli import main
 from node.cli.commands.audit.worker_processes import on_all_cores
 from protocol.acts import Certify, encode_act
+from protocol.codec import encode
 from protocol.frame import sign_run
 from tests.support.audit_world import (
     CHARTER,
@@ -257,3 +258,10 @@ def test_journal_of_another_source_is_said_and_all_is_checked(folder: Path, caps
     status, found, _ = audit(capsys, "b", "--resume", "kept")
     assert status == 2
     assert (folder / "kept").read_bytes() == b"what else"
+
+
+def test_an_act_of_a_newer_version_gives_no_verdict(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    world = sound_world()
+    world.log("mia").write(encode({"act": "retire", "subject": key("node").public}), "act")
+    assert main(["audit", str(written(folder, "newer", world)), "--charter", "charter"]) == 1
+    assert "NO VERDICT: upgrade hamkor" in capsys.readouterr().out
