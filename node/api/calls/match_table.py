@@ -3,7 +3,7 @@
 from typing import Annotated, Final, NotRequired, TypedDict
 
 from keys.errors import UsageError
-from node.api.arguments import RequiredText
+from node.api.arguments import COUNTED_MAX, RequiredText
 from node.api.calls.rows import SealedCoverage
 from node.api.calls.states import SealedRecordRow
 from node.api.request import NodeRequest
@@ -24,7 +24,7 @@ class SortedMatch(TypedDict):
 class MatchTableAnswer(SealedCoverage):
     matches: list[SortedMatch]  # the first `limit`
     total: int
-    is_cut: bool  # only the COUNTED_MAX matches that arrived last were sorted and counted
+    is_cut: bool  # only the `matches_max` matches that arrived last were sorted and counted
     counts: dict[str, dict[str, int]]  # by "type", "month", "substance", "region" and "unit": matches for each value
     has_all_counts: bool  # if not, "counts" covers only the `counts_max` matches that arrived last
     has_steps: bool  # `find` may show more: a listed record has steps, or a step matches whose record is not here
@@ -49,5 +49,6 @@ class MatchTableRequest(NodeRequest[MatchTableAnswer]):
     order: Annotated[str, _read_order] = "date"
     ascending: bool = False
     limit: int = 50
+    matches_max: int = COUNTED_MAX  # which is also the most that is allowed
     counts_max: int | None = None  # makes "counts" cheaper; the order and "total" stay the same
     heaviest: bool = False  # list only the heaviest seizures that statistics count, and count nothing

@@ -9,6 +9,7 @@ from typing import Final, cast
 from keys.errors import UsageError
 from ledger.search.language.gazetteer import region_name, region_of, substance_name, substance_of
 from ledger.search.query import split_query
+from node.api.arguments import COUNTED_MAX
 from node.api.calls.match_table import MatchTableAnswer, MatchTableRequest, SortedMatch
 from node.api.calls.rows import EntryView
 from node.api.calls.search import SearchMatch
@@ -23,7 +24,9 @@ from node.text.labels import label, type_label
 from node.text.record_state import is_alert_in_force
 
 PAGE_ROWS: Final = 25
-FILTERED_MAX: Final = 300  # matches from which the filters are made, until the officer asks for all
+# Until the officer asks for all, the matches that arrived last stand for a broad search.
+SORTED_MAX: Final = 2000  # that are sorted and counted
+FILTERED_MAX: Final = 300  # from which the filters are made
 _CHOICES_MAX: Final = 15  # of one filter
 _LATEST_MONTHS: Final = 3
 
@@ -61,9 +64,13 @@ def load_table(
     session: Session, node: Node, query: str, *, order: str, ascending: bool, page: int, counts_all: bool
 ) -> SearchTable:
     """Return one page of the matches. A page beyond the last gives the last. Raises UsageError as `search` does."""
-    counts_max = None if counts_all else FILTERED_MAX
     request = MatchTableRequest(
-        words=query, order=order, ascending=ascending, limit=page * PAGE_ROWS, counts_max=counts_max
+        words=query,
+        order=order,
+        ascending=ascending,
+        limit=page * PAGE_ROWS,
+        matches_max=COUNTED_MAX if counts_all else SORTED_MAX,
+        counts_max=None if counts_all else FILTERED_MAX,
     )
     if session.why:  # each request is logged, so an empty table must take only one
         search_result = search(session, node, query, limit=PAGE_ROWS, total=False)

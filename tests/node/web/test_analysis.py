@@ -107,6 +107,21 @@ def test_many_matches_keep_their_rows_and_get_their_counts_on_request(
     assert "all-filters" not in counted
 
 
+def test_a_table_that_covers_only_some_matches_says_so_and_offers_the_rest(
+    window: Window, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    address = window.send("/find", {"words": "type:seizure since:2023 until:2023"})
+    whole = window.get(f"{address}?order=amount")
+    assert "More records match" not in whole
+    monkeypatch.setattr(search_table, "SORTED_MAX", 26)
+    screen = window.get(f"{address}?order=amount")
+    count, link = re.findall(r'only the (\d+) received last\. <a [^>]*href="([^"]*)"', screen)[0]
+    assert f"On record: {count}+<" in screen
+    extended = window.get(address + unescape(link))
+    assert "More records match" not in extended
+    assert text_of(extended, "results") == text_of(whole, "results")
+
+
 def test_marked_record_is_sorted_and_counted_only_for_a_purpose(window: Window) -> None:
     address = window.send("/find", {"words": "type:seizure"}) + "?order=amount"
     screen = window.get(address)
