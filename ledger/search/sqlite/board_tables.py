@@ -9,8 +9,9 @@ from typing import Final
 
 from ledger.search.open_work import OpenRecord, Shortlist
 from ledger.search.sqlite.news_tables import IS_SUPERSEDED, NewsTables
-from ledger.search.sqlite.work_rows import GIVE, NEVER_MS, NOTABLE, QUIET, SETTLED, WAITING
+from ledger.search.sqlite.work_rows import GIVE, NOTABLE, QUIET, SETTLED, WAITING
 from protocol.entry import EntryId
+from protocol.limits import NEVER_MS
 
 # Each of these begins a WHERE clause. The type is a literal, because SQLite chooses a partial index only for that.
 _UNENDED: Final = {

@@ -26,9 +26,9 @@ from ledger.records.handling import document_mark
 from ledger.records.workflow import area, compute_alert_progress, compute_request_progress
 from ledger.search.alert_chain import earlier_alerts
 from protocol.codec import Value
+from protocol.limits import NEVER_MS
 
 WORK_TYPES: Final = frozenset({"alert", "rfi", "evidence", "operation"})
-NEVER_MS: Final = 2**53
 SPAN_BITS: Final = 11  # 2,048 arrivals are counted together
 EVERYBODY: Final = 0  # in place of an author's number
 GIVE: Final = "give"  # in place of a type in `work_units`: the unit is a folded name to which an exhibit was given

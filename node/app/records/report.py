@@ -26,6 +26,7 @@ from node.text.formatting import fit, masked_text
 from node.text.i18n import _, language
 from node.text.labels import GIST, gist, label, type_label
 from node.text.record_state import message_text, state_word
+from protocol.limits import NEVER_MS
 from protocol.schema import event_time_fields, happened
 
 if TYPE_CHECKING:
@@ -35,7 +36,6 @@ if TYPE_CHECKING:
 COUNTED_BY: Final = ("region", "substance", "month", "agency")
 _REPORT_ROWS_MAX: Final = 1000
 _SUMMARY_CHARS_MAX: Final = 600
-_NO_DEADLINE_MS: Final = 2**53
 
 
 class _Scope(Purpose, total=False):
@@ -311,6 +311,6 @@ def _rfi_row(rfi: RfiRow) -> ReportRfi:
         "from": rfi["author"]["unit"],
         "to": rfi["to"],
         "urgency": rfi["urgency"],
-        "due_ms": None if rfi["due_ms"] == _NO_DEADLINE_MS else rfi["due_ms"],
+        "due_ms": None if rfi["due_ms"] == NEVER_MS else rfi["due_ms"],
         "state": "overdue" if rfi["late"] else next(open_states, ""),
     }
