@@ -156,7 +156,7 @@ def elsewhere(bench: Bench) -> None:
         for world in (own, other):
             world.cluster.start([world.first], linked=False)
         own.settle()
-        until(lambda: other.first.status()["sealed_unread"] == bench.size, WAIT_S, "the index")
+        until(lambda: other.first.status().get("sealed_unread") == bench.size, WAIT_S, "the index")
         with other.shift():
             first = other.command()
             found = rounds(5 * bench.rounds, own=own.command, other=other.command)
