@@ -505,7 +505,7 @@ class Demo:
         deadline = _read_clock_s() + wait_s
         while not true():
             if _read_clock_s() > deadline:
-                raise DemoError(f"waited {wait_s:.0f} s in vain until {what}")
+                raise DemoError(f"gave up after {wait_s:.0f} s of waiting until {what}")
             time.sleep(0.05)
 
 

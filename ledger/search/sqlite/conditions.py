@@ -117,7 +117,7 @@ def build_filters(
 
 
 def narrows_only_by_type(query: Query, now_ms: int) -> bool:
-    """Return whether `narrow_scan` has nothing to go by but the query's types."""
+    """Return whether `narrow_scan` can use only the query's types."""
     return not any(_list_candidate_queries(replace(query, types=()), now_ms))
 
 
