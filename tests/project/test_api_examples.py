@@ -6,12 +6,13 @@ import re
 import sqlite3
 import subprocess
 import sys
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 import pytest
 
-from node.client import open_node
+from keys.errors import BusyError, IndexBehindError
+from node.client import changes, open_node
 from node.system.clock import wall_ms
 from protocol.acts import Certify, Revoke, encode_act
 from protocol.entry import Place
@@ -87,8 +88,17 @@ def test_the_mirror_equals_the_export_after_kills_corrections_a_revocation_and_a
     node, database = office.nodes[0], tmp_path / "mirror.db"
     fill(node, office.cluster.officers[2:], size, time_ms=wall_ms())
     office.cluster.start()
-    until(lambda: (status := node.status())["projected"] == status["arrived"], size / 100, "the index", poll_s=0.5)
     mirror = command_for("mirror.py", tmp_path, node.home.path, database, "the mirror")
+
+    def wait_for_the_feed():
+        """A revocation makes the node build its indexes again. Until then the mirror is told to try later."""
+
+        def is_up_to_date():
+            with suppress(BusyError, IndexBehindError), open_node(node.home) as client:
+                return not changes(client, why="the test", limit=1).get("not_searched")
+            return False
+
+        until(is_up_to_date, HANGS_S + size / 100, "the index", poll_s=0.5)
 
     def kill_in_the_middle():
         """Kill the mirror and the node after the mirror has stored one more page."""
@@ -100,13 +110,14 @@ def test_the_mirror_equals_the_export_after_kills_corrections_a_revocation_and_a
             )
             return has_tables and select(database, "SELECT cursor FROM progress") != before
 
+        wait_for_the_feed()
         with running(mirror):
             until(has_stored_a_page, HANGS_S + size / 100, "a page")
         node.kill()
         office.cluster.start()
 
     def expect_equal():
-        until(lambda: (status := node.status())["projected"] == status["arrived"], size / 100, "the index", poll_s=0.5)
+        wait_for_the_feed()
         subprocess.run(mirror, env=ENVIRONMENT, check=True)
         office.ok(0, "export", tmp_path / "all.jsonl", "--format=jsonl", "--sealed", "--why=to compare")
         exported = {
