@@ -1,6 +1,7 @@
 """`hit` gives no false all-clear: targets follow their records, and an answer is final only when it is complete.
 
-The tests share one network, in which scc's desk starts with the program of 7219bace.
+The tests share one network, in which scc's desk starts with the program of 7219bace. The last test moves that desk to
+another node.
 """
 
 import os
@@ -156,6 +157,20 @@ def test_a_colleagues_target_and_an_alert_are_shown(net: HitNetwork) -> None:
     assert "No agency reported a match" not in said
 
 
+def test_targets_end_with_the_cancellation_of_their_alert(net: HitNetwork) -> None:
+    plate, fields = "70B111AA", ("kind=alert", "status=actual", "to=scc-hq", "instruction=Stop it")
+    alert = add(net, "alert", *fields, f"targets={plate}", "--to=scc-hq")
+    update = net.json("scc-hq", "Nazarova", "alert", "send", "--update", alert, "Only watch it")["ids"][0]
+    assert hit_among(net, plate) == [plate]
+    said = scc(net, "alert", "cancel", update, "Found")
+    assert f"no longer watches: {plate}" in said
+    assert hit_among(net, plate) == []
+    assert "watches" not in scc(net, "hits")
+    cancellation = re.findall(r"\b[0-9a-f]{10}\b", said)[0]
+    assert f"now watches: {plate}" in scc(net, "retract", cancellation, "It was another car")
+    assert hit_among(net, plate) == [plate]
+
+
 def test_a_new_desk_node_is_not_done_until_an_officer_has_given_it_the_keys(net: HitNetwork) -> None:
     net.run("mia-1", "Umarov", "hit", "60F100FF", "--keep", "--why=case 9", *WAIT)
     net.settle()
@@ -173,17 +188,3 @@ def test_a_new_desk_node_is_not_done_until_an_officer_has_given_it_the_keys(net:
     net.run("mia-3", "Umarov", "hits")
     until(lambda: "call its desk" in scc(net, "hits", "60F100FF"), 90, "the hit", 0.5)
     until(lambda: node.status()["desk_unopened"] is None, 90, "all keys", 0.5)
-
-
-def test_targets_end_with_the_cancellation_of_their_alert(net: HitNetwork) -> None:
-    plate, fields = "40B111AA", ("kind=alert", "status=actual", "to=scc-hq", "instruction=Stop it")
-    alert = add(net, "alert", *fields, f"targets={plate}", "--to=scc-hq")
-    update = net.json("scc-hq", "Nazarova", "alert", "send", "--update", alert, "Only watch it")["ids"][0]
-    assert hit_among(net, plate) == [plate]
-    said = scc(net, "alert", "cancel", update, "Found")
-    assert f"no longer watches: {plate}" in said
-    assert hit_among(net, plate) == []
-    assert "watches" not in scc(net, "hits")
-    cancellation = re.findall(r"\b[0-9a-f]{10}\b", said)[0]
-    assert f"now watches: {plate}" in scc(net, "retract", cancellation, "It was another car")
-    assert hit_among(net, plate) == [plate]
