@@ -115,16 +115,6 @@ def warn_of_open_list(sealed: Sealed, audience: Definition, mark_words: Collecti
     return True
 
 
-def _confirm_despite_warning(session: Session, sealed: Sealed, audience: Definition) -> None:
-    """Have the readers confirmed, even if the officer has written for them before. Raises UsageError on a no."""
-    sentence = describe_audiences(sealed, [audience])
-    if sentence != session.memory.readers_shown:
-        notify(Notice(sentence))
-    if not confirmed(yes=session.yes):
-        raise UsageError("nothing was signed")
-    session.memory.readers_shown = sentence
-
-
 def unconfirmed_readers_error() -> UsageError:
     """Return the error for a script that gives new readers access without having confirmed them."""
     return UsageError(
@@ -211,3 +201,13 @@ def _confirm_audience(session: Session, sealed: Sealed, audience: Definition, ke
         raise unconfirmed_readers_error()
     if not confirmed(yes=False):
         raise UsageError("nothing was changed; nothing was written")
+
+
+def _confirm_despite_warning(session: Session, sealed: Sealed, audience: Definition) -> None:
+    """Have the readers confirmed, even if the officer has written for them before. Raises UsageError on a no."""
+    sentence = describe_audiences(sealed, [audience])
+    if sentence != session.memory.readers_shown:
+        notify(Notice(sentence))
+    if not confirmed(yes=session.yes):
+        raise UsageError("nothing was signed")
+    session.memory.readers_shown = sentence
