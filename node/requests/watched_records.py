@@ -35,7 +35,7 @@ class WatchedRecords:
     def __init__(self, *, has_purpose: bool) -> None:
         self._has_purpose = has_purpose
         self._snapshots: dict[bytes, _Snapshot] = {}
-        self._ending_alerts: set[bytes] = set()  # that have ended a watched alert
+        self._ending_alerts: set[bytes] = set()  # that have ended a watched alert, or may have
 
     def __bool__(self) -> bool:
         return bool(self._snapshots)
@@ -85,6 +85,8 @@ class WatchedRecords:
         successor = binding_successor(match)
         if successor is not None:
             self._ending_alerts.add(bytes.fromhex(successor["id"]))
+        if match.get("follows"):  # a search that finds a cancellation does not find the cancelled alert again
+            self._ending_alerts.add(record)
         if before is None or (before.cause, before.field_hashes) == (now.cause, now.field_hashes):
             return False
         match["reason"] = match.get("reason") or match.get("retracted") or ""

@@ -26,3 +26,15 @@ def test_an_entry_that_is_indexed_during_a_search_is_reported_once(tmp_path, mon
         assert [line["id"] for line in watcher.read_news()] == [second]
     office.ok(0, "fix", first, "model=Cobalt", by=0)
     assert [(line["id"], line.get("change")) for line in watcher.read_news()] == [(first, "corrected")]
+
+
+def test_an_alert_is_reported_as_cancelled_even_if_its_cancellation_matches_too(tmp_path):
+    office = Office(tmp_path, nodes=1)
+    watcher = Watcher(office.nodes[0].home.path, {"words": "type:alert"})
+    alert = office.write(0, "alert", "send", "--to=unit-0", "--target=01A111AA", "Stop it", "--yes", by=0)
+    assert [line["id"] for line in watcher.read_news()] == [alert]
+    cancellation = office.write(0, "alert", "cancel", alert, "Found", "--yes", by=0)
+    lines = [(line["id"], line.get("change")) for line in watcher.read_news()]
+    assert lines == [(cancellation, None), (alert, "cancelled")]
+    office.ok(0, "retract", cancellation, "It was another car", by=0)
+    assert (alert, "restored") in [(line["id"], line.get("change")) for line in watcher.read_news()]
