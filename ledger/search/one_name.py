@@ -1,7 +1,8 @@
 """Tells when the words of a query match a record only by mixing the names of different people.
 
 The index finds a record that has all the words anywhere. But a seizure from "Rasulov Botir" and "Boboyev Tohir" says
-nothing about a "Boboyev Botir". If in doubt, the match stays.
+nothing about a "Boboyev Botir". If in doubt, the match stays. Only a record's present values are judged, so a match in
+values that were corrected away stays too, and is labelled as such.
 """
 
 import re
