@@ -1,6 +1,6 @@
 """Selects the records that match a query as they stand now: not by an earlier value, nor by a mix of two names."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from typing import Final
 
@@ -10,6 +10,7 @@ from ledger.search.index import Index
 from ledger.search.one_name import NameCheck
 from ledger.search.operations import step_operations
 from ledger.search.query import Query, wanted_authors
+from protocol.codec import Value
 from protocol.entry import EntryId
 
 SELECTED_MAX: Final = 1_000_000
@@ -71,3 +72,20 @@ def find_mixed_names(
             if not remarks or check.mixes_names(fields, [*remarks]):
                 mixed.add(document.record)
     return frozenset(mixed)
+
+
+def find_mixed_earlier_names(ledger: Ledger, index: Index, query: Query, records: Iterable[EntryId]) -> set[EntryId]:
+    """Return those of the records whose earlier or proposed values have the words only in different people's names."""
+    if not query.name_words:
+        return set()
+    check = NameCheck(query.name_words, is_name=query.is_name)
+    return {record for record in records if check.always_mixed_names(_list_versions(ledger, index, record))}
+
+
+def _list_versions(ledger: Ledger, index: Index, record: EntryId) -> list[Mapping[str, Value]]:
+    """Return the fields that each entry of a record has set or proposed. Of a remark, return its own fields."""
+    operations = step_operations(ledger, [record, *index.steps_of(record)])
+    return [
+        changed if operation.step and isinstance(changed := operation.fields.get("set"), dict) else operation.fields
+        for operation in operations
+    ]

@@ -1,8 +1,7 @@
 """Tells when the words of a query match a record only by mixing the names of different people.
 
 The index finds a record that has all the words anywhere. But a seizure from "Rasulov Botir" and "Boboyev Tohir" says
-nothing about a "Boboyev Botir". If in doubt, the match stays. Only a record's present values are judged, so a match in
-values that were corrected away stays too, and is labelled as such.
+nothing about a "Boboyev Botir". If in doubt, the match stays.
 """
 
 import re
@@ -86,6 +85,15 @@ class NameCheck:
         return not self._is_harmless(judged, in_people) and not any(
             self._has_together(clause, judged) for clause in clauses
         )
+
+    def always_mixed_names(self, versions: Sequence[Mapping[str, Value]]) -> bool:
+        """Return whether one version of a record mixes names, and none has the whole name.
+
+        `versions` are the fields that its entries have set, and those of its remarks.
+        """
+        people = [person for fields in versions for person in _list_people(fields)]
+        other_values = [value for fields in versions for name, value in fields.items() if name not in _NAME_FIELDS]
+        return any(map(self.mixes_names, versions)) and self.mixes_names({"persons": people}, other_values)
 
     def _is_harmless(self, judged: Set[str], in_people: Sequence[Set[str]]) -> bool:
         """Return whether the judged words are too few to be mixed, or are whole names one after another."""

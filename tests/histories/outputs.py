@@ -196,11 +196,7 @@ def check_find(outputs):
     for record in view.of_type("seizure"):
         if len(names := sorted(record.slot("list").value)) > 1:
             mixed_name = f"{names[0].split()[0]} {names[1].split()[1]}"
-            # The generated names sound alike, and earlier values are not checked for mixed names.
-            hits = outputs.ask("find", words=mixed_name)["hits"]
-            assert all(hit.get("alike") and hit.get("only_in") == "earlier" for hit in hits), (
-                f"{mixed_name} is two people"
-            )
+            assert not outputs.ask("find", words=mixed_name)["hits"], f"{mixed_name} is two people"
     sealed = outputs.ask("sealed_records")["rows"]
     assert {row["id"] for row in sealed} == {record.id for record in view.present if record.is_sealed}
 

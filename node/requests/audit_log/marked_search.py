@@ -17,7 +17,7 @@ from ledger.records.view import short_id
 from ledger.search.index import Hit, Index, MatchKind, PlacedMatch, Total
 from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, SAME_EVENT, find_alike_pairs
 from ledger.search.marked_records import record_marks
-from ledger.search.matches import DocumentReader, find_mixed_names, without_mixed_names
+from ledger.search.matches import DocumentReader, find_mixed_earlier_names, find_mixed_names, without_mixed_names
 from ledger.search.query import Query
 from protocol.body import parse_step
 from protocol.codec import Value
@@ -55,6 +55,8 @@ class Searched:
             hidden = self._find_hidden(query, new_ids)
             allowed_ids = [id_ for id_ in new_ids if id_ not in hidden]
             mixed = find_mixed_names(self._ledger, self._search, query, allowed_ids, read)
+            earlier_ids = {hit.id for hit in hits if hit.is_earlier}.intersection(allowed_ids)
+            mixed |= find_mixed_earlier_names(self._ledger, self._search, query, earlier_ids)
             is_visible |= {id_: id_ not in hidden and id_ not in mixed for id_ in new_ids}
             visible = [hit for hit in hits if is_visible[hit.id]]
             if len(visible) >= limit or len(hits) < fetch_limit:
@@ -76,7 +78,10 @@ class Searched:
                 ids = search.ids_of(kinds if may_hide else islice(kinds, named_max))
                 hidden = self._find_hidden(query, [*ids.values()])
                 allowed_ids = [id_ for id_ in ids.values() if id_ not in hidden]
-                left_out = find_mixed_names(self._ledger, search, query, allowed_ids[:named_max]) | hidden
+                checked_ids = allowed_ids[:named_max]
+                earlier_ids = {id_ for number, id_ in ids.items() if kinds[number].is_earlier}.intersection(checked_ids)
+                left_out = find_mixed_names(self._ledger, search, query, checked_ids) | hidden
+                left_out |= find_mixed_earlier_names(self._ledger, search, query, earlier_ids)
                 for number in [number for number, id_ in ids.items() if id_ in left_out]:
                     del kinds[number]
             if len(kinds) >= limit or is_complete:

@@ -23,10 +23,11 @@ def match_table(sources: Sources, request: MatchTableRequest) -> MatchTableAnswe
         tally = MatchTally(heaviest, len(heaviest), {}, marked)
     else:
         matches_max = min(max(1, request.matches_max), COUNTED_MAX)
-        kinds = sources.searched.match_kinds(query, matches_max, authors)
+        kinds = sources.searched.match_kinds(query, matches_max + 1, authors)
+        if is_cut := len(kinds) > matches_max:
+            kinds.popitem()
         counts_max = None if request.counts_max is None else min(max(0, request.counts_max), COUNTED_MAX)
         tally = sources.index.tally(kinds, query, MatchOrder(request.order, request.ascending, limit, counts_max))
-        is_cut = len(kinds) >= matches_max
     matches = (SortedMatch(id=id_.hex(), rank=rank, key=key, at_ms=at_ms) for id_, rank, key, at_ms in tally.first)
     marks = record_marks(sources.ledger, sources.index, tally.marked)
     return {

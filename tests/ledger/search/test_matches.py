@@ -109,6 +109,33 @@ def test_two_suspects_do_not_make_a_third(world: ChangingLedger) -> None:
     assert found(world, "Boboyev Botir") == [(mixed, ""), (real, "")]
 
 
+@pytest.mark.parametrize("is_name", [False, True])
+def test_two_suspects_do_not_make_a_third_after_a_correction_or_in_a_proposal(world: ChangingLedger, is_name) -> None:
+    corrected = world.record(world.mia, items=[drug("heroin", 900)], suspects=SUSPECTS)
+    world.step(world.mia, corrected, "amend", set={"suspects": SUSPECTS[1:]})
+    proposed_for = world.record(world.mia, items=[drug("heroin", 5)])
+    world.step(world.scc, proposed_for, "amend", set={"suspects": SUSPECTS})
+    assert found(world, "Rasulov Botir", is_name=is_name) == [(proposed_for, "proposal"), (corrected, "earlier")]
+    for words in ("Boboyev Botir", "Ботир Бобоев"):
+        assert found(world, words, is_name=is_name) == []
+        assert world.ask("match_table", words=words)["total"] == 0
+
+
+def test_a_name_that_a_record_once_had_is_found_although_another_version_mixes_it(world: ChangingLedger) -> None:
+    seizure = world.record(world.mia, items=[drug("heroin", 900)], suspects=["Boboyev Botir"])
+    first_correction = world.step(world.mia, seizure, "amend", set={"suspects": SUSPECTS})
+    world.step(world.mia, seizure, "amend", [first_correction], set={"suspects": ["Aliyev Vali"]})
+    assert found(world, "Boboyev Botir") == [(seizure, "earlier")]
+
+
+@pytest.mark.parametrize(("matches_max", "total", "is_cut"), [(2, 2, True), (3, 3, False), (4, 3, False)])
+def test_a_table_is_cut_only_if_more_records_match(world: ChangingLedger, matches_max, total, is_cut) -> None:
+    seizures = [world.record(world.mia, items=[drug("heroin", grams)]).hex() for grams in (1, 2, 3)]
+    table = world.ask("match_table", words="geroin", matches_max=matches_max)
+    assert (table["total"], table["is_cut"]) == (total, is_cut)
+    assert {match["id"] for match in table["matches"]} == set(seizures[-total:])
+
+
 @pytest.mark.parametrize(
     ("words", "fields", "is_mixed"),
     [
