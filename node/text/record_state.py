@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, cast
 
 from ledger.records.field_values import extract_message, time_ms
+from ledger.records.sharing_limits import sealed_level
 from node.api.row_state import binding_successor, cause_in
 from node.text.audience import notice_text
 from node.text.field_lines import fields_of
@@ -110,7 +111,7 @@ def clock_notices(entry: "EntryView") -> list[Notice]:
 def exposure_notices(entry: "EntryView | ShowAnswer") -> list[Notice]:
     """Warn if a record is marked for few readers and yet not sealed, or if its agency has hidden its text."""
     notices = []
-    is_for_few = {"RED", "AMBER+STRICT"} & set(str(entry.get("marked")).split())
+    is_for_few = sealed_level(str(entry.get("marked")))
     if is_for_few and entry.get("kind") == "record" and not entry.get("sealed"):
         notices.append(Notice(_("written unencrypted: every agency in this network has a copy"), is_alarm=True))
     if entry.get("withdrawn"):

@@ -1,24 +1,24 @@
 """Decides which records may be written unencrypted, and which are sealed (`node/app/sealing/seal.py`) or refused."""
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final, TypeAlias
+from typing import TYPE_CHECKING, TypeAlias
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from ledger.records.sharing_limits import sealed_level
 from protocol.codec import Value
 
 if TYPE_CHECKING:
     from protocol.compartment import Definition
 
 Readers: TypeAlias = "list[str] | Definition | None"  # names as typed after --to, or the readers of an earlier record
-_NEVER_PLAIN: Final = ("RED", "AMBER+STRICT")
 
 
 def never_plain(fields: Mapping[str, Value]) -> str:
     """Return the record's TLP level if that forbids writing it unencrypted, and otherwise ""."""
     handling = fields.get("handling")
     tlp = handling.get("tlp") if isinstance(handling, dict) else None
-    return tlp if isinstance(tlp, str) and tlp in _NEVER_PLAIN else ""
+    return sealed_level(tlp) if isinstance(tlp, str) else ""
 
 
 def is_sealed(fields: Mapping[str, Value], *, readers: Readers = None) -> bool:

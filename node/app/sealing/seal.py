@@ -3,13 +3,14 @@
 This process encrypts and signs them, so the node sees no plain text. The readers are derived from the node's entries.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from keys.errors import LocalError, UsageError
 from keys.signing import PublicKey
 from keys.translatable import translatable
 from ledger.compartments.scope import compartment
+from ledger.records.sharing_limits import sealed_level
 from node.api.calls.members import CannotRequest
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
@@ -99,12 +100,12 @@ def warn_of_old_nodes(node: Node, sealed: Sealed, audience: Definition, capabili
         notify(Notice(_("these nodes cannot read it until they are upgraded: {names}").format(names=names)))
 
 
-def warn_of_open_list(sealed: Sealed, audience: Definition, mark_words: Collection[str]) -> bool:
+def warn_of_open_list(sealed: Sealed, audience: Definition, marks: Iterable[str]) -> bool:
     """Warn if records that must not be shared further go to a reader list, because a list can gain readers.
 
-    `mark_words` are the words of the records' marks, such as "RED". Returns whether it has warned.
+    `marks` are those of the records. Returns whether it has warned.
     """
-    tlp = next((level for level in ("RED", "AMBER+STRICT") if level in mark_words), "")
+    tlp = sealed_level(" ".join(marks))
     if not tlp or audience.owner is None:
         return False
     text = _(

@@ -76,7 +76,7 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
                 raise UsageError("there is nobody in {readers} now; nothing was written", readers=name)
             warn_of_old_nodes(node, sealed, audience, "grant")
             marks = [decrypted.opened.mark(access.record) for access in pending[audience]]
-            warn_of_open_list(sealed, audience, " ".join(marks).split())
+            warn_of_open_list(sealed, audience, marks)
         if not _confirm_sharing(session, decrypted, list(records), audiences):
             return ShareResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
         signed_ids: list[EntryId] = []

@@ -7,7 +7,7 @@ of the sharing, ran an older program, or was interrupted.
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from hashlib import sha256
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from keys.entropy import Entropy
 from keys.signing import PublicKey
@@ -16,11 +16,10 @@ from ledger.compartments.catalogue import Catalogue, GrantEntry
 from ledger.compartments.encryption import Encryptor, find_body_key, prepare_for_any_writer
 from ledger.compartments.key_repair import Draft
 from ledger.compartments.ring import Ring
+from ledger.records.sharing_limits import has_own_agency_code
 from node.requests.sealed.index import DecryptedIndex
 from protocol.compartment import Space
 from protocol.entry import Entry, EntryId
-
-_RESTRICTED: Final = frozenset({"H1", "H2"})
 
 
 class UnsharedKeys(NamedTuple):
@@ -48,7 +47,7 @@ class KeyDistributor:
     def restricted_to(self, record: EntryId) -> PublicKey | None:
         """Return the only agency that may share a decrypted record marked H1 or H2, or None if any reader may."""
         arrived = self.decrypted.records.items.get(record)
-        if arrived is None or _RESTRICTED.isdisjoint(self.decrypted.mark(record).split()):
+        if arrived is None or not has_own_agency_code(self.decrypted.mark(record)):
             return None
         return self.catalogue.people.agency(arrived.entry.key)
 

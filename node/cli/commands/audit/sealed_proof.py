@@ -2,10 +2,10 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Final
 
 from keys.errors import FormatError, UsageError
 from ledger.compartments.proof_keys import seal_of
+from ledger.records.sharing_limits import limits_sharing
 from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.session import Session
 from node.app.reading.purpose import prompt_for_purpose
@@ -17,8 +17,6 @@ from node.text.notices import Notice
 from protocol.body import parse_step
 from protocol.entry import Entry, EntryId
 from protocol.proof import Seal
-
-_LIMITING_MARKS: Final = frozenset({"RED", "AMBER+STRICT", "H1", "H2"})  # those that also limit `tell`
 
 
 @dataclass(frozen=True)
@@ -58,7 +56,7 @@ def confirm_disclosure(session: Session, shown: Shown) -> bool:
     """
     if shown.decrypted is None or not (mark := shown.decrypted.opened.mark(shown.record)):
         return True
-    if not _LIMITING_MARKS.isdisjoint(mark.split()):
+    if limits_sharing(mark):
         opened = shown.decrypted.opened
         author = author_row(opened.ledger.authority, opened.records.items[shown.record].entry.key)
         text = _(

@@ -1,0 +1,22 @@
+"""Says which handling marks limit who may have a record (SPEC.md 13). A mark is text such as "RED H1"."""
+
+from typing import Final
+
+_SEALED_LEVELS: Final = ("RED", "AMBER+STRICT")  # the strictest first
+_OWN_AGENCY_CODES: Final = frozenset({"H1", "H2"})
+
+
+def sealed_level(mark: str) -> str:
+    """Return the strictest TLP level in a mark if it forbids writing the record unencrypted, and otherwise ""."""
+    words = mark.split()
+    return next((level for level in _SEALED_LEVELS if level in words), "")
+
+
+def has_own_agency_code(mark: str) -> bool:
+    """Return whether a mark has a handling code under which only the record's own agency may share it."""
+    return not _OWN_AGENCY_CODES.isdisjoint(mark.split())
+
+
+def limits_sharing(mark: str) -> bool:
+    """Return whether a mark limits with whom a reader from another agency may share the record."""
+    return bool(sealed_level(mark)) or has_own_agency_code(mark)
