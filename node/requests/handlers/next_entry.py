@@ -69,12 +69,9 @@ def _check_may_write(ledger: Ledger, key: PublicKey, kind: str) -> Standing:
     if standing.ended is not None and standing.ended.reason == "stolen":
         raise AdmissionError("revoked", "the key of {name} was revoked: it was reported stolen", name=standing.name)
     if standing.ended is not None:
-        raise AdmissionError(
-            "revoked",
-            "the key of {name} was revoked",
-            name=standing.name,
-            hint=translatable("run hamkor rekey and have the new key certified"),
-        )
+        is_root = standing.rank == "agency"  # only the council can replace it
+        hint = None if is_root else translatable("run hamkor rekey and have the new key certified")
+        raise AdmissionError("revoked", "the key of {name} was revoked", name=standing.name, hint=hint)
     allowed = KINDS[kind].writers if kind in KINDS else (standing.rank,)
     if standing.rank not in allowed:
         raise AdmissionError(

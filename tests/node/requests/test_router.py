@@ -13,12 +13,13 @@ from ledger.search.query import NAMES, Query, parse_query
 from ledger.search.sqlite.projection import Projection
 from node.api.table import REQUESTS
 from node.requests.handlers.router import RequestRouter
-from protocol.acts import Certify, Unit, encode_act
+from protocol.acts import Certify, Rekey, Unit, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value, encode
 from protocol.entry import EntryId, Place
 from sim.machines.disk import MemoryStorage
 from sim.machines.founding import found, key_of, sign_run
+from tests.support.changing_ledger import ChangingLedger
 from tests.support.ledgers import ids_of
 
 NAME = "desk tests"
@@ -208,6 +209,16 @@ def test_prepare_tells_where_to_write_and_who_may(desk: RequestRouter) -> None:
         desk.answer({"op": "prepare", "key": OFFICER.public, "kind": "act"})
     with pytest.raises(FormatError):
         desk.answer({"op": "prepare", "key": b"short"})
+
+
+def test_a_revoked_officer_is_told_to_make_a_new_key_but_a_replaced_root_key_is_not() -> None:
+    world = ChangingLedger()
+    world.revoke(world.key("scc"), world.scc.public, None)
+    with pytest.raises(AdmissionError, match=r"was revoked.*hamkor rekey"):
+        world.ask("prepare", key=world.scc.public)
+    world.decide(Rekey("mia", world.key("new root").public, 0, None), "scc", "sss", "ncdc")
+    with pytest.raises(AdmissionError, match=r"was revoked$"):
+        world.ask("prepare", key=world.key("mia").public, kind="act")
 
 
 @pytest.mark.parametrize(
