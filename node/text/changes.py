@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 from node.text.audience import shows_codes
 from node.text.i18n import _, noted
 from node.text.labels import (
+    MAIN_PARTS,
     MASS_PARTS,
     amount_text,
     code_label,
@@ -26,7 +27,6 @@ if TYPE_CHECKING:
     from node.api.calls.rows import EntryView, Fields, ProposedChange, RecordRow, StepCaveat
     from node.api.calls.teamwork import CustodyStep
 
-_MAIN_PARTS: Final = frozenset({"substance", "form", "amount", "unit"})  # of a seized drug; `describe_item` shows them
 _CAVEATS: Final = {
     "changed_since": noted("the text has CHANGED SINCE"),
     "completes_nothing": noted("does not complete the handover"),
@@ -99,20 +99,20 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
         if not isinstance(drug, dict) or not isinstance(old_drug, dict):
             yield f"+ {describe_item(drug)}"
             if isinstance(drug, dict):
-                for name in sorted(_stated_parts(drug).keys() - _MAIN_PARTS):
+                for name in sorted(_stated_parts(drug).keys() - MAIN_PARTS):
                     yield f"{describe_item(drug)}: {label(name)} {drug[name]}"
             continue
         changed_names = _differing_names(_stated_parts(old_drug), _stated_parts(drug))
         changed_names = changed_names or _differing_names(old_drug, drug)
-        if changed_names & _MAIN_PARTS == {"amount"}:
+        if changed_names & MAIN_PARTS == {"amount"}:
             unit = str(drug["unit"])
             before, after = (format_amount_for_reader(str(version["amount"]), unit) for version in (old_drug, drug))
             if before == f"{old_drug['amount']} {after.removeprefix(str(drug['amount'])).strip()}":
                 before = str(old_drug["amount"])  # name the unit only once
             yield f"{describe_item({'substance': drug['substance']})} {before} → {after}"
-        elif changed_names & _MAIN_PARTS:
+        elif changed_names & MAIN_PARTS:
             yield f"{describe_item(old_drug)} → {describe_item(drug)}"
-        for name in sorted(changed_names - _MAIN_PARTS):
+        for name in sorted(changed_names - MAIN_PARTS):
             yield f"{describe_item(drug)}: {label(name)} {old_drug.get(name, '-')} → {drug.get(name, '-')}"
     yield from (f"− {describe_item(drug)}" for drug in old_items[len(new_items) :])
 

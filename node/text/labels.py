@@ -154,6 +154,7 @@ _LIKE_THOUSANDS: Final = re.compile(r"([1-9][0-9]{0,2})\.([0-9]{3})")
 THOUSANDTHS: Final = {"kg": "g", "g": "mg", "l": "ml"}
 _PLURALS: Final = {"tablet": "tablets", "package": "packages"}  # Russian abbreviates them, and Uzbek counts without
 _UNTITLED: Final = re.compile("[a-z_]+=.*, [a-z_]+=")  # the summary of a record without a title lists all its fields
+MAIN_PARTS: Final = frozenset({"substance", "form", "amount", "unit"})  # of a seized drug; `describe_item` shows them
 MASS_PARTS: Final = frozenset({"mass_g", "mass_from"})  # of a seized drug: its mass, and how that is known
 
 
@@ -409,7 +410,7 @@ def page_lines(field: str, value: Value) -> str:
             return value_text(value)
         if not _is_item(value):
             return "\n".join(f"{label_beside(name, element)}: {value_text(element)}" for name, element in value.items())
-        named_parts = {"substance", "amount", "unit", "form"} | MASS_PARTS
+        named_parts = MAIN_PARTS | MASS_PARTS
         other_parts = [
             f"{label(name)} {value_text(element)}" for name, element in value.items() if name not in named_parts
         ]

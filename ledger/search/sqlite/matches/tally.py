@@ -8,11 +8,12 @@ import sqlite3
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from datetime import MAXYEAR, datetime
+from datetime import MAXYEAR, datetime, time
 from itertools import islice
 from typing import Final
 
 from ledger.search.index import MatchKind, MatchOrder, MatchTally
+from ledger.search.language.periods import month_start
 from ledger.search.query import Query
 from ledger.search.sqlite.matches.order import IS_HIDDEN, REGION, TIME_MS, select_first
 from ledger.search.sqlite.seizures.rows import IS_FIRST_OF_SUBSTANCE
@@ -81,7 +82,7 @@ def _count_months(times_ms: Iterable[int]) -> dict[str, int]:
         if (day.year, day.month) == (MAXYEAR, 12):  # any later time is shown as this month
             end = len(ordered)
         else:
-            next_month = datetime(day.year + day.month // 12, day.month % 12 + 1, 1, tzinfo=ZONE)
+            next_month = datetime.combine(month_start(day, 1), time(), ZONE)
             end = bisect_left(ordered, int(next_month.timestamp()) * 1000, start)
         counts[f"{day.year}-{day.month:02}"], start = end - start, end
     return counts

@@ -3,7 +3,7 @@
 import pytest
 
 from keys.errors import FormatError, UsageError
-from node.app.forms.normalize import fill_record, keep_words, record_filler
+from node.app.forms.normalize import fill_record, fill_step, keep_words, record_filler
 from protocol.body import encode_record, parse_record
 from protocol.limits import ITEMS_MAX
 from protocol.schema import record_problems, resolve, type_names, type_schema
@@ -62,6 +62,13 @@ def test_number_of_two_countries_is_asked_about() -> None:
 def test_plate_stands_alone_in_its_field(plate):
     filled = fill_record("vehicle", {"plate": plate}, OWNER, NOW, nobody)
     assert [problem.field for problem in record_problems("vehicle", filled)] == ["plate"]
+
+
+@pytest.mark.parametrize(
+    ("word", "meaning"), [("Ha", True), ("да", True), ("yes", True), ("yo‘q", False), ("yo'q", False), ("Нет", False)]
+)
+def test_yes_and_no_are_understood_in_three_languages(word, meaning):
+    assert fill_step("seizure", "retract", {"reason": "duplicate", "hide": word}, NOW)["hide"] is meaning
 
 
 def test_day_without_an_hour_says_so():
