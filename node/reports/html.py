@@ -7,7 +7,8 @@ from collections.abc import Callable, Iterable, Sequence
 from html import escape
 from typing import Final
 
-from node.text.i18n import noted
+from node.text.formatting import exercise_banner
+from node.text.i18n import _, noted
 from protocol.charter import exercise_name
 from protocol.zone import ZONE_NAME, written
 
@@ -56,7 +57,15 @@ footer { margin-top: 2rem; border-top: 1px solid #888; }
 """
 
 
-def whole_page(title: str, lang: str, parts: Iterable[str], mark: str = "", network: str = "", style: str = "") -> str:
+def whole_page(
+    title: str,
+    lang: str,
+    parts: Iterable[str],
+    mark: str = "",
+    network: str = "",
+    style: str = "",
+    translate: Callable[[str], str] = _,
+) -> str:
     """Return a complete page. `parts` are HTML; empty ones are left out.
 
     `mark` is the handling mark, which is shown at the top and on every sheet. If `network` is an exercise, that is
@@ -64,7 +73,7 @@ def whole_page(title: str, lang: str, parts: Iterable[str], mark: str = "", netw
     sheet.
     """
     body = "\n".join(part for part in parts if part)
-    mark = " · ".join(word for word in (exercise_name(network), mark) if word)
+    mark = " · ".join(word for word in (exercise_banner(exercise_name(network), translate), mark) if word)
     if mark:
         mark_row = f'<tr><td><span class="handling">{escaped(mark)}</span></td></tr>'
         body = (

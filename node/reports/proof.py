@@ -68,7 +68,7 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
         section(_("What was signed"), _ids_table(view, _)),
         (BEGIN + END).decode(),
     ]
-    return whole_page(title, lang, parts, _handling_mark(view, _), view["network"])
+    return whole_page(title, lang, parts, _handling_mark(view, _), view["network"], translate=_)
 
 
 def _handling_mark(view: Mapping[str, Any], _: Translate) -> str:

@@ -64,7 +64,7 @@ def render_report(report: ReportContent, translate: Translate, lang: str) -> str
     parts += [section(title, body or nothing) for title, body in sections]
     parts += [section(_("Records"), _records(report, _) or nothing, "rows"), _foot(report, _)]
     title = ": ".join([_("Report"), str(report.get("query") or report.get("network") or "")])
-    return whole_page(title, lang, parts, _handling_mark(report, _), str(report.get("network") or ""))
+    return whole_page(title, lang, parts, _handling_mark(report, _), str(report.get("network") or ""), translate=_)
 
 
 def _handling_mark(row: ReportContent | ReportRecord, _: Translate) -> str:

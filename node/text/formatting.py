@@ -1,7 +1,7 @@
 """Turn times, authors and users' text into short strings that are safe to display."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from keys.translatable import deserialize_message
@@ -135,3 +135,8 @@ def bytes_as_hex(value: object) -> str:
     if isinstance(value, bytes):
         return value.hex()
     raise TypeError(f"{type(value).__name__} has no JSON form")
+
+
+def exercise_banner(name: str, _: Callable[[str], str] = _) -> str:
+    """Return the name of an exercise's network, with the word that marks it as one translated."""
+    return name.replace("EXERCISE", _("EXERCISE"), 1)

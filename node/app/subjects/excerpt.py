@@ -21,10 +21,13 @@ class Excerpt:
     @property
     def sentence(self) -> str:
         if self.is_total_exact:
-            text = _("This is built from {count} of {all} matching records, with the latest and all alerts in force.")
+            text = _(
+                "This is built from {count} of {all} matching records: those received last, and all alerts in force."
+            )
         else:
             text = _(
-                "This is built from {count} of {all} or more matching records, with the latest and all alerts in force."
+                "This is built from {count} of {all} or more matching records: those received last, and all alerts in "
+                "force."
             )
         return text.format(count=self.used, all=self.total)
 

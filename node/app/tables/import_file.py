@@ -128,7 +128,10 @@ def retract_import(session: Session, file_name: str, *, is_dry_run: bool) -> lis
     reader = RecordReader(session, includes_sealed=True)
     with session.node() as node:
         records = [bytes.fromhex(record) for record in send(node, request)] + reader.sealed_from_file(node, request)
-    if records and not session.yes and can_ask():
+    if not records:
+        text = _("your agency has no records to retract from a file named {file}; check the name")
+        notify(Notice(text.format(file=file_name)))
+    elif not session.yes and can_ask():
         question = _("Retract {count} records imported from {file}?").format(count=len(records), file=file_name)
         if not agreed(question, default=False):
             return []

@@ -29,6 +29,7 @@ from node.client.delivery import unsent_notice
 from node.requests.status.facts import requires_attention
 from node.system.clock import wall_ms
 from node.text.coverage import coverage_warning
+from node.text.formatting import exercise_banner
 from node.text.i18n import _, translate
 from node.text.labels import label
 from node.text.notices import notice_of
@@ -197,7 +198,7 @@ class PageCall:
 
     def bare(self, name: str, status: int, mark: str = "", /, **values: object) -> Response:
         """Render a template with this HTTP status, without asking the node. `mark` goes into the banner."""
-        query, exercise = self.request.url.query, self.workplace.exercise.replace("EXERCISE", _("EXERCISE"), 1)
+        query, exercise = self.request.url.query, exercise_banner(self.workplace.exercise)
         return HTMLResponse(
             render(
                 name,

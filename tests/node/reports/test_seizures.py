@@ -220,3 +220,8 @@ def test_every_fixed_word_is_found_by_the_extraction() -> None:
     known = {message.id for message in extracted()}
     assert len(asked) > 50
     assert asked <= known
+
+
+def test_the_banner_of_an_exercise_is_in_the_language_of_the_report() -> None:
+    page = render_report({"network": "EXERCISE Surxon"}, lambda text: text.replace("EXERCISE", "УЧЕНИЕ"), "ru")
+    assert page.count('<span class="handling">УЧЕНИЕ Surxon</span>') == 2

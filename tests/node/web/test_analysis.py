@@ -232,6 +232,7 @@ def test_table_is_signed_only_as_it_was_confirmed_and_can_be_undone(units: Units
     (match,) = units.run("karimov", "find", "plate:10A555AA")["hits"]
     assert (match["fields"]["items"][0]["mass_g"], "suspects" in match["fields"]) == ("900000", False)
     assert "5 records from april.csv" in window.get(window.send("/import/undo", {"name": "april.csv"}, press=["Yes"]))
+    assert "from a file named apil.csv; check the name" in window.get(window.send("/import/undo", {"name": "apil.csv"}))
 
 
 def test_workbook_is_sealed_for_the_readers_that_were_shown(units: Units, window: Window, tmp_path: Path) -> None:

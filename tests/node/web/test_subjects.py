@@ -150,6 +150,16 @@ def test_subject_with_too_many_records_says_so_and_keeps_its_older_alert(
         assert (f"shown: {limit} of 3" in screen) == (limit < 3)
 
 
+@pytest.mark.live
+def test_subject_says_how_many_of_its_records_are_retracted(units: Units, window: Window) -> None:
+    plate = "95Z952ZZ"
+    seizure = units.write("tosheva", *SEIZURE, f"vehicles={plate}", "--yes")
+    address = window.send("/find", {"words": plate})
+    assert "retracted: " not in part(window.get(address), "subject")
+    units.write("tosheva", "retract", seizure, "wrong car")
+    assert "retracted: 1" in part(window.get(address), "subject")
+
+
 @pytest.fixture(scope="module")
 def courier(units: Units) -> str:
     """A person whose alert and own record are older than 30 seizures, each with another vehicle."""

@@ -94,6 +94,7 @@ def _plan_desk(
     """
     node_row = send(node, StatusRequest()).get("node")
     local_node = people.authority.of(PublicKey(bytes.fromhex(node_row["key"]))) if node_row else None
+    awaits_certificate = bool(node_row) and local_node is None
     local_node = (
         local_node
         if local_node is not None and local_node.agency == owner.agency and local_node.ended is None
@@ -113,6 +114,8 @@ def _plan_desk(
         and owner_of(unit, people.authority.agencies) is None
     ):
         unit = f"{owner.agency}-desk"
+    if not unit and awaits_certificate:
+        raise UsageError("this node's certificate has not arrived yet; try again when it has synced, or give --unit")
     if owner_of(unit, people.authority.agencies) != owner.agency:
         raise UsageError(
             "a desk must be a unit of your own agency, such as {agency}-hq: run this at that unit's node, or give "

@@ -81,6 +81,8 @@ def undo_import(session: Session, name: str, *, options: ImportOptions) -> int:
     count = len(retract_import(session, name, is_dry_run=options.dry_run))
     if session.json:
         print_json({"file": name, "retracted": count})
+    elif options.dry_run:
+        say(_("{count} records from {file} would be retracted; nothing was signed").format(count=count, file=name))
     else:
         say(_("{count} records from {file} were retracted").format(count=count, file=name))
     return 0 if count else 1

@@ -79,7 +79,10 @@ def test_nothing_is_signed_when_the_person_stops_at_the_proposed_map(session: Se
         result = import_records(session, tmp_path / "table", "march.csv", ImportOptions())
     assert result.declined_map is not None
     assert "Вещество" in result.declined_map.wanted()
-    assert retract_import(session, "march.csv", is_dry_run=True) == []
+    person = ScriptedPerson(agrees=True)
+    with prompting(person):
+        assert retract_import(session, "march.csv", is_dry_run=True) == []
+    assert "no records to retract from a file named march.csv" in person.notices[0].text
 
 
 def test_unknown_columns_are_reported_with_the_option_as_advice(session: Session, tmp_path: Path) -> None:

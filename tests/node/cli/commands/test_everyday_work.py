@@ -683,6 +683,7 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
     assert "34ABC123 is also known: 1 vehicle" in office.run(0, "add", "vehicle", "plate=34ABC123", by=0)[2]
     office.ok(0, "export", tmp_path / "i2.csv", "since:2015-07 until:2015-07 agency:mia", "--format", "i2")
     assert "region" in (tmp_path / "i2.csv").read_text("utf-8-sig")
+    assert "would be retracted; nothing" in office.ok(0, "import", "--undo", table.name, "--dry-run", by=0)
     assert office.json(0, "import", "--undo", table.name, by=0)["retracted"] == 3
     office.indexed(0)
     assert office.run(0, "stats", "since:2015-07 until:2015-07 agency:mia")[0] == 1  # nothing to count

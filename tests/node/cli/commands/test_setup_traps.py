@@ -86,6 +86,7 @@ def test_council_and_names_are_guarded_in_a_working_network(network: Network) ->
 
     node = ("--agency=scc", "--unit=u", "--name=scc-hq", "--no-passphrase")
     network.text("--home", "new", "setup", "scc.invitation", *node)
+    assert "certificate has not arrived yet" in here("--home=new", "desk", "--phone=102", "--key=scc.key")[2]
     assert (
         "two nodes will be called" in here("--home=scc", "certify", "new/node.card", "--key=scc.key", secret=SECRET)[2]
     )
