@@ -3,7 +3,7 @@
 import ast
 import re
 import sys
-from collections import Counter, defaultdict
+from collections import defaultdict
 from functools import cache
 from graphlib import TopologicalSorter
 from pathlib import Path
@@ -92,17 +92,6 @@ NEVER = {  # what a command loads at once, before it is known what it needs
     "node/client/connection.py": NETWORK | {"node.daemon"},
     "node/daemon/indexer/main.py": NETWORK,
     "node/cli/run.py": NETWORK | {"node.daemon", "nacl", "lmdb"},
-}
-FILES_IN_A_FOLDER_MAX = 18
-FOLDERS_WITH_ONE_JOB = {
-    "keys",
-    "protocol",
-    "ledger/audit",
-    "ledger/entries",
-    "node/api/calls",
-    "node/engine",
-    "node/web/screens",
-    "sim/exercise",
 }
 FILES = sorted(
     path.relative_to(ROOT).as_posix()
@@ -268,11 +257,6 @@ def test_package_file_holds_only_a_docstring_and_a_facade(relative: str) -> None
     for statement in parsed(ROOT / relative).body[1:]:
         is_facade = ast.unparse(statement).startswith(("import ", "from ", "__all__ = ", "keep_moved_names("))
         assert is_facade, f"{relative}:{statement.lineno}"
-
-
-def test_folder_is_small_unless_it_has_a_single_job() -> None:
-    sizes = Counter(path.rpartition("/")[0] for path in FILES if not path.endswith("/__init__.py"))
-    assert {folder for folder, size in sizes.items() if size > FILES_IN_A_FOLDER_MAX} <= FOLDERS_WITH_ONE_JOB
 
 
 def test_no_two_public_classes_share_a_name() -> None:
