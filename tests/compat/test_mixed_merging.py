@@ -1,4 +1,4 @@
-"""A released node, which does not merge lists, and today's node correct one record in the same network."""
+"""A node of 0.1 or 0.2, which does not merge lists, and today's node correct one record in the same network."""
 
 import json
 import os
@@ -16,7 +16,7 @@ from tests.support.released_bundles import bundle, certified
 pytestmark = pytest.mark.live
 
 
-@pytest.fixture(params=[*(pytest.param(commit, marks=pytest.mark.slow) for commit in RELEASES[:-1]), RELEASES[-1]])
+@pytest.fixture(params=[*(pytest.param(commit, marks=pytest.mark.slow) for commit in RELEASES[:2]), RELEASES[2]])
 def office(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
     """Node 0 runs today's program, and node 1 a released one."""
     office = Office(tmp_path_factory.mktemp("mixed"))

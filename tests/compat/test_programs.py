@@ -81,7 +81,7 @@ def run(source: Path, folder: Path, *words: str) -> dict:
     return json.loads(done.stdout)
 
 
-@pytest.mark.parametrize(("commit", "kind"), [("b68b5eb", "plain"), ("3799082", "sealed"), ("7219bace", "sealed")])
+@pytest.mark.parametrize(("commit", "kind"), [(RELEASES[0], "plain"), *((commit, "sealed") for commit in RELEASES[1:])])
 def test_what_a_release_stored_gives_the_same_answers_today(commit, kind, tmp_path, tmp_path_factory):
     then = run(released_program(tmp_path_factory.getbasetemp(), commit), tmp_path, "write", kind)
     assert then["titles"] == (["Shamol", "Termiz"] if kind == "sealed" else ["Termiz"])

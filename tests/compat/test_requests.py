@@ -1,6 +1,6 @@
-"""Everything that 7219bace offered to programs still works, on homes that its own code has filled.
+"""Everything that 7219bace and e7bafbae offered to programs still works, on homes that their own code has filled.
 
-The homes hold what that release added: reader lists, shared records, hit entries and a file on a USB drive.
+The homes hold what the first of them added: reader lists, shared records, hit entries and a file on a USB drive.
 """
 
 import json
@@ -88,7 +88,8 @@ ARGUMENTS = {
     **dict.fromkeys(("show", "history", "record", "erasure", "receipts"), "prefix"),
     **dict.fromkeys(("same", "marks", "progress", "seizure_briefs"), "records"),
     **dict.fromkeys(("review", "seizure_questions"), "agency"),
-    "find": "words", "records": "type", "who": "name", "waiting": "unit", "cannot": "can keys", "moves": "record",
+    **dict.fromkeys(("find", "match_table"), "words"),
+    "records": "type", "who": "name", "waiting": "unit", "cannot": "can keys", "moves": "record",
     "news": "after", "seizure_facts": "days", "prepare": "key", "stats": "by",
 }  # fmt: skip
 NEED_MORE = {"signed", "void"}  # asked without what they need, so both must refuse alike
@@ -119,7 +120,8 @@ def type_commands(source: Path, folder: Path, *lines: str) -> list:
 def stable(answer):
     """Return an answer without the keys whose values differ from one moment or version to the next."""
     if isinstance(answer, dict):
-        return {name: stable(value) for name, value in answer.items() if name not in VARYING}
+        varying = VARYING | ({"cursor"} if isinstance(answer.get("cursor"), str) else set())  # a feed's has the time
+        return {name: stable(value) for name, value in answer.items() if name not in varying}
     return [stable(value) for value in answer] if isinstance(answer, list) else answer
 
 
@@ -131,9 +133,9 @@ def with_reworded_notes(answer):
     return json.loads(text)
 
 
-@pytest.fixture(scope="module")
-def release(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return released_program(tmp_path_factory.getbasetemp(), "7219bace")
+@pytest.fixture(scope="module", params=[pytest.param("7219bace", marks=[pytest.mark.slow, pytest.mark.ci]), "e7bafbae"])
+def release(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return released_program(tmp_path_factory.getbasetemp(), request.param)
 
 
 @pytest.fixture(scope="module")
@@ -165,6 +167,14 @@ def test_every_request_gets_the_answer_that_the_release_gave(release: Path, home
     assert without_additions(ask_everything(ROOT, release, homes), then) == with_reworded_notes(then)
 
 
+@pytest.mark.parametrize("release", ["e7bafbae"], indirect=True)  # the first with a feed
+def test_cursor_of_the_release_starts_the_feed_again_and_skips_nothing(release: Path, homes: Path) -> None:
+    (then,) = type_commands(release, homes, "changes")
+    (today,) = type_commands(ROOT, homes, f"changes --since {then['cursor']}")
+    assert today["reset"]
+    assert [row["id"] for row in today["rows"]] == [row["id"] for row in then["rows"]] != []
+
+
 def test_lists_shared_records_and_targets_read_as_they_did(release: Path, homes: Path) -> None:
     lines = ("readers --key t.key", "find Shamol --key a.key", "hits --key t.key", "desk")
     then = stable(type_commands(release, homes, *lines))
@@ -175,7 +185,8 @@ def test_lists_shared_records_and_targets_read_as_they_did(release: Path, homes:
 
 def test_usb_drive_and_example_programs_of_the_release_work(release: Path, homes: Path) -> None:
     type_commands(ROOT, homes, "--home imt-4 stick usb", "export ledger.bundle")
-    finding, auditing = re.findall(r"```python\n(.*?)```", (release / "node/programs.md").read_text(), re.DOTALL)
+    (manual,) = [*release.glob("node/programs.md"), *release.glob("docs/api.md")]
+    finding, auditing = re.findall(r"```python\n(.*?)```", manual.read_text(), re.DOTALL)
     assert "Tosheva" in run_program(ROOT, homes, finding)
     assert run_program(ROOT, homes, auditing) == run_program(release, homes, auditing)
 

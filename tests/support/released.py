@@ -17,7 +17,7 @@ import pytest
 from node.home import Home
 from tests.support.paths import ROOT
 
-RELEASES = ("b68b5eb", "3799082", "7219bace")
+RELEASES = ("b68b5eb", "3799082", "7219bace", "e7bafbae")
 RELEASED = RELEASES[0]
 
 
