@@ -1,14 +1,15 @@
 """Encodes and parses the bodies of records, steps, addresses, alarms and consultations (SPEC.md 4.5, 9.1, 12, 15.2).
 
 A newer peer may write fields, and even top-level names, that this program does not know. The bytes are kept as they
-came; names inside `fields` are shown, and others are ignored. Two top-level names are known. `time_ms` is the time of
-writing, if the log's dates had run ahead. `_salt` is random, so that nobody can confirm a guess at an erased body from
-its hash.
+came; names inside `fields` are shown, and others are ignored. `time_ms` is the time of writing, if the log's dates had
+run ahead. `_salt` is random, so that nobody can confirm a guess at an erased body from its hash. The end of an alert
+has neither, for the opposite reason: everybody can rebuild it from its hash, so it cannot be erased.
 """
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from hashlib import sha256
 from typing import Final, cast
 
 from keys.errors import FormatError
@@ -24,6 +25,7 @@ from protocol.limits import (
     ITEMS_MAX,
     PROOF_HASHES_MAX,
     REASON_BYTES_MAX,
+    SAW_MAX,
     SEQ_MAX,
     TIME_MS_MAX,
 )
@@ -34,6 +36,10 @@ SALT_BYTES: Final = 16
 _SALT_NAME: Final = b"\xa5_salt\xc4\x10"  # the encoded name, and the prefix of a 16-byte string
 # the encoded name: a body that does not contain it need not be decoded to find its time
 TIME_NAME: Final = b"\xa7time_ms"
+END_CAUSES: Final = ("cancelled", "replaced")  # the values of `cause` in a step `end`
+_END_BODY: Final = re.compile(
+    rb"\x83\xa6fields\x81\xa5cause(\xa9cancelled|\xa8replaced)\xa6record\xc4\x20.{32}\xa4step\xa3end", re.DOTALL
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +61,7 @@ class Step:
     # the entry's refs that are acts and not operations; the step does not wait for them
     acts: frozenset[EntryId] = frozenset()
     time_ms: int | None = None  # as the body has it; see `written_ms`
+    saw: Mapping[bytes, int] | None = None  # for each author, the seq of the last step that its writer saw
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,13 +117,37 @@ def encode_record(record_type: str, fields: Mapping[str, object]) -> bytes:
     return written(value, lambda raw: record_of(value) if len(raw) <= ITEMS_MAX else parse_record(raw))
 
 
-def encode_step(record: EntryId, step: str, fields: Mapping[str, object]) -> bytes:
+def encode_step(
+    record: EntryId, step: str, fields: Mapping[str, object], saw: Mapping[bytes, int] | None = None
+) -> bytes:
     """Return the body of a `step` entry. Raises FormatError."""
-    return written({"fields": fields, "record": record, "step": step}, parse_step)
+    stated = {} if saw is None else {"saw": [[key, saw[key]] for key in sorted(saw)]}
+    return written({"fields": fields, "record": record, "step": step, **stated}, parse_step)
+
+
+def last_seen(author: bytes, seq: int, saw: Mapping[bytes, int] | None, key: bytes) -> int:
+    """Return up to which seq a step saw a key's log, or -1. Without `saw`, it saw the earlier part of its own log."""
+    if saw is None:
+        return seq - 1 if key == author else -1
+    return min(seq - 1, saw.get(key, -1)) if key == author else saw.get(key, -1)
+
+
+def is_alert_end(body: bytes) -> bool:
+    """Return whether a body is one of the two that end an alert. Nothing is ever added to such a body."""
+    return _END_BODY.fullmatch(body) is not None
+
+
+def rebuild_alert_end(entry: Entry) -> bytes | None:
+    """Return the body of a plain step that ends an alert, from its header alone. Return None for any other entry."""
+    records = entry.refs if entry.kind == "step" and entry.space is None else ()
+    bodies = (encode_step(record, "end", {"cause": cause}) for record in records for cause in END_CAUSES)
+    return next((body for body in bodies if sha256(body).digest() == entry.body_hash), None)
 
 
 def with_acts(body: bytes, acts: Iterable[EntryId]) -> bytes:
     """Return a step's body with an `acts` field, which says which of its refs are acts. Raises FormatError."""
+    if is_alert_end(body):
+        return body
     fields = mapping(decode(body, size_max=BODY_BYTES_MAX), "a step")
     return written({**fields, "acts": sorted(acts)}, parse_step)
 
@@ -126,13 +157,15 @@ def with_time(body: bytes, time_ms: int) -> bytes:
 
     It is needed when the dates in the log's headers have run ahead of the clock.
     """
+    if is_alert_end(body):
+        return body
     fields = mapping(decode(body, size_max=BODY_BYTES_MAX), "a record or step")
     return written({**fields, "time_ms": time_ms}, lambda raw: decode(raw, size_max=BODY_BYTES_MAX))
 
 
 def with_salt(body: bytes, salt: bytes) -> bytes:
     """Add 16 random bytes to a record's or step's body. Their name sorts first, so no decoding is needed."""
-    return bytes([body[0] + 1]) + _SALT_NAME + salt + body[1:]
+    return body if is_alert_end(body) else bytes([body[0] + 1]) + _SALT_NAME + salt + body[1:]
 
 
 def written_ms(said_ms: int | None, header_ms: int) -> int:
@@ -213,7 +246,7 @@ def step_of(value: Value) -> Step:
     raw_acts = fields.get("acts")
     acts = frozenset(EntryId(act) for act in (raw_acts if isinstance(raw_acts, list) else ()) if isinstance(act, bytes))
     step_fields = mapping(fields.get("fields"), "a step's fields")
-    return Step(record, _parse_word(fields, "step"), step_fields, acts, _parse_time(fields))
+    return Step(record, _parse_word(fields, "step"), step_fields, acts, _parse_time(fields), _parse_saw(fields))
 
 
 def parse_address(body: bytes) -> Address:
@@ -294,6 +327,21 @@ def _parse_time(fields: Mapping[str, Value]) -> int | None:
     """Return the value of `time_ms` if it is a valid time. Anything else is ignored, like unknown names."""
     value = fields.get("time_ms")
     return value if type(value) is int and 0 <= value <= TIME_MS_MAX else None
+
+
+def _parse_saw(fields: Mapping[str, Value]) -> dict[bytes, int] | None:
+    """Return the value of `saw` if it is valid as a whole. Anything else is ignored, like unknown names."""
+    places = fields.get("saw")
+    if not isinstance(places, list) or len(places) > SAW_MAX:
+        return None
+    saw, last_key = {}, b""
+    for place in places:
+        match place:
+            case [bytes() as key, int() as seq] if len(key) == 32 and key > last_key and not isinstance(seq, bool):
+                saw[last_key := key] = seq
+            case _:
+                return None
+    return saw if all(0 <= seq <= SEQ_MAX for seq in saw.values()) else None
 
 
 def _parse_word(fields: Mapping[str, Value], name: str) -> str:

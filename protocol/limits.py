@@ -10,6 +10,7 @@ from typing import Final
 DEPTH_MAX: Final = 16  # nested arrays and maps in one value: no schema here needs more than 8
 ITEMS_MAX: Final = 4096  # in one array or map: bounds what a few bytes that promise a long array can allocate
 REFS_MAX: Final = 32  # ids an entry builds on: a record with more open heads is settled in steps
+SAW_MAX: Final = 256  # authors in the `saw` of one step, at 40 bytes each
 MERGE_STEPS_MAX: Final = 1000  # steps on a field since its values parted: a merge replays them all
 MERGE_KEYS_MAX: Final = 256  # keys in all the maps of one merged field: the steps are replayed for each
 KIND_BYTES_MAX: Final = 24  # a kind is a short ASCII word

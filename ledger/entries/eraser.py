@@ -355,7 +355,8 @@ def file_of(body: bytes) -> bytes | None:
         return None
     try:
         step = parse_step(body)
-        return bytes.fromhex(str(step.fields.get("chunks"))) if step.step == "attach" else None
+        is_attachment = step.step == "attach" and step.fields.get("detach") is not True
+        return bytes.fromhex(str(step.fields.get("chunks"))) if is_attachment else None
     except (FormatError, ValueError):
         return None
 

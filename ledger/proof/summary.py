@@ -12,7 +12,7 @@ from ledger.proof.acts import ProofActs
 from ledger.proof.verdict import Proved, Verdict, Witness
 from ledger.records.document import FIELD, FILE, LINK, TAG, Document, Operation, SlotValue, fold
 from ledger.records.view import described, plain, plain_map, replacing, slot_name, summary
-from protocol.body import Record, parse_record, parse_step, time_of
+from protocol.body import Record, parse_record, parse_step, rebuild_alert_end, time_of
 from protocol.charter import Charter
 from protocol.codec import Value
 from protocol.entry import Entry, EntryId
@@ -91,7 +91,7 @@ def _make_operation(
 ) -> Operation:
     """Convert a proved entry to an operation on the record. `step` is "" for the record's creation."""
     entry = proved.entry
-    return Operation(entry.id, entry.key, proved.agency, time_of(entry), step, fields, refs, apart=apart)
+    return Operation(entry.id, entry.key, proved.agency, time_of(entry), step, fields, refs, apart=apart, seq=entry.seq)
 
 
 def _parse_steps(verdict: Verdict) -> tuple[list[Operation], list[tuple[Proved, str]]]:
@@ -101,13 +101,13 @@ def _parse_steps(verdict: Verdict) -> tuple[list[Operation], list[tuple[Proved, 
     for proved in verdict.entries[1:]:
         if proved.erasure is not None:
             continue
-        if proved.entry.body is None:
+        if (body := proved.entry.body or rebuild_alert_end(proved.entry)) is None:
             bodiless_steps.append((proved, "erased" if verdict.erased else "withheld"))
             continue
-        step = parse_step(proved.entry.body)
+        step = parse_step(body)
         refs = tuple(ref for ref in proved.entry.refs if ref not in step.acts)
         apart = proved.sealed != verdict.entries[0].sealed
-        steps.append(_make_operation(proved, step.step, step.fields, refs, apart=apart))
+        steps.append(replace(_make_operation(proved, step.step, step.fields, refs, apart=apart), saw=step.saw))
     return steps, bodiless_steps
 
 

@@ -7,7 +7,7 @@ record's type, its agency and the steps on it.
 from collections.abc import Sequence
 from typing import Final
 
-from ledger.records.document import FIELD, Operation, changes
+from ledger.records.document import FIELD, Operation, fold_steps
 from protocol.entry import EntryId
 from protocol.limits import REFS_MAX
 
@@ -24,13 +24,11 @@ def current_amendments(type_name: str, agency: str, steps: Sequence[Operation]) 
 
     They are the steps whose values are in a content field now. A response has room for REFS_MAX - 1 of them.
     """
-    content_slots = {FIELD + name for name in CONTENT_FIELDS.get(type_name, ())}
-    slots_by_step = [
-        (step, {slot for slot, _ in changes(step)} & content_slots) for step in steps if _sets_fields(step, agency)
-    ]
-    replaced = {(ref, slot) for step, slots in slots_by_step for ref in step.refs for slot in slots}
-    current = [step for step, slots in slots_by_step if any((step.id, slot) not in replaced for slot in slots)]
-    return sorted(current, key=lambda step: step.id)[: REFS_MAX - 1]
+    amendments = {step.id: step for step in steps if step.step in ("amend", "accept") and step.agency == agency}
+    if not amendments:
+        return []
+    content_slots = [FIELD + name for name in CONTENT_FIELDS.get(type_name, ())]
+    return [amendments[op] for op in fold_steps(agency, amendments.values()).live(content_slots)[: REFS_MAX - 1]]
 
 
 def outdated_responses(type_name: str, agency: str, steps: Sequence[Operation]) -> frozenset[EntryId]:
@@ -41,20 +39,11 @@ def outdated_responses(type_name: str, agency: str, steps: Sequence[Operation]) 
     responses = [step for step in steps if step.step in RESPONSE_STEPS]
     if not responses or type_name not in CONTENT_FIELDS:
         return frozenset()
-    required_ids = {step.id for step in current_amendments(type_name, agency, steps)}
+    amendments = current_amendments(type_name, agency, steps)
     step_ids = {step.id for step in steps}
     return frozenset(
         response.id
         for response in responses
-        if not required_ids.issubset(response.refs)
+        if not all(step.id in response.refs or response.has_seen(step.author, step.seq) for step in amendments)
         or len(set(response.refs) - step_ids) > 1  # one of its refs is the record itself
     )
-
-
-def _sets_fields(step: Operation, agency: str) -> bool:
-    """Return True if `step` is an amendment or an accepted proposal that changes a record of `agency`."""
-    if step.agency != agency or step.apart:
-        return False
-    if step.step == "accept":
-        return step.fields.get("proposal") in [ref.hex() for ref in step.refs]
-    return step.step == "amend"

@@ -30,11 +30,14 @@ def status_of_cause(cause: str) -> Status:
     return _STATUS_OF_CAUSE.get(cause, "gone")
 
 
-def cause_of_end(*, is_retracted: bool, relation: str, has_expired: bool) -> str:
+def cause_of_end(*, is_retracted: bool, relation: str, has_expired: bool, end: str = "") -> str:
     """Return why a readable record is no longer in force, or "" if it is.
 
-    `relation` is "cancels" or "updates" if a later alert of the record's own agency ends it, and otherwise "".
+    `relation` is "cancels" or "updates" if a later alert of the record's own agency ends it, and otherwise "". `end`
+    is the cause that a step `end` gives.
     """
     if is_retracted:
         return "retracted"
-    return _CAUSE_OF_RELATION.get(relation, "expired" if has_expired else "")
+    if end == "cancelled":
+        return end
+    return _CAUSE_OF_RELATION.get(relation) or end or ("expired" if has_expired else "")

@@ -2,8 +2,11 @@
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import cache
+from operator import attrgetter
 from typing import NamedTuple
 
+from protocol.body import last_seen
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.limits import MERGE_STEPS_MAX
@@ -19,6 +22,14 @@ class FieldStep(NamedTuple):
     values: Mapping[str, Value]  # the fields that it sets or proposes; None removes one
     refs: frozenset[EntryId]  # without the record, and without the proposal that it answers
     is_proposal: bool
+    seq: int = 0
+    saw: Mapping[bytes, int] | None = None
+
+    def has_seen(self, other: "FieldStep") -> bool:
+        """Return whether this step saw the other by its position, and the other does not claim the reverse."""
+        if other.seq > last_seen(self.author, self.seq, self.saw, other.author):
+            return False
+        return self.seq > last_seen(other.author, other.seq, other.saw, self.author)
 
 
 StepReader = Callable[[EntryId], FieldStep | None]  # returns None for a step that is missing or does not count
@@ -32,15 +43,27 @@ class Ancestry(NamedTuple):
     incomplete: set[EntryId]  # the steps that name a step that cannot be read
 
 
-def read_ancestry(record: EntryId, name: str, sides: Sequence[EntryId], read_step: StepReader) -> Ancestry | None:
+def read_ancestry(
+    record: EntryId,
+    name: str,
+    sides: Sequence[EntryId],
+    read_step: StepReader,
+    list_steps: Callable[[], Iterable[EntryId]] = tuple,
+) -> Ancestry | None:
     """Follow `refs` from `sides` back to the creation, through the steps that set the field `name`.
 
-    Return None if the creation or one of the sides cannot be read.
+    Where a step names one that cannot be read, its `saw` leads on. Return None if the creation or one of the sides
+    cannot be read, or if steps claim to have seen each other in a circle.
     """
     steps = {op: step for op in (record, *sides) if (step := read_step(op)) is not None}
     if not steps.keys() >= {record, *sides}:
         return None
-    ancestry = Ancestry(steps, {record: []}, set())
+
+    @cache
+    def list_setters() -> list[FieldStep]:
+        return sorted(_setting(name, (read_step(op) for op in list_steps() if op != record)), key=attrgetter("seq"))
+
+    ancestry, started = Ancestry(steps, {record: []}, set()), set[EntryId]()
     # A step is visited twice: first to find its parents, and again after they have all been listed.
     stack: list[tuple[EntryId, list[EntryId] | None]] = [(side, None) for side in sides]
     while stack:
@@ -48,27 +71,41 @@ def read_ancestry(record: EntryId, name: str, sides: Sequence[EntryId], read_ste
         if parents is not None:
             ancestry.parents[op] = parents
         elif op not in ancestry.parents:
-            named = [read_step(ref) for ref in sorted(steps[op].refs)]
+            if op in started:
+                return None
+            started.add(op)
+            named = [read_step(ref) for ref in steps[op].refs]
             if None in named:
                 ancestry.incomplete.add(op)
-            replaced = {step.id: step for step in named if step and not step.is_proposal and name in step.values}
+                if steps[op].saw is not None:
+                    named += {other.author: other for other in list_setters() if steps[op].has_seen(other)}.values()
+            replaced = {step.id: step for step in _setting(name, named)}
             steps.update(replaced)
-            stack.append((op, list(replaced) or [record]))
-            stack.extend((parent, None) for parent in replaced)
+            stack.append((op, sorted(replaced) or [record]))
+            stack.extend((parent, None) for parent in sorted(replaced))
     return ancestry
+
+
+def _setting(name: str, steps: Iterable[FieldStep | None]) -> list[FieldStep]:
+    return [step for step in steps if step is not None and not step.is_proposal and name in step.values]
 
 
 def since_base(ancestry: Ancestry, sides: Sequence[EntryId]) -> "FieldHistory | None":
     """Return the history from the base on: the last operation through which every path from `sides` leads.
 
-    Return None if a step after the base names one that cannot be read, or if too many steps follow the base.
+    One step after the base may name one that cannot be read, if it has `saw`: it then holds the missing changes as its
+    own. If two did, nobody could tell what both had found. Return None in that case, and if there are too many steps.
     """
     later: list[EntryId] = []
-    frontier = set(sides)
+    frontier, has_gap = set(sides), False
     for op in reversed(ancestry.parents):
         if frontier == {op}:
             return FieldHistory({op: []} | {step: ancestry.parents[step] for step in reversed(later)}, sides)
-        if op in ancestry.incomplete or len(later) == MERGE_STEPS_MAX:
+        if op in ancestry.incomplete:
+            if has_gap or ancestry.steps[op].saw is None:
+                break
+            has_gap = True
+        if len(later) == MERGE_STEPS_MAX:
             break
         later.append(op)
         frontier.remove(op)

@@ -15,7 +15,7 @@ def extract_message(type_name: str, fields: Mapping[str, Value]) -> str:
     if type_name != "alert":
         return ""
     text = " — ".join(dict.fromkeys([*names(fields.get("headline")), *names(fields.get("instruction"))]))
-    targets = [target for target in names(fields.get("targets")) if target not in text]
+    targets = [target for target in dict.fromkeys(names(fields.get("targets"))) if target not in text]
     return f"{text} ({', '.join(targets)})" if targets else text
 
 

@@ -7,12 +7,14 @@ nothing for the sake of the merge, so those of released programs merge too.
 
 from bisect import bisect_right
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from functools import reduce
+from operator import and_, or_
 from typing import Final
 
 from ledger.records.field_history import Ancestry, FieldHistory, StepReader, read_ancestry, since_base
 from ledger.records.merged_field import ITEM_WORDS, ITEMS, Element, ElementPath, MergedField, Option
-from ledger.records.pairing import START, ElementId, identify
+from ledger.records.pairing import START, ElementId, identify, substance_and_amount
 from protocol.codec import Value, encode
 from protocol.entry import EntryId
 from protocol.limits import ITEMS_MAX, MERGE_KEYS_MAX, REFS_MAX
@@ -35,7 +37,13 @@ def shape_of(name: str, values: Iterable[Value]) -> type | None:
     return shapes.pop() if name not in _NEVER_SPLIT and shapes in ({list}, {dict}) else None
 
 
-def merge_field(record: EntryId, name: str, sides: Sequence[EntryId], read_step: StepReader) -> MergedField | None:
+def merge_field(
+    record: EntryId,
+    name: str,
+    sides: Sequence[EntryId],
+    read_step: StepReader,
+    list_steps: Callable[[], Iterable[EntryId]] = tuple,
+) -> MergedField | None:
     """Merge the values that the operations `sides` gave to a field. Return None if they stay in conflict whole.
 
     The order of the elements follows that of `sides`. Cost: linear in the steps that set the field and in their size,
@@ -43,7 +51,7 @@ def merge_field(record: EntryId, name: str, sides: Sequence[EntryId], read_step:
     """
     if len(sides) >= REFS_MAX:  # no step could name them all
         return None
-    ancestry = read_ancestry(record, name, sides, read_step)
+    ancestry = read_ancestry(record, name, sides, read_step, list_steps)
     history = ancestry and since_base(ancestry, sides)
     if ancestry is None or history is None:
         return None
@@ -128,6 +136,7 @@ class _Replay:
         self._history = history
         self.states: dict[EntryId, _ListState] = {}
         self.decoded: dict[bytes, Value] = {}
+        self._likenesses: dict[bytes | None, Hashable] = {}
         # the steps that removed each element, by their chain and in its order
         self._removals: defaultdict[ElementId, dict[int, list[EntryId]]] = defaultdict(dict)
 
@@ -155,21 +164,38 @@ class _Replay:
         """Return what a writer finds who has these sides: of each element, the values that no side saw and replaced."""
         states = [self.states[side] for side in sides]
         clock = self._history.clock_of(sides)
-        copies_left: Counter[bytes | None] = Counter()  # of each value, as many as the side that has the most
-        for state in states:
-            copies_left |= Counter(map(_first_value, state.values()))
+        copies = [Counter(self._likeness(_first_value(versions)) for versions in state.values()) for state in states]
+        element_ids = dict.fromkeys(element_id for state in states for element_id in state)
+        surviving = {element_id: self._surviving_versions(element_id, sides) for element_id in element_ids}
+        # Of each value, there are no more copies than any side has, and no fewer than every side has.
+        copies_left = reduce(or_, copies, Counter[Hashable]())
+        copies_lacking = reduce(and_, copies, copies_left) - Counter(
+            likeness for versions in surviving.values() for likeness in set(map(self._likeness, versions.values()))
+        )
+        on_all_sides = Counter(value for state in states for value in set(map(_first_value, state.values())))
         joined: _ListState = {}
-        for element_id in dict.fromkeys(element_id for state in states for element_id in state):
-            versions = self._surviving_versions(element_id, sides)
+        for element_id, versions in surviving.items():
+            is_agreed = False
             if not versions:
-                continue
-            versions.update(dict.fromkeys(self._unanswered_removals(element_id, versions, clock)))
+                versions.update(next(state[element_id] for state in states if element_id in state))
+                copies_lacking[self._likeness(_first_value(versions))] -= 1
+                if copies_lacking[self._likeness(_first_value(versions))] < 0:
+                    continue
+                is_agreed = on_all_sides[_first_value(versions)] == len(states)
+            if not is_agreed:
+                versions.update(dict.fromkeys(self._unanswered_removals(element_id, versions, clock)))
             if len(set(versions.values())) == 1:
-                copies_left[_first_value(versions)] -= 1
-                if copies_left[_first_value(versions)] < 0:
+                copies_left[self._likeness(_first_value(versions))] -= 1
+                if copies_left[self._likeness(_first_value(versions))] < 0:
                     versions[_REPEAT] = None
             joined[element_id] = versions
         return joined
+
+    def _likeness(self, value: bytes | None) -> Hashable:
+        """Return what copies of a value have in common: an item's substance and amount, or else the whole value."""
+        if value not in self._likenesses:
+            self._likenesses[value] = (value and substance_and_amount(self.decoded[value])) or value
+        return self._likenesses[value]
 
     def _surviving_versions(self, element_id: ElementId, sides: Sequence[EntryId]) -> _Versions:
         """Return the values of an element that every side either still has or never saw."""

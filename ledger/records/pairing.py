@@ -3,9 +3,12 @@
 A step holds the whole new list, and its elements carry no ids. So they are compared with those that its writer found.
 """
 
+import re
 from collections import defaultdict, deque
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from fractions import Fraction
 from itertools import count
+from typing import Final
 
 from protocol.codec import Value
 
@@ -13,6 +16,18 @@ from protocol.codec import Value
 # element therefore give it the same id.
 ElementId = tuple[bytes, int]
 START: ElementId = (b"", 0)  # stands for the beginning of a list
+_AMOUNT: Final = re.compile(r"[0-9]{1,30}(\.[0-9]{1,30})?")
+_SMALLEST_UNITS: Final = {"kg": ("mg", 1_000_000), "g": ("mg", 1000), "l": ("ml", 1000)}
+
+
+def substance_and_amount(element: Value) -> tuple[str, Fraction, str] | None:
+    """Return what is equal for "500 g" and "0.5 kg" of one substance, or None if the element is no seized item."""
+    match element:
+        case {"substance": str() as substance, "amount": str() as amount, "unit": str() as unit}:
+            smallest_unit, factor = _SMALLEST_UNITS.get(unit, (unit, 1))
+            return (substance, Fraction(amount) * factor, smallest_unit) if _AMOUNT.fullmatch(amount) else None
+        case _:
+            return None
 
 
 def identify(

@@ -10,9 +10,16 @@ from typing import TYPE_CHECKING, NamedTuple
 from ledger.records.causes import Status, status_of_cause
 
 if TYPE_CHECKING:
-    from ledger.records.document import Document
+    from ledger.records.document import Document, SlotValue
     from protocol.codec import Value
     from protocol.ids import EntryId
+
+
+class AlertEnd(NamedTuple):
+    """A step `end` that holds."""
+
+    cause: str  # "cancelled" or "replaced"
+    step: "SlotValue"
 
 
 class LaterAlert(NamedTuple):
@@ -37,6 +44,7 @@ class RecordState:
     until_ms: int | None = None  # when its status will next change without any new entry: it expires or is closed
     later_alerts: tuple[LaterAlert, ...] = ()  # those that cancel or update it, the decisive one first
     counted_as: "EntryId | None" = None  # for a second report of a seizure: the report that statistics count
+    end: AlertEnd | None = None  # the step that ends an alert
 
     @property
     def status(self) -> Status:

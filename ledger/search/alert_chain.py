@@ -1,19 +1,85 @@
-"""Finds the later alerts that cancel or update an alert (SPEC.md 11.2)."""
+"""Finds what ends an alert: a step on it or on an alert that it updates, or a later alert (SPEC.md 11.2)."""
 
 from collections.abc import Iterable, Iterator
-from typing import Final
+from typing import Final, Protocol
 
 from ledger.entries.ledger import Ledger
+from ledger.records.causes import cause_of_end
 from ledger.records.document import LINK, Document
-from ledger.records.state import LaterAlert
-from ledger.search.index import Index
+from ledger.records.state import AlertEnd, LaterAlert
+from ledger.search.alert_ends import list_ends
+from protocol.entry import Entry, EntryId
 
 _RELATIONS: Final = {"cancel": "cancels", "update": "updates"}  # an alert's kind -> its link to the earlier alert
 _CHAIN_MAX: Final = 256  # alerts that are followed from one alert
 LISTED_MAX: Final = 8
 
 
-def find_later_alerts(ledger: Ledger, index: Index, alert: Document) -> list[LaterAlert]:
+class AlertSource(Protocol):
+    """The part of an index from which chains are read."""
+
+    def links_to(self, record: bytes) -> list[tuple[EntryId, str]]: ...
+
+    def documents(self, ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[str, Entry, Document]]: ...
+
+
+def find_end(ledger: Ledger, index: AlertSource, alert: Document) -> AlertEnd | None:
+    """Return the step that ends an alert, if there is one. A cancellation comes before a replacement.
+
+    Whoever cancels an alert means its updates too, also those that were written apart. Only an earlier release can
+    update an alert that it knows to be cancelled, and it leaves no end on that alert. Such an update is a new start.
+    """
+    own_end = next(iter(list_ends(ledger, alert)), None)
+    if (own_end is not None and own_end.cause == "cancelled") or relation_of(alert) != "updates":
+        return own_end
+    chain, since_ms_by_id = [alert], {bytes(alert.record): 0}
+    for later in chain:
+        for earlier in load_alerts(ledger, index, earlier_alerts(later) if relation_of(later) == "updates" else ()):
+            ends = list_ends(ledger, earlier)
+            is_bound = any(end.cause == "replaced" and end.step.author == later.author for end in ends)
+            since_ms = max(since_ms_by_id[later.record], 0 if is_bound else later.time_ms)
+            if earlier.agency == alert.agency and since_ms < since_ms_by_id.get(earlier.record, since_ms + 1):
+                since_ms_by_id[earlier.record] = since_ms
+                chain.append(earlier)
+                if end := next(
+                    (end for end in ends if end.cause == "cancelled" and end.step.time_ms >= since_ms), None
+                ):
+                    return end
+    return own_end
+
+
+def cause_of_chain_end(ledger: Ledger, index: AlertSource, alert: Document) -> str:
+    """Return "cancelled" or "replaced" if a step or a later alert ends an alert, and otherwise ""."""
+    end, later_alerts = find_end(ledger, index, alert), find_later_alerts(ledger, index, alert)
+    relation = next((relation_of(later.document) for later in later_alerts if later.is_binding), "")
+    return cause_of_end(is_retracted=False, relation=relation, has_expired=False, end=end.cause if end else "")
+
+
+def list_chain(ledger: Ledger, index: AlertSource, alert: Document) -> list[Document]:
+    """Return an alert and all of its agency that updates and cancellations connect with it, retracted ones too."""
+    chain, seen_ids = [alert], {bytes(alert.record)}
+    for current in chain:
+        earlier_ids = earlier_alerts(current)
+        linking_ids = [source for source, relation in index.links_to(current.record) if relation in _RELATIONS.values()]
+        for other in load_alerts(ledger, index, sorted({*earlier_ids, *linking_ids} - seen_ids)):
+            if other.agency == alert.agency and (
+                other.record in earlier_ids or current.record in earlier_alerts(other)
+            ):
+                seen_ids.add(other.record)
+                chain.append(other)
+    return chain
+
+
+def find_rival_updates(ledger: Ledger, index: AlertSource, update: Document) -> list[EntryId]:
+    """Return the other updates of the same alert that nothing ends, ascending. Their writers were apart."""
+    updates = [alert for alert in list_chain(ledger, index, update)[1:] if relation_of(alert) == "updates"]
+    standing = [alert for alert in updates if alert.retracted is None]
+    replaced_ids = {earlier for alert in (update, *standing) for earlier in earlier_alerts(alert)}
+    latest = (alert for alert in standing if alert.record not in replaced_ids)
+    return sorted(alert.record for alert in latest if not cause_of_chain_end(ledger, index, alert))
+
+
+def find_later_alerts(ledger: Ledger, index: AlertSource, alert: Document) -> list[LaterAlert]:
     """Return the first few alerts that cancel or update an alert: the binding ones first, and then the newest."""
     later_alerts = follow_chain(ledger, index, alert.record, alert.agency)
     if relation_of(alert) == "updates":
@@ -34,7 +100,7 @@ def rank(is_binding: bool, order_ms: int, record: bytes) -> tuple[bool, int, byt
     return not is_binding, -order_ms, record
 
 
-def follow_chain(ledger: Ledger, index: Index, record: bytes, agency: str) -> list[LaterAlert]:
+def follow_chain(ledger: Ledger, index: AlertSource, record: bytes, agency: str) -> list[LaterAlert]:
     """Return the alerts that cancel or update the alert `record` of `agency`, directly or through its updates."""
     later_alerts: dict[bytes, LaterAlert] = {}
     chain = [(record, 0)]
@@ -67,7 +133,7 @@ def earlier_alerts(alert: Document) -> list[bytes]:
     ][:LISTED_MAX]
 
 
-def _find_first_alerts(ledger: Ledger, index: Index, alert: Document) -> list[bytes]:
+def _find_first_alerts(ledger: Ledger, index: AlertSource, alert: Document) -> list[bytes]:
     """Return the id of the first alert of each chain of updates that leads to this one."""
     chain, seen_ids, first_ids = [alert], {bytes(alert.record)}, []
     for current in chain:
@@ -80,6 +146,6 @@ def _find_first_alerts(ledger: Ledger, index: Index, alert: Document) -> list[by
     return first_ids
 
 
-def load_alerts(ledger: Ledger, index: Index, ids: Iterable[bytes]) -> Iterator[Document]:
+def load_alerts(ledger: Ledger, index: AlertSource, ids: Iterable[bytes]) -> Iterator[Document]:
     """Yield those of these records that are alerts."""
     return (document for type_name, _entry, document in list(index.documents(ledger, ids)) if type_name == "alert")

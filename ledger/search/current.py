@@ -17,7 +17,7 @@ from ledger.records.document import LINK, Document
 from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
 from ledger.records.state import RecordState
-from ledger.search.alert_chain import find_later_alerts, relation_of
+from ledger.search.alert_chain import find_end, find_later_alerts, relation_of
 from ledger.search.index import Index
 from ledger.search.likeness import SAME_EVENT
 from ledger.search.reviews import Terms, review_ms
@@ -83,7 +83,9 @@ class CurrentStates:
         has_expired = expires_ms is not None and expires_ms <= self._now_ms
         later_alerts = find_later_alerts(self._ledger, self._index, document) if type_name == "alert" else []
         relation = next((relation_of(later.document) for later in later_alerts if later.is_binding), "")
-        cause = cause_of_end(is_retracted=document.retracted is not None, relation=relation, has_expired=has_expired)
+        end = find_end(self._ledger, self._index, document) if type_name == "alert" else None
+        is_retracted, end_cause = document.retracted is not None, end.cause if end else ""
+        cause = cause_of_end(is_retracted=is_retracted, relation=relation, has_expired=has_expired, end=end_cause)
         closes_ms = self._compute_closes_ms(type_name, document)
         until_ms: int | None = closes_ms if cause or expires_ms is None else min(expires_ms, closes_ms)
         if closes_ms <= self._now_ms:
@@ -101,6 +103,7 @@ class CurrentStates:
             counted_as=self._find_counted_report(document, may_be_linked_to=may_be_linked_to)
             if type_name == "seizure"
             else None,
+            end=end,
         )
 
     def _find_cause_of_absence(self, entry: Entry) -> str:

@@ -1,6 +1,6 @@
 """Works out what accepting a proposal would write, from the steps that the index lists for its record."""
 
-from functools import cache
+from functools import cache, partial
 from typing import Final
 
 from ledger.entries.ledger import Ledger
@@ -18,10 +18,11 @@ def proposal_merges(ledger: Ledger, index: Index, document: Document) -> dict[En
     if not document.proposals:
         return {}
     read_operation = _operation_reader(ledger, index, document)
+    list_steps = partial(index.steps_of, document.record, HISTORY_MAX)
     return {
         proposal: {
             name: None if merged is None else merged.pack()
-            for name, merged in document.merge_proposal(proposal, read_operation).items()
+            for name, merged in document.merge_proposal(proposal, read_operation, list_steps).items()
         }
         for proposal in document.proposals
     }

@@ -92,7 +92,7 @@ class OpenWorkIndex(Protocol):
         """Select the alerts or requests by `authors` that wait for other units, and not for `unit` itself."""
 
     def standing(self, unit: str, now_ms: int, most: int) -> Shortlist:
-        """Select the newest unmarked alerts to or from a unit that all have acknowledged and that are in force."""
+        """Select the newest alerts in force that a unit has acknowledged, or that it sent and all have; marked last."""
 
     def held(self, unit: str, most: int, *, with_marked: bool = False) -> Shortlist:
         """Select the newest exhibits that a unit holds, and all of them that it has given to somebody.

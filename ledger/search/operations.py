@@ -7,20 +7,21 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import StoredEntry
 from ledger.records.document import Document, Operation
-from protocol.body import parse_record, parse_step, written_ms
+from protocol.body import parse_record, parse_step, rebuild_alert_end, written_ms
 from protocol.codec import Value
 from protocol.entry import Entry, EntryId
 
 
 def operation(ledger: Ledger, entry: Entry) -> Operation:
     """Parse a `record` or `step` entry into an operation. Raises FormatError."""
-    if entry.body is None or entry.space is not None:
+    body = entry.body if entry.body is not None else rebuild_alert_end(entry)
+    if body is None or entry.space is not None:
         raise FormatError("its body cannot be read on this node")
     if entry.kind == "record":
-        record = parse_record(entry.body)
+        record = parse_record(body)
         return operation_of(ledger, entry, "", record.fields, said_ms=record.time_ms)
-    step = parse_step(entry.body)
-    return operation_of(ledger, entry, step.step, step.fields, step.acts, step.time_ms, step.record)
+    step = parse_step(body)
+    return operation_of(ledger, entry, step.step, step.fields, step.acts, step.time_ms, step.record, step.saw)
 
 
 def operation_of(
@@ -31,6 +32,7 @@ def operation_of(
     acts: Container[EntryId] = (),
     said_ms: int | None = None,
     record: EntryId | None = None,
+    saw: Mapping[bytes, int] | None = None,
 ) -> Operation:
     """Build the operation for an entry whose body is already parsed. `step` is "" for the creation of a record.
 
@@ -41,7 +43,8 @@ def operation_of(
     agency, unit = (standing.agency, standing.serves) if standing is not None else ("", "")
     refs = tuple(ref for ref in entry.refs if ref not in acts) if entry.refs else ()
     apart = record is not None and ledger.is_apart(entry.id, record)
-    return Operation(entry.id, entry.key, agency, written_ms(said_ms, entry.time_ms), step, fields, refs, unit, apart)
+    time_ms = written_ms(said_ms, entry.time_ms)
+    return Operation(entry.id, entry.key, agency, time_ms, step, fields, refs, unit, apart, entry.seq, saw)
 
 
 def created(ledger: Ledger, entry: Entry) -> Document:

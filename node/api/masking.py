@@ -19,7 +19,7 @@ _PUBLIC_KEYS: Final = frozenset({  # what a row may say of a record whose conten
     "id", "short", "kind", "type", "seq", "time_ms", "header_ms", "author", "agency", "status", "marked", "arrival",
     "record", "to", "for_us", "urgency", "units", "open", "due_ms", "late", "lead_unit", "meets", "acknowledged",
     "missing", "named", "sealed", "new", "mine", "ours", "review_ms", "due", "closed", "followed_by",
-    "amendments", "change", "owed",
+    "amendments", "change", "owed", "end", "saw", "step",
 })  # fmt: skip
 _PUBLIC_KEYS_OF_FOLLOWER: Final = _PUBLIC_KEYS | {
     "relation",
@@ -35,6 +35,8 @@ _REVEALING_KEYS: Final = (
     "counted_as",
     "only_in",
     "changed",
+    "rivals",
+    "unattended",
 )  # by being there
 _LINK_KEYS: Final = ("linked_from", "followed_by", "follows")  # lists in a row that hold rows of other records
 
@@ -91,6 +93,8 @@ def hide(row: dict[str, Value]) -> None:
         from ledger.records.document import RETRACTED, REVIEWED  # imported late: most commands never need it
 
         row["live"] = {slot: ops for slot, ops in live.items() if slot in (RETRACTED, REVIEWED)}
+    if isinstance(step := row.get("step"), dict):  # the type and the author of a step are no secret
+        row["step"] = step | {"file": {}, "is_withdrawn": False}
     public_keys = _PUBLIC_KEYS_OF_FOLLOWER if "binding" in row else _PUBLIC_KEYS
     for name, field in row.items():
         if name == "live" or (name in ("state", "cause") and "cause" in row):  # the last two are computed below

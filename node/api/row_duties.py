@@ -18,6 +18,8 @@ def units_owing(row: RecordRow, *, marked_too: bool = True) -> list[str]:
         return [unit["unit"] for unit in cast("RfiRow", row)["units"] if unit["state"] not in ("replied", "refused")]
     if row.get("ended_ms") and (marked_too or not row["marked"]):
         return []
+    if "end" in row and not any(later["binding"] for later in row.get("followed_by") or ()):
+        return []  # the reason is sealed or gone
     relieved = {
         unit
         for later in row.get("followed_by") or ()

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING
 from ledger.records.causes import cause_of_end, status_of_cause
 
 if TYPE_CHECKING:
-    from node.api.calls.rows import RelatedAlert, Validity
+    from node.api.calls.rows import RelatedAlert, StepCaveat, Validity
     from node.api.calls.states import StateRow
 
 
@@ -16,12 +16,24 @@ def cause_in(row: "Validity") -> str:
         is_retracted=bool(row.get("retracted")),
         relation=successor["relation"] if successor is not None else "",
         has_expired=bool(row.get("ended_ms")),
+        end=row["end"]["cause"] if "end" in row else "",
     )
+
+
+def public_cause_in(row: "Validity") -> str:
+    """Return "cancelled" or "replaced" if an alert is, whatever else holds. That is no secret even if it is marked."""
+    public: Validity = {"followed_by": row.get("followed_by", [])}
+    return cause_in({**public, "end": row["end"]} if "end" in row else public)
 
 
 def binding_successor(row: "Validity") -> "RelatedAlert | None":
     """Return the alert by which this alert's own agency has cancelled or replaced it."""
     return next((alert for alert in row.get("followed_by") or () if alert.get("binding")), None)
+
+
+def is_withdrawn(step: "StepCaveat") -> bool:
+    """Return whether a step that is listed with its record is a comment or a file that was taken back."""
+    return step.get("caveat") == "withdrawn"
 
 
 def update_state(row: "StateRow") -> None:

@@ -42,6 +42,7 @@ TABLE: Final = {
     "marks": RequestSpec(subject="records", answers=False),
     "erasure": RequestSpec(subject="erasures"),
     "void": RequestSpec(subject="erasures"),
+    "returning": RequestSpec("rows", subject="erasures", whole=True, long=True, answers=False),
     "gone": RequestSpec(subject="erasures", index=False, answers=False),
     "find": RequestSpec("hits", subject="search", counts=True, long=True),
     "match_table": RequestSpec("rows", subject="match_table", long=True),

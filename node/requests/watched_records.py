@@ -7,7 +7,7 @@ is reported only if everybody may know it.
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
-from node.api.row_state import binding_successor, cause_in
+from node.api.row_state import binding_successor, cause_in, public_cause_in
 from protocol.codec import encode
 
 if TYPE_CHECKING:
@@ -107,7 +107,7 @@ class WatchedRecords:
         if cause_of_absence and cause_of_absence not in _TIMED_CAUSES:
             cause = cause_of_absence
         elif match["marked"] and not self._has_purpose:
-            cause = cause_in({"followed_by": match.get("followed_by", [])})
+            cause = public_cause_in(match)
         else:
             cause = cause_in(match)
             rivals = {name: [side.get("value") for side in sides] for name, sides in match.get("conflicts", {}).items()}

@@ -97,6 +97,8 @@ _STEPS: Final[Mapping[str, str]] = {
     "link": noted("link"),
     "attach": noted("file"),
     "retract": noted("retracted"),
+    "withdraw": noted("withdrawal"),
+    "end": noted("end of the alert"),
     "accept": noted("accept"),
     "decline": noted("decline"),
     "ack": noted("acknowledged"),
@@ -213,6 +215,8 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
     """Return the translated name of a step, followed by all its fields."""
     if isinstance(fields.get("set"), dict):
         return _("corrected: {fields}").format(fields=describe_set_fields(fields))
+    if step in ("end", "withdraw") or (step == "attach" and fields.get("detach") is True):
+        return _describe_ending(step, fields)
     if "chunks" in fields:
         return f"{step_label(step)}: {fields.get('name')}"
     if step == "link" and "to" in fields:
@@ -231,6 +235,17 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
         if (step, name) != ("take", "give")
     ]
     return f"{step_label(step)}: {', '.join(texts)}" if texts else step_label(step)
+
+
+def _describe_ending(step: str, fields: Mapping[str, Value]) -> str:
+    """Describe a step that ends an alert or withdraws a comment or a file, or that undoes this."""
+    if step == "end":
+        causes = {"cancelled": _("the alert is cancelled"), "replaced": _("the alert is replaced")}
+        return _("the alert is in force again") if fields.get("undo") else causes.get(str(fields.get("cause")), step)
+    if step == "attach":
+        return _("a file is withdrawn: {reason}").format(reason=fields.get("reason") or "-")
+    text = _("comment {id} is restored") if fields.get("undo") else _("comment {id} is withdrawn: {reason}")
+    return text.format(id=str(fields.get("comment"))[:7], reason=fields.get("reason") or "-")
 
 
 def describe_set_fields(fields: Mapping[str, Value]) -> str:

@@ -3,10 +3,10 @@
 `ledger/search/current.py` decides whether a record is still in force.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, cast
 
-from ledger.records.field_values import extract_message, time_ms
+from ledger.records.field_values import extract_message, names, time_ms
 from ledger.records.sharing_limits import sealed_level
 from node.api.row_state import binding_successor, cause_in
 from node.text.audience import notice_text
@@ -20,7 +20,7 @@ from protocol.zone import written
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
     from node.api.calls.records import HistoryAnswer, ShowAnswer
-    from node.api.calls.rows import Authored, EntryView, FieldValue, RecordRow, RelatedAlert, Validity
+    from node.api.calls.rows import AlertEndRow, Authored, EntryView, FieldValue, RecordRow, RelatedAlert, Validity
     from node.api.calls.search import SearchMatch
 
 
@@ -72,7 +72,10 @@ def state_sentences(row: "RecordRow | HistoryAnswer", now_ms: int) -> list[str]:
     If it has not, report other agencies' cancellations and updates, which do not end it. Such a cancellation says so.
     """
     sentences = []
-    if (successor := binding_successor(row)) is not None:
+    successor, end = binding_successor(row), row.get("end")
+    if end is not None and (successor is None or (end["cause"] == "cancelled" and successor["relation"] != "cancels")):
+        sentences.append(f"{cause_word(end['cause'])} {clock_time(end['time_ms'], now_ms)}, {sender_name(end)}")
+    elif successor is not None:
         word = state_word({"followed_by": [successor]})
         sentences.append(f"{word} {_quote_alert(successor, now_ms)}")
     if row.get("retracted"):
@@ -88,12 +91,37 @@ def state_sentences(row: "RecordRow | HistoryAnswer", now_ms: int) -> list[str]:
             else _("CHANGED BY ANOTHER AGENCY, not confirmed by {unit}")
         )
         sentences.append(f"{sentence.format(unit=sender_name(row))}; {_quote_alert(alert, now_ms)}")
-    return sentences + _describe_foreign_cancellation(cast("RecordRow", row))
+    return sentences + _describe_foreign_cancellation(cast("RecordRow", row)) + _describe_disputes(row)
+
+
+def _describe_disputes(row: "RecordRow | HistoryAnswer") -> list[str]:
+    """Say if officers disagree about an alert in force, or if nobody answers for it."""
+    sentences = [rivals_sentence(rivals)] if (rivals := row.get("rivals")) else []
+    own_keys = cast("Mapping[str, FieldValue]", row)
+    if own_keys.get("type") == "alert" and own_keys.get("conflicts") and "fields" not in own_keys:
+        sentences.append(_("IN CONFLICT: officers changed it differently, and all its targets are wanted"))
+    if row.get("unattended"):
+        text = _("NOBODY ANSWERS FOR IT: {agency} can no longer end it; a coordinator can")
+        sentences.append(text.format(agency=row["author"]["agency"]))
+    return sentences
+
+
+def rivals_sentence(rivals: Sequence[str]) -> str:
+    """Say that other updates of the same alert are in force too."""
+    text = _("IN CONFLICT with update {ids}: the targets of both are wanted until one update replaces both")
+    return text.format(ids=", ".join(rival[:7] for rival in rivals))
+
+
+def stays_ended_notice(alert_id: str) -> Notice:
+    """Say that an alert does not return by itself, and how to bring it back."""
+    advice = _("To put it back in force: {command}").format(command=f"hamkor alert cancel {alert_id[:7]} --undo")
+    return Notice(_("alert {id} stays ended").format(id=alert_id[:7]), advice)
 
 
 def _describe_foreign_cancellation(row: "RecordRow") -> list[str]:
     """Say that a cancellation does not end the alerts of other agencies that it names."""
     foreign = [alert for alert in row.get("follows") or () if alert["author"]["agency"] != row["author"]["agency"]]
+    foreign = [alert for alert in foreign if not alert.get("is_ended_by_writer")]
     own_keys = cast("Mapping[str, FieldValue]", row)  # a board's row has the fields among its own keys
     if not foreign or "cancel" not in (own_keys.get("alert_kind"), (fields_of(row) or own_keys).get("kind")):
         return []
@@ -157,6 +185,9 @@ def message_text(row: "AnyRecordRow") -> str:
     An alert's text begins by saying if it is an exercise, a test, an update or a cancellation.
     """
     fields: Mapping[str, FieldValue] = fields_of(row) or row  # a board's row has the fields among its own keys
+    conflicts = cast("Mapping[str, object]", row).get("conflicts")
+    if isinstance(conflicts, dict) and "targets" in conflicts:  # the targets of all sides are wanted
+        fields = {**fields, "targets": [name for side in conflicts["targets"] for name in names(side.get("value"))]}
     text = str(row.get("message") or extract_message(str(row.get("type")), fields))
     if row.get("type") != "alert" or not text:
         return text
@@ -180,7 +211,7 @@ def event_and_writing_days(row: "AnyRecordRow") -> tuple[str, str]:
     return day, "" if day == day_written else day_written
 
 
-def sender_name(row: "Authored | HistoryAnswer") -> str:
+def sender_name(row: "Authored | HistoryAnswer | AlertEndRow") -> str:
     """Return the unit of a row's author, or the agency if the author has no unit."""
     return str(row["author"]["unit"] or row["author"]["agency"] or "?")
 

@@ -6,10 +6,11 @@ from typing import Any
 import pytest
 
 from ledger.records.document import FIELD, FILE, LINK, RETRACTED, REVIEWED, TAG, fold
+from ledger.records.withdrawals import find_withdrawn
+from ledger.search.operations import operation
 from ledger.search.reviews import stated_ms
 from protocol.codec import encode
 from tests.conformance.bundles import imported, name_of, valid
-from tests.support.vector_operations import operation
 
 
 @pytest.mark.parametrize("case", valid("document"), ids=name_of)
@@ -41,3 +42,5 @@ def test_what_a_record_says(case: dict[str, Any]) -> None:
         assert days == case.get("reviewed", days)
         assert stated_ms(found) == case.get("review_ms", stated_ms(found))
         assert sorted(known.hex() for known in found.proposals) == case["proposals"]
+        comments = [step for step in steps if step.step == "comment"]
+        assert [step.hex() for step in find_withdrawn(found, comments)] == case.get("withdrawn", [])

@@ -7,6 +7,7 @@ import pytest
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.records.handling import document_mark
+from ledger.search.current import CurrentStates
 from ledger.search.query import Query
 from ledger.search.reviews import review_ms
 from ledger.search.sqlite.projection import MemoryIndex
@@ -40,6 +41,8 @@ def answer(what: str, known: bytes, ledger: Ledger, index: MemoryIndex) -> objec
     [(type_name, _entry, document)] = index.documents(ledger, [known])
     if what == "marked":
         return bool(document_mark(document))
+    if what == "causes":
+        return CurrentStates(ledger, index, 0).of_document(type_name, document).cause
     if what == "reviews":
         due_ms = index.terms().due_ms(review_ms(document, ledger.charter.founded_ms), document.agency, type_name)
         return [due_ms, index.terms().closes_ms(due_ms, document.agency, type_name)]

@@ -2,8 +2,9 @@
 
 `officers.py` types the commands, `model.py` says what must follow from them, and `outputs.py` reads what did.
 `faults.txt` lists faults that the comparison must find when they are put into the product.
+`laws.py` plays histories without a model, and compares the product with itself.
 """
 
 import pytest
 
-pytest.register_assert_rewrite("tests.histories.officers", "tests.histories.outputs")
+pytest.register_assert_rewrite("tests.histories.laws", "tests.histories.officers", "tests.histories.outputs")

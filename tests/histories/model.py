@@ -148,7 +148,13 @@ class Record:
     def standing(self, slot):
         """Return the events in a slot that no other has replaced, the one with the smallest id first."""
         events = [event for event in self.of_kind("set") if event.slot == slot]
-        unreplaced = (event for event in events if not any(event in other.replaces for other in events))
+        replacing = [event for event in events if ":" not in slot or not event.value]  # an addition replaces nothing
+        unreplaced = (
+            event
+            for event in events
+            if not any(event in other.replaces for other in events)
+            and not any(event in other.saw for other in replacing)
+        )
         return sorted(unreplaced, key=lambda event: event.id)
 
     def slot(self, name):
@@ -204,8 +210,7 @@ class Record:
 
     @property
     def is_cancelled(self):
-        others = self.view.present
-        return any(other.creation.value.get("cancels") == self.id and not other.is_retracted for other in others)
+        return bool(self.of_kind("end"))
 
     @property
     def status(self):

@@ -96,6 +96,7 @@ class Officers:
             values = {"text": self._new_text(), "cancels": alert.id, "to": alert.creation.value["to"], "handling": ""}
             words = ["alert", "cancel", alert.id, values["text"], "--yes", *["--sealed"] * is_sealed]
             self._create(officer, "alert", values, words, BOTH_HEADQUARTERS if is_sealed else NODES)
+            self._note(officer, alert, "", "end")
 
     def register_exhibit(self, _draw, officer):
         values = {"text": self._new_text(), "handling": ""}

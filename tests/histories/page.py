@@ -15,7 +15,7 @@ from tests.support.page_world import serving_home
 # These screens show only what records say now. The others also show corrections, remarks and proposals.
 CURRENT_SCREENS = ("/custody", "/cases", "/picture", "/picture/preview", "/picture/report", "/network", "/review")
 OTHER_SCREENS = ("/", "/frame", "/board", "/handover")
-RECORD_SCREENS = ("/r/{id}", "/r/{id}/correct", "/r/{id}/paper", "/r/{id}/new/{type}")
+RECORD_SCREENS = ("/r/{id}", "/r/{id}/correct", "/r/{id}/update", "/r/{id}/paper", "/r/{id}/new/{type}")
 SEARCH_SCREENS = ("/found/{token}", "/found/{token}/new/{type}", "/links/{token}")
 WITHOUT_RECORDS = (
     "/new/{type}",

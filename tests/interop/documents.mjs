@@ -1,9 +1,10 @@
 // What records say (SPEC.md 9, 10.1), which reports of an event count (10.2), when a record is reviewed (10.3).
 
+import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readBody } from "./bodies.mjs";
-import { attempt, encode, hex, isInt, isMap, isText } from "./codec.mjs";
+import { attempt, encode, hex, isBytes, isInt, isMap, isText } from "./codec.mjs";
 import { mergeOf } from "./merge.mjs";
 
 const DAY = 86_400_000;
@@ -11,15 +12,37 @@ const MONTH = 30.4375 * DAY;
 
 export const listOf = (value) => (Array.isArray(value) ? value : []);
 
+/** The body of a step that ends an alert, which follows from its header (11.2). */
+const endOf = ({ kind, refs, bodyHash }) => (kind === "step" ? refs : [])
+  .flatMap((record) => ["cancelled", "replaced"].map((cause) => encode({ fields: { cause }, record, step: "end" })))
+  .find((body) => hex(createHash("sha256").update(body).digest()) === hex(bodyHash));
+
+/** A step's `saw` as a Map from key to seq, or null. */
+function positionsOf(saw) {
+  const isPair = (pair, i) => Array.isArray(pair) && pair.length === 2 && isBytes(pair[0], 32) && isInt(pair[1]) &&
+    (i === 0 || hex(saw[i - 1][0]) < hex(pair[0]));
+  return Array.isArray(saw) && saw.length <= 256 && saw.every(isPair) ? new Map(saw.map(([key, seq]) => [hex(key), seq])) : null;
+}
+
+export function claims(op, other) {
+  const isOwnLog = op.author.key === other.author.key;
+  if (isOwnLog && other.seq >= op.seq) return false;
+  return op.positions ? other.seq <= op.positions.get(other.author.key) : isOwnLog;
+}
+
+const sawByPosition = (op, other) => claims(op, other) && !claims(other, op);
+
 /** The records and steps that count and can be read, ascending by id. */
 function operationsOf({ counting, judgement }) {
-  const entries = [...counting.values()].flat().filter(({ kind, body, space }) => ["record", "step"].includes(kind) && body && !space);
-  return entries.flatMap(({ id, key, kind, body: bytes, refs, time }) => attempt(() => {
+  const entries = [...counting.values()].flat().filter(({ kind, space }) => ["record", "step"].includes(kind) && !space)
+    .map((entry) => ({ ...entry, body: entry.body ?? endOf(entry) })).filter(({ body }) => body);
+  return entries.flatMap(({ id, key, seq, kind, body: bytes, refs, time }) => attempt(() => {
     const body = readBody(kind, bytes);
     const written = isInt(body.time_ms) ? Math.min(body.time_ms, time) : time;
     const author = { key: hex(key), ...judgement.standing.get(hex(key)) };
     const [type, step, record] = kind === "record" ? [body.type, "", id] : [undefined, body.step, body.record];
-    return [{ id: hex(id), author, written, saw: refs.map(hex), acts: listOf(body.acts).map(hex), fields: body.fields, type, step, record: hex(record) }];
+    const seen = { saw: refs.map(hex), acts: listOf(body.acts).map(hex), seq, positions: positionsOf(body.saw) };
+    return [{ id: hex(id), author, written, ...seen, fields: body.fields, type, step, record: hex(record) }];
   }, () => [])).sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
@@ -37,11 +60,14 @@ function changesOf({ step, fields }) {
     case "attach": return [["file", fields.chunks, fields.detach === true ? null : fields]];
     case "retract": return [["retracted", "", fields.undo === true ? null : fields.reason]];
     case "review": return [["reviewed", "", fields]];
+    case "withdraw": return [["withdrawn", fields.comment, fields.undo === true ? null : true]];
+    case "end": return ["cancelled", "replaced"].filter((cause) => fields.undo === true || fields.cause === cause)
+      .map((cause) => ["end", cause, fields.undo === true ? null : true]);
     default: return [];
   }
 }
 
-const SETS = ["tag", "link", "file"];
+const SETS = ["tag", "link", "file", "withdrawn", "end"];
 const ROOM = 4 << 20;
 
 /** Whether no agency keeps more standing than it has room for. */
@@ -55,7 +81,7 @@ function haveRoom(standing) {
 
 class Document {
   constructor(creation, steps) {
-    Object.assign(this, { id: creation.id, type: creation.type, written: creation.written, steps });
+    Object.assign(this, { id: creation.id, type: creation.type, written: creation.written, author: creation.author, steps });
     this.originator = creation.author.agency;
     const isOwn = (op) => op.author.agency === this.originator;
     const answers = (op) => isOwn(op) && op.saw.includes(op.fields.proposal);
@@ -65,9 +91,10 @@ class Document {
     const said = [creation, ...steps].filter((op) => op.step !== "accept" || answers(op))
       .flatMap((op) => changesOf(op).slice(0, 500).map(([kind, name, value]) => ({ kind, name, value, op })))
       .filter(({ kind, op }) => isOwn(op) || SETS.includes(kind));
+    const usesPositions = ({ kind, value }) => !SETS.includes(kind) || (value === null && kind !== "end");
     const replaces = (later, one) => later.kind === one.kind && later.name === one.name && later.op !== one.op &&
-      (one.op === creation || later.op.saw.includes(one.op.id)) &&
-      (later.op.author.agency === one.op.author.agency || (later.value === null && isOwn(later.op)));
+      (one.op === creation || later.op.saw.includes(one.op.id) || (usesPositions(later) && sawByPosition(later.op, one.op))) &&
+      (later.op.author.agency === one.op.author.agency || (later.value === null && isOwn(later.op) && one.kind !== "withdrawn"));
     const standingOf = (values) => values.filter((one) => !values.some((later) => replaces(later, one)))
       .filter(({ kind, value }) => value !== null || !SETS.includes(kind)).sort((a, b) => (a.op.id < b.op.id ? -1 : 1));
     const proposed = proposals.filter(({ id }) => this.proposals.includes(id))
@@ -81,6 +108,7 @@ class Document {
     this.standing = standingOf(of(taken, said));
     this.history = new Map(all.map((op) => [op.id, {
       named: op.saw.filter((id) => id !== creation.id && !(op.step === "accept" && id === op.fields.proposal)),
+      seen: op.positions && (() => steps.filter((other) => sawByPosition(op, other)).sort((a, b) => a.seq - b.seq).map(({ id, author }) => [author.key, id])),
       sets: new Map(of([op], said).filter(({ kind }) => kind === "field").map(({ name, value }) => [name, value])),
     }]));
   }
@@ -105,6 +133,12 @@ class Document {
   links(relation) {
     return this.values("link").map(({ name, op }) => [...name.split(" "), op.author.agency])
       .filter(([said]) => said === relation).map(([, ...rest]) => rest);
+  }
+
+  /** The ids of the comments that are withdrawn. */
+  get withdrawn() {
+    const holds = (comment) => this.values("withdrawn", comment.id).some(({ op }) => op.author.agency === comment.author.agency);
+    return this.steps.filter((op) => op.step === "comment" && holds(op)).map(({ id }) => id);
   }
 
   get isRetracted() {

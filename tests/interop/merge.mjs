@@ -5,6 +5,7 @@ import { encode, hex, isMap, isText } from "./codec.mjs";
 const WHOLE = ["position", "point"];
 const NEVER_EMPTY = ["items", "names", "to", "recipients"];
 const WORDS = "items_as_written";
+const UNITS = new Map([["kg", ["mg", 1_000_000n]], ["g", ["mg", 1000n]], ["l", ["ml", 1000n]]]);
 const REPEAT = ""; // in place of the step that removes a copy which no side has
 
 class StaysWhole extends Error {}
@@ -21,13 +22,25 @@ function shapeOf(name, values) {
   return present.every(isMap) ? "map" : "single";
 }
 
-/** Rule 1: the base and the steps after it, oldest first. */
+/** What alike values have in common: an item's substance and amount, or else all. */
+function likenessOf(value) {
+  const [, whole, fraction = ""] = (isText(value?.amount) && /^([0-9]{1,30})(?:\.([0-9]{1,30}))?$/.exec(value.amount)) || [];
+  if (!whole || !isText(value.substance) || !isText(value.unit)) return keyOf(value);
+  const [unit, factor] = UNITS.get(value.unit) ?? [value.unit, 1n];
+  return JSON.stringify([value.substance, String(BigInt(whole + fraction.padEnd(30, "0")) * factor), unit]);
+}
+
+/** The base and the steps after it, oldest first. */
 function linesOf(name, sides, history, creation) {
   const parents = new Map([[creation, []]]);
   const past = new Map([[creation, new Set([creation])]]);
+  const isSetter = (id) => history.get(id)?.sets.has(name);
+  const hasGap = (id) => history.get(id).named.some((ref) => !history.has(ref));
   const visit = (id) => {
     if (past.has(id)) return;
-    const named = history.get(id).named.filter((ref) => history.get(ref)?.sets.has(name)).sort();
+    if (parents.has(id)) throw new StaysWhole();
+    const seen = hasGap(id) ? history.get(id).seen?.() ?? [] : [];
+    const named = distinct([...history.get(id).named.filter(isSetter), ...new Map(seen.filter(([, ref]) => isSetter(ref))).values()]).sort();
     parents.set(id, named.length ? named : [creation]);
     parents.get(id).forEach(visit);
     past.set(id, new Set([id, ...parents.get(id).flatMap((parent) => [...past.get(parent)])]));
@@ -40,11 +53,12 @@ function linesOf(name, sides, history, creation) {
   const isCrossed = (base) => [...sides, ...after(base).flatMap((id) => parents.get(id))].every((id) => saw(id, base));
   const base = all.findLast(isCrossed);
   const steps = after(base);
-  if (steps.length > 1000 || steps.some((id) => history.get(id).named.some((ref) => !history.has(ref)))) throw new StaysWhole();
+  const gaps = steps.filter(hasGap);
+  if (steps.length > 1000 || gaps.length > 1 || gaps.some((id) => !history.get(id).seen)) throw new StaysWhole();
   return { order: [base, ...steps], saw, latest, sides: latest(sides), parents, all, before: (id) => (id === base ? [] : latest(parents.get(id))) };
 }
 
-/** Rule 2: the name of each written element. found: [{name, says: Map of step to {key, value} or null}]. */
+/** Pairing: the name of each written element. found: [{name, says: Map of step to {key, value} or null}]. */
 function namesOf(found, written) {
   const has = (old, value) => [...old.says.values()].some((said) => said?.key === keyOf(value));
   const paired = written.map(() => undefined);
@@ -70,24 +84,36 @@ function namesOf(found, written) {
 
 const keysIn = (says) => distinct([...says.values()].map((said) => said?.key));
 
-/** Rules 3 and 4: the elements of one list, each as its options [{value, words}]. */
+/** The elements of one list, each as its options [{value, words}]. */
 function replay(lines, listAt, wordsAt, naming) {
   const states = new Map();
   const removals = [];
   const join = (sides) => {
-    const copies = (key) => Math.max(...sides.map((side) => states.get(side).filter(({ says }) => keysIn(says)[0] === key).length));
+    const firstOf = ({ says }) => [...says.values()][0];
+    const copies = (like) => sides.map((side) => states.get(side).filter((one) => likenessOf(firstOf(one).value) === like).length);
+    const at = (side, name) => states.get(side).find((one) => one.name === name)?.says ?? new Map();
+    const valuesOf = (name) => sides.flatMap((side) => [...at(side, name)]);
+    const staying = (name) => valuesOf(name).filter(([id]) => sides.every((side) => at(side, name).has(id) || !lines.saw(side, id)));
+    const names = distinct(sides.flatMap((side) => states.get(side).map(({ name }) => name)));
+    const present = names.flatMap((name) => distinct(staying(name).map(([, said]) => likenessOf(said.value))));
     const agreed = [];
-    return distinct(sides.flatMap((side) => states.get(side).map(({ name }) => name))).flatMap((name) => {
-      const at = (side) => states.get(side).find((one) => one.name === name)?.says ?? new Map();
-      const stays = sides.flatMap((side) => [...at(side)]).filter(([id]) => sides.every((side) => at(side).has(id) || !lines.saw(side, id)));
-      if (stays.length === 0) return [];
+    return names.flatMap((name) => {
+      let stays = staying(name);
+      let isKeptByAll = false;
+      if (stays.length === 0) {
+        stays = [...sides.map((side) => at(side, name)).find((says) => says.size)];
+        const { key, value } = stays[0][1];
+        if (present.filter((one) => one === likenessOf(value)).length >= Math.min(...copies(likenessOf(value)))) return [];
+        present.push(likenessOf(value));
+        isKeptByAll = sides.every((side) => states.get(side).some((one) => firstOf(one).key === key));
+      }
       const removers = removals.filter((one) => one.name === name && sides.some((side) => lines.saw(side, one.id))).map(({ id }) => id);
-      const open = lines.latest(removers).filter((id) => !stays.some(([writer]) => lines.saw(writer, id)));
+      const open = lines.latest(removers).filter((id) => !isKeptByAll && !stays.some(([writer]) => lines.saw(writer, id)));
       const says = new Map([...stays, ...open.map((id) => [id, null])]);
-      const [key, ...others] = keysIn(says);
-      if (others.length === 0) {
-        agreed.push(key);
-        if (agreed.filter((one) => one === key).length > copies(key)) says.set(REPEAT, null);
+      if (keysIn(says).length === 1) {
+        const like = likenessOf(stays[0][1].value);
+        agreed.push(like);
+        if (agreed.filter((one) => one === like).length > Math.max(...copies(like))) says.set(REPEAT, null);
       }
       return [{ name, says }];
     });
@@ -115,7 +141,7 @@ function replay(lines, listAt, wordsAt, naming) {
   return [...elements.filter(([first]) => first.value !== null), ...elements.filter(([first]) => first.value === null)];
 }
 
-/** Rule 5: the words beside each step's items. */
+/** The words beside each step's items. */
 function itemWords(lines, history) {
   const words = new Map();
   const itemsAt = (id) => listOf(history.get(id).sets.get("items"));
@@ -136,7 +162,8 @@ function itemWords(lines, history) {
 
 /**
  * {value, words, conflicts} for a field whose values, said by `sides`, differ and merge; otherwise null.
- * history: for each operation that counts, the ids that it `named` and the fields that it `sets`.
+ * history: for each operation that counts, the ids that it `named` and the fields that it `sets`; if it has `saw`, also
+ * `seen`, which gives [key, id] of the steps that it saw by position, in the order of their logs.
  */
 export function mergeOf(field, sides, history, creation) {
   const fieldAt = (id) => history.get(id).sets.get(field) ?? null;

@@ -35,7 +35,7 @@ import { playTransfer } from "./transfer.mjs";
 import { playDesks, playUnit } from "./units.mjs";
 import { playUpgrade } from "./upgrade.mjs";
 import { playVisit } from "./visit.mjs";
-import { alertStates, endersOf, receiptsOwed, requestStates } from "./workflows.mjs";
+import { alertStates, causeOf, endersOf, receiptsOwed, requestStates } from "./workflows.mjs";
 
 const unhex = (digits) => (digits === null ? null : Buffer.from(digits, "hex"));
 const load = (folder, family) => JSON.parse(readFileSync(join(folder, `${family}.json`), "utf8"));
@@ -156,7 +156,7 @@ function readDocument(ledger, { name, hex: _, record, ...expected }) {
   const found = {
     fields: Object.fromEntries(names("field").map((field) => [field, values("field", field).sort(byJson)])),
     tags: names("tag"), links: names("link").map((link) => link.split(" ")), files: names("file"),
-    retracted: values("retracted"), proposals: document.proposals,
+    retracted: values("retracted"), proposals: document.proposals, withdrawn: document.withdrawn,
     current: Object.fromEntries(Object.keys(expected.current ?? {}).map((field) => [field, document.field(field) ?? null])),
     element_conflicts: Object.assign({}, ...names("field").map((field) => document.merge(field)?.conflicts)),
     merged: names("field").filter((field) => document.merge(field)),
@@ -177,6 +177,7 @@ function readWorkflow(ledger, { name, hex: _, ...maps }, charter, types) {
       requests: () => requestStates(document, agencies, teams),
       alerts: () => alertStates(document, agencies, teams),
       ended: () => endersOf(document, documents),
+      causes: () => causeOf(document, documents, ledger),
       reviews: () => reviewOf(document, documents, charter.founded, types),
       marked: () => document.isMarked,
       receipts: () => receiptsOwed(documents, known, standing.get(known)),

@@ -1,7 +1,7 @@
 // Who answers for a unit (SPEC.md 11.1); receipts, deadlines and the ends of alerts (11.2).
 
 import { ownerOf, speakers } from "./authority.mjs";
-import { listOf } from "./documents.mjs";
+import { claims, listOf } from "./documents.mjs";
 
 const HOURS = { urgent: 8, normal: 72, routine: 168 };
 const RELATIONS = { cancel: "cancels", update: "updates" };
@@ -34,7 +34,9 @@ function amendmentsOf(document) {
 }
 
 /** Whether a step responds to other content than the record has now. */
-function isOutdated({ step, saw, acts }, document) {
+function isOutdated(response, document) {
+  const { step, acts } = response;
+  const saw = [...response.saw, ...document.steps.filter((one) => claims(response, one)).map(({ id }) => id)];
   const isKnown = (id) => id === document.id || acts.includes(id) || document.steps.some((one) => one.id === id);
   return ["ack", "reply", "refuse"].includes(step) && !(amendmentsOf(document).every(({ id }) => saw.includes(id)) && saw.every(isKnown));
 }
@@ -79,4 +81,28 @@ export function endersOf(alert, documents) {
   const before = alert.field("kind") === "update" ? reached(alert, (later) => alerts.filter((one) => names(later, one))) : [];
   const cancellations = before.flatMap(after).filter((one) => one.field("kind") === "cancel" && one.written >= alert.written);
   return [...new Set([...after(alert), ...cancellations])].map(({ id }) => id).sort();
+}
+
+/** The ends with this cause that hold on a plain alert. */
+function endsOf(alert, cause, { counting, judgement: { standing, cutoffs } }) {
+  const dates = [...standing].filter(([key, one]) => one.rank === "officer" && one.agency === alert.originator && !cutoffs.has(key))
+    .map(([, { certifier, seq }]) => counting.get(certifier)[seq].time);
+  const isAbandoned = ({ written }) => dates.every((date) => date > Math.max(written, alert.written));
+  return alert.values("end", cause).map(({ op }) => op)
+    .filter((op) => op.author.agency === alert.originator || (op.author.roles.includes("coordinator") && isAbandoned(op)));
+}
+
+/** Why an alert is ended: "cancelled", "replaced" or "". */
+export function causeOf(alert, documents, ledger) {
+  const isCancelled = (one, since) => endsOf(one, "cancelled", ledger).some(({ written }) => written >= since) ||
+    (one.field("kind") === "update" && one.links("updates").filter(([, by]) => by === one.originator)
+      .flatMap(([to]) => documents.filter(({ id, originator }) => id === to && originator === one.originator))
+      .some((earlier) => {
+        const isBound = endsOf(earlier, "replaced", ledger).some(({ author }) => author.key === one.author.key);
+        return isCancelled(earlier, Math.max(since, isBound ? 0 : one.written));
+      }));
+  if (isCancelled(alert, 0)) return "cancelled";
+  const latest = documents.filter(({ id }) => endersOf(alert, documents).includes(id)).sort((a, b) => a.written - b.written).at(-1);
+  if (latest) return latest.field("kind") === "cancel" ? "cancelled" : "replaced";
+  return endsOf(alert, "replaced", ledger).length ? "replaced" : "";
 }

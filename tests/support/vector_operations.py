@@ -10,7 +10,9 @@ def operation(ledger: Ledger, entry: Entry) -> Operation:
     standing = ledger.authority.of(entry.key)
     assert standing is not None
     body = entry.body or b""
-    step, fields = "", parse_record(body).fields if entry.kind == "record" else {}
+    step, fields, saw = "", parse_record(body).fields if entry.kind == "record" else {}, None
     if entry.kind == "step":
-        step, fields = parse_step(body).step, parse_step(body).fields
-    return Operation(entry.id, entry.key, standing.agency, entry.time_ms, step, fields, entry.refs)
+        step, fields, saw = parse_step(body).step, parse_step(body).fields, parse_step(body).saw
+    return Operation(
+        entry.id, entry.key, standing.agency, entry.time_ms, step, fields, entry.refs, seq=entry.seq, saw=saw
+    )

@@ -108,13 +108,14 @@ class BoardTables(NewsTables):
 
     def standing(self, unit: str, now_ms: int, most: int) -> Shortlist:
         is_from_unit = "w.author IN (SELECT number FROM authors WHERE unit = :unit)"
+        has_acknowledged = _CONCERNS_UNIT.format("AND NOT u.waits")
         source = (
-            f"{_UNENDED['alert']} AND w.stage = {NOTABLE} AND NOT w.is_marked"
-            f" AND ({is_from_unit} OR {_CONCERNS_UNIT.format('')}) AND NOT {IS_SUPERSEDED}"
+            f"{_UNENDED['alert']} AND w.stage <= {NOTABLE} AND NOT {IS_SUPERSEDED}"
+            f" AND iif({is_from_unit}, w.stage = {NOTABLE}, {has_acknowledged})"
         )
         with self.connection() as db:
             selector = _Selector(db, {"type": "alert", "unit": unit, "now": now_ms, "purpose": False})
-            records, unlisted = selector.select_alerts(source, _NEWEST_FIRST, most)
+            records, unlisted = selector.select_alerts(source, f"w.is_marked, {_NEWEST_FIRST}", most)
         return Shortlist(sorted(records), unlisted)
 
     def held(self, unit: str, most: int, *, with_marked: bool = False) -> Shortlist:

@@ -2,26 +2,32 @@
 
 The table `words` has what each entry said, forever. Once a step changes a record's fields or tags, the record gets a
 row in `current_words`, and that row alone decides what its fields match. `rewritten` lists those records, each with
-the arrival of the last such step.
+the arrival of the last such step. `withdrawn` lists the comments and attachments that were taken back.
 """
 
 import sqlite3
 from typing import Final
 
+from ledger.entries.ledger import Ledger
 from ledger.records.document import LINK, TAG, Document
+from ledger.records.withdrawals import find_withdrawn
+from ledger.search.operations import step_operations
 from ledger.search.sqlite.index_rows import record_words
 from protocol.codec import Value
 
 REWRITING_STEPS: Final = ("amend", "accept", "tag")
 SCHEMA: Final = """
 CREATE TABLE rewritten (doc INTEGER PRIMARY KEY, step INTEGER NOT NULL) STRICT;
+CREATE TABLE withdrawn (id BLOB PRIMARY KEY, record BLOB NOT NULL) STRICT, WITHOUT ROWID;
+CREATE INDEX withdrawn_record ON withdrawn (record);
 CREATE VIRTUAL TABLE current_words USING fts5 (
   text, coarse, columnsize = 0, tokenize = 'unicode61 remove_diacritics 2'
 );
 """
 # An SQL condition on a step `s` of the record `d`: its own words still say something about the record.
 IS_STEP_CURRENT: Final = (
-    f"s.type NOT IN {REWRITING_STEPS} AND (s.type != 'retract' OR d.retracted) AND NOT EXISTS"  # noqa: S608
+    f"s.type NOT IN {(*REWRITING_STEPS, 'withdraw')} AND (s.type != 'retract' OR d.retracted)"  # noqa: S608
+    " AND s.id NOT IN (SELECT id FROM withdrawn) AND NOT EXISTS"
     " (SELECT 1 FROM authors a JOIN cuts c ON c.key = a.key WHERE a.number = s.author AND s.seq >= c.size)"
 )
 
@@ -38,3 +44,13 @@ def delete_current_words(db: sqlite3.Connection, doc: int) -> None:
     """Let a record match by the words of its creating entry again."""
     if db.execute("DELETE FROM rewritten WHERE doc = ?", (doc,)).rowcount:
         db.execute("DELETE FROM current_words WHERE rowid = ?", (doc,))
+
+
+def rewrite_withdrawn(db: sqlite3.Connection, ledger: Ledger, document: Document) -> None:
+    """List a record's withdrawn comments and files again."""
+    record = document.record
+    sql = "SELECT id FROM steps WHERE record = ? AND type IN ('comment', 'withdraw', 'attach')"
+    steps = step_operations(ledger, [step_id for (step_id,) in db.execute(sql, (record,))])
+    db.execute("DELETE FROM withdrawn WHERE record = ?", (record,))
+    rows = [(step_id, record) for step_id in find_withdrawn(document, steps)]
+    db.executemany("INSERT OR IGNORE INTO withdrawn VALUES (?, ?)", rows)

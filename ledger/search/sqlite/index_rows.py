@@ -20,11 +20,21 @@ from ledger.records.workflow import WORKFLOWS, outline, position
 from ledger.search.index_terms import SearchText, index_words, selector_tokens
 from ledger.search.language.folding import fold
 from ledger.search.one_name import pack_names
-from ledger.search.operations import operation_of
+from ledger.search.operations import entry_at, operation_of
 from ledger.search.reviews import asked_ms, due_from, terms_of
 from ledger.search.sqlite.imports import import_rows
 from ledger.search.sqlite.work_rows import WORK_TYPES, WorkRecord, WorkRows
-from protocol.body import Consultation, Record, Step, consultation_of, record_of, search_of, step_of, written_ms
+from protocol.body import (
+    Consultation,
+    Record,
+    Step,
+    consultation_of,
+    rebuild_alert_end,
+    record_of,
+    search_of,
+    step_of,
+    written_ms,
+)
 from protocol.codec import Value, decode_each
 from protocol.entry import EntryId
 from protocol.kinds import KINDS
@@ -93,8 +103,8 @@ def batch_of(kept: Sequence[StoredEntry], ledger: Ledger, numbers: Mapping[Publi
     `numbers` maps each author to their number in table `authors`.
     """
     batch = Batch(sealed=_list_sealing_arrivals(kept, ledger))
-    bare_steps = [row for row in kept if row.kind == "step" and row.body is None and row.space is None]
-    batch.bare = [(ref, row.arrival, row.id) for row in bare_steps for ref in row.refs]
+    kept = [_with_rebuilt_end(ledger, row) if _is_bare_step(row) else row for row in kept]
+    batch.bare = [(ref, row.arrival, row.id) for row in filter(_is_bare_step, kept) for ref in row.refs]
     for start in range(0, len(kept), _CHUNK_ENTRIES):
         parsed = list(_parse_entries(kept[start : start + _CHUNK_ENTRIES], batch))
         codes = [_index(row, content, ledger, batch, numbers[row.key]) for row, content in parsed]
@@ -147,6 +157,16 @@ def _make_selector_tokens(fields: Mapping[str, Value]) -> list[str]:
     return selector_tokens(amended_fields if isinstance(amended_fields, dict) else fields)
 
 
+def _is_bare_step(row: StoredEntry) -> bool:
+    return row.body is None and row.kind == "step" and row.space is None
+
+
+def _with_rebuilt_end(ledger: Ledger, row: StoredEntry) -> StoredEntry:
+    """Return a step without a body as it is, unless it ends an alert: such a body follows from its header."""
+    entry = entry_at(ledger, row.id)
+    return row if entry is None else row._replace(body=rebuild_alert_end(entry))
+
+
 def _parse_entries(rows: Iterable[StoredEntry], batch: Batch) -> Iterator[_ParsedEntry]:
     """Parse and yield the records and steps among these entries.
 
@@ -179,7 +199,9 @@ def _index(row: StoredEntry, content: Record | Step, ledger: Ledger, batch: Batc
     """Add all of an entry's rows but its words to the batch. Return its region and substance codes."""
     if isinstance(content, Record):
         return add_doc(row, content, ledger, batch, author_number)
-    op = operation_of(ledger, row, content.step, content.fields, content.acts, content.time_ms, content.record)
+    op = operation_of(
+        ledger, row, content.step, content.fields, content.acts, content.time_ms, content.record, content.saw
+    )
     batch.named += [(ref, row.arrival) for ref in op.refs if ref != content.record]
     if not row.disputed:
         batch.steps.append(Arriving(row.arrival, row.id, content.record, op))

@@ -58,9 +58,10 @@ from ledger.authority.units import Voices
 from ledger.compartments.teams import KIND as TEAM
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import StoredEntry
-from ledger.records.document import Document, Operation
+from ledger.records.document import WITHDRAWN, Document, Operation, changes
 from ledger.records.exhibits import Receivers
 from ledger.records.handling import document_mark
+from ledger.records.sightings import Sightings
 from ledger.records.workflow import WORKFLOWS, outline
 from ledger.search.index import STEPS_MAX
 from ledger.search.language.folding import fold
@@ -69,7 +70,12 @@ from ledger.search.reviews import review_ms
 from ledger.search.sqlite.comparison import SCHEMA as COMPARISON_SCHEMA
 from ledger.search.sqlite.comparison import CheckpointComparison
 from ledger.search.sqlite.connections import problem
-from ledger.search.sqlite.current_words import REWRITING_STEPS, delete_current_words, write_current_words
+from ledger.search.sqlite.current_words import (
+    REWRITING_STEPS,
+    delete_current_words,
+    rewrite_withdrawn,
+    write_current_words,
+)
 from ledger.search.sqlite.current_words import SCHEMA as CURRENT_WORDS_SCHEMA
 from ledger.search.sqlite.docs_table import doc_of, state_of
 from ledger.search.sqlite.index_rows import (
@@ -92,7 +98,7 @@ from ledger.search.sqlite.work_rows import rewrite_work_rows
 from protocol.body import parse_record
 from protocol.entry import EntryId
 
-SCHEMA_VERSION: Final = 26
+SCHEMA_VERSION: Final = 27
 _BATCH_BYTES_MAX: Final = 16 * 1024 * 1024  # of bodies that one call of `catch_up` holds in memory
 _RESERVED_BYTES: Final = 256 * 1024 * 1024  # of the disk, for everything but the index; at most an eighth of it
 _DISK_BYTES_PER_BYTE: Final = 2  # at most, for each byte of a body: once in SQLite's log, and once in its file
@@ -464,6 +470,8 @@ class _StepApplier:
         self._ledger = ledger
         self._voices = voices
         self._documents: dict[bytes, tuple[int, str, Document]] = {}  # arrival, type, state
+        self._sightings: dict[bytes, Sightings] = {}  # for the cached documents to which a step came late
+        self._withdrawing: set[bytes] = set()  # the records whose withdrawn comments and files may have changed
         self._sizes: dict[PublicKey, int] = {}
         self._rewritten: dict[
             bytes, int
@@ -503,6 +511,7 @@ class _StepApplier:
 
     def make_again(self, record: bytes) -> None:
         """Rebuild a record's rows from the ledger, and apply all its steps again."""
+        self._db.execute("DELETE FROM withdrawn WHERE record = ?", (record,))
         self._rebuild_row(record)
         self._apply_steps(self._list_steps(record))
 
@@ -510,6 +519,9 @@ class _StepApplier:
         """Return the indexed steps on a record, in order of arrival."""
         sql = "SELECT arrival, id FROM steps WHERE record = ? ORDER BY arrival"
         return [Arriving(arrival, EntryId(step), record, None) for arrival, step in self._db.execute(sql, (record,))]
+
+    def _list_step_ids(self, record: bytes) -> list[EntryId]:
+        return [step.id for step in self._list_steps(record)]
 
     def _rebuild_row(self, record: bytes) -> None:
         """Reset a record's rows to what its creating entry alone gives."""
@@ -545,17 +557,41 @@ class _StepApplier:
             op = step.op or self._read_operation(step.id)
             document = self._load_document(step.record) if op is not None else None
             if op is not None and document is not None:
-                document.apply(op, self._find_referring_steps(step))
+                document.apply(op, self._find_referring_steps(step), self._recall(document, op, step.arrival))
                 if op.step in REWRITING_STEPS and not document.state_of(op):
                     self._rewritten[step.record] = step.arrival
+                if self._may_withdraw(step.record, op, document):
+                    self._withdrawing.add(step.record)
             if len(self._documents) >= _DOCUMENTS_MAX:
                 self._store_all()
         self._store_all()
 
+    def _recall(self, document: Document, op: Operation, arrival: int) -> Sightings | None:
+        """Return the sightings for applying a step. The earlier steps are read once, when the first one comes late."""
+        record = document.record
+        if record not in self._sightings and document.is_late(op) and next(changes(op), None) is not None:
+            earlier_ids = (step.id for step in self._list_steps(record) if step.arrival < arrival)
+            self._sightings[record] = document.recall(filter(None, map(self._read_operation, earlier_ids)))
+        return self._sightings.get(record)
+
+    def _may_withdraw(self, record: bytes, op: Operation, document: Document) -> bool:
+        """Return whether a step may change which of its record's comments and files are withdrawn."""
+        if op.step == "comment":  # it may arrive after its withdrawal
+            return WITHDRAWN + op.id.hex() in document.slots
+        if op.step != "attach" or op.fields.get("detach") or record in self._sightings:
+            return op.step in ("withdraw", "attach")
+        sql = "SELECT 1 FROM withdrawn WHERE record = ? UNION ALL SELECT 1 FROM named WHERE id = ?"
+        return self._db.execute(sql, (record, op.id)).fetchone() is not None
+
     def _store_all(self) -> None:
         """Write all cached documents to the index, and empty the cache."""
+        for record in self._withdrawing:
+            rewrite_withdrawn(self._db, self._ledger, self._documents[record][2])
+        self._withdrawing.clear()
+        self._sightings.clear()
         for arrival, type_name, document in self._documents.values():
-            document.merge(partial(self._read_operation_on, document.record))
+            list_steps = partial(self._list_step_ids, document.record)
+            document.merge(partial(self._read_operation_on, document.record), list_steps)
             _store(self._db, self._ledger, arrival, type_name, document, self._voices)
             if (step := self._rewritten.pop(document.record, None)) is not None:
                 write_current_words(self._db, arrival, type_name, document, step)

@@ -4,7 +4,7 @@
 |------------------|--------------------------------------|-----------------------------------------------------------|
 | `work`           | alert, request, exhibit or operation | its stage, its earliest deadline, and when it ends        |
 | `work_units`     | unit that one of these concerns      | whether the record waits for that unit, and until when    |
-| `successors`     | alert that ends an earlier one       | the earlier one's id, and the agency that says so         |
+| `successors`     | alert that ends another, or itself   | the id of the one that ends, and the agency that says so  |
 | `import_files`   | imported record                      | the name of its file                                      |
 | `type_counts`    | type                                 | how many records count, and how many of them are retracted |
 | `arrival_counts` | author and span of arrivals          | how many records count; author 0 stands for everybody     |
@@ -19,7 +19,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from ledger.records.document import Document, Operation
+from ledger.records.document import ENDED, Document, Operation
 from ledger.records.exhibits import Receivers, compute_possession, custody, find_changes_in_custody
 from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
@@ -138,7 +138,9 @@ class WorkRows:
         self.units += [(record.arrival, *concern) for concern in concerns]
 
     def add_successor(self, arrival: int, alert: Document) -> None:
-        """Add a row for each alert that this one cancels or updates."""
+        """Add a row for each alert that this one cancels or updates, and one for itself if a step ends it."""
+        if agencies := {end.agency for _cause, ends in alert.standing(ENDED) for end in ends}:
+            self.successors.append((arrival, alert.record, alert.agency if alert.agency in agencies else min(agencies)))
         if alert.retracted is None:
             self.successors += [(arrival, earlier, alert.agency) for earlier in earlier_alerts(alert)]
 

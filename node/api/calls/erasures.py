@@ -1,11 +1,11 @@
-"""Requests about erasing texts (SPEC.md 14). No answer includes a text."""
+"""Requests about erasing texts (SPEC.md 14)."""
 
 from collections.abc import Sequence
 from typing import NotRequired, TypedDict
 
-from node.api.arguments import AnyText, RequiredText
+from node.api.arguments import LIMIT_MAX, AnyText, RequiredText
 from node.api.calls.records import ErasureOrderRow
-from node.api.calls.rows import Author
+from node.api.calls.rows import Author, Fields, RecordRow, SealedCoverage
 from node.api.request import NodeRequest
 
 
@@ -94,3 +94,36 @@ class GoneRequest(NodeRequest[list[bytes]]):
 
     op = "gone"
     ids: Sequence[bytes]
+
+
+class ReturningRow(RecordRow):
+    """A record in which replaced values would stand again."""
+
+    values: Fields  # by the names of `history`; of a list, only the elements that return
+
+
+class ReturningAlertRow(TypedDict):
+    """An alert that would no longer be ended."""
+
+    id: str
+    agency: str
+    cause: str  # "cancelled" or "replaced"
+    elsewhere: bool  # a sealed alert ends it, and whether something else does is not known
+
+
+class ReturningAnswer(SealedCoverage):
+    rows: list[ReturningRow]
+    total: int
+    alerts: list[ReturningAlertRow]
+    ends: list[str]  # those of the request's ids that end an alert
+    unexamined: int  # sealed entries that would go, and that were not decrypted
+
+
+class ReturningRequest(NodeRequest[ReturningAnswer]):
+    """Ask what would come back if some entries were erased, or if logs counted only up to these sizes."""
+
+    op = "returning"
+    ids: Sequence[bytes] = ()
+    keys: Sequence[bytes] = ()
+    sizes: Sequence[int] = ()  # one for each of `keys`
+    limit: int = LIMIT_MAX  # of "rows"

@@ -188,6 +188,25 @@ class OpenProposal(TypedDict):
 
 
 @final
+class NamedStep(TypedDict):
+    """The step whose id was given in place of its record's."""
+
+    type: str
+    agency: str
+    is_withdrawn: bool
+    file: Fields  # the fields of a step that attaches one
+
+
+class ChainMember(TypedDict):
+    """One of the alerts that updates and cancellations connect."""
+
+    id: str
+    relation: str  # "cancels", "updates" or ""
+    is_retracted: bool
+    cause: str  # "cancelled", "replaced" or ""
+    follows: list[str]
+
+
 class RecordAnswer(Validity):
     """Tell it from an `UnopenedRecord` with `"record" in answer`."""
 
@@ -205,6 +224,12 @@ class RecordAnswer(Validity):
     merged: NotRequired[dict[str, FieldValue]]  # for each field whose values merge, its packed `MergedField`
     proposals: dict[str, OpenProposal]  # by operation
     amendments: NotRequired[list[str]]  # that an acknowledgement or an answer must name (SPEC.md 11.2)
+    saw: NotRequired[dict[str, int]]  # for a step that replaces values: by key, the seq of its last step (SPEC.md 10.1)
+    step: NotRequired[NamedStep]
+    # Only of an alert, and with a purpose:
+    chain: NotRequired[list[ChainMember]]
+    tags: NotRequired[list[str]]
+    links: NotRequired[list[LinkRow]]
 
 
 class RecordRequest(NodeRequest[RecordAnswer | UnopenedRecord | None]):

@@ -58,6 +58,17 @@ class RelatedAlert(Maskable):
     binding: NotRequired[bool]  # only in "followed_by": it is from the agency that raised the earlier alert
     order_ms: NotRequired[int]  # only in "followed_by": its time, but never before the alert that it names
     sealed: NotRequired[bool]
+    is_ended_by_writer: NotRequired[bool]  # only in "follows": whoever wrote the later alert has ended this one
+
+
+class AlertEndRow(TypedDict):
+    """The step that ends an alert. It has no text, and everybody who has the alert may know of it."""
+
+    id: str
+    short: str
+    cause: str  # "cancelled" or "replaced"
+    time_ms: int
+    author: Author
 
 
 class Validity(TypedDict, total=False):
@@ -67,6 +78,9 @@ class Validity(TypedDict, total=False):
     retracted: str | None  # the reason
     followed_by: list[RelatedAlert]  # later alerts that cancel or update it, the decisive one first
     follows: list[RelatedAlert]  # the alerts that it cancels or updates
+    end: AlertEndRow
+    rivals: list[str]  # other updates of the same alert, which are in force too
+    unattended: bool  # an alert is in force, and its agency was removed or can no longer read it
 
 
 class ReaderRow(TypedDict):
@@ -116,6 +130,7 @@ class StepCaveat(TypedDict):
 
     id: str
     # "changed_since": it acknowledges or answers other content than the record has now.
+    # "withdrawn": it is a comment or a file that was taken back.
     # "completes_nothing": it takes an exhibit, but is not the addressee's first take.
     # "given_twice", "not_held": it gives an exhibit that its unit has also given to another, or has never held.
     caveat: NotRequired[str]

@@ -109,7 +109,7 @@ class AlertsRequest(NodeRequest[AlertsAnswer]):
     op = "alerts"
     settled_max: int | None = None  # those that are in force first, and then only so many of the others
     open_max: int | None = None  # with `settled_max`: only about so many of those in force, the unacknowledged first
-    standing_for: AnyText | None = None  # with `open_max`: only a unit's alerts in force that all have acknowledged
+    standing_for: AnyText | None = None  # with `open_max`: only a unit's alerts in force that need nothing of it
 
 
 class Acknowledger(Author):

@@ -17,6 +17,7 @@ class ConflictRow(Maskable):
     conflicts: dict[str, list[FieldVersion]]
     element_conflicts: NotRequired[dict[str, PartlyMergedField]]  # the conflicts that concern only some elements
     proposals: list[ProposedChange]
+    rivals: NotRequired[list[str]]  # as in `Validity`
     sealed: NotRequired[bool]
 
 

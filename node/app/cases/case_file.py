@@ -8,10 +8,12 @@ from dataclasses import dataclass
 from typing import Final
 
 from node.api.calls.records import ShowAnswer, ShowRequest
+from node.api.calls.rows import EntryView
 from node.api.calls.states import StateRow
 from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
 from node.api.request import send
 from node.api.row_duties import holder, units_owing
+from node.api.row_state import is_withdrawn
 from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
 from node.app.cases.linked import load_linked
 from node.app.cases.membership import member_ids
@@ -125,7 +127,7 @@ def _load_questions(session: Session, node: Node, ids: Sequence[str]) -> list[Rf
 def _step_events(record: ShowAnswer) -> Iterator[RecordEvent]:
     """Yield the remarks and answers on a record."""
     for step in record["steps"]:
-        if step["type"] in _STORY_STEPS and step["status"] == "ok" and step["fields"]:
+        if step["type"] in _STORY_STEPS and step["status"] == "ok" and step["fields"] and not is_withdrawn(step):
             text = value_text(step["fields"].get(_STORY_STEPS[step["type"]], ""))
             about = "" if record["type"] == "case" else row_text(record)
             details = " · ".join(filter(None, (sender_name(step), step["author"]["name"], about)))
@@ -178,10 +180,14 @@ def _seizure_tasks(
             yield CaseTask(text, seizure["id"])
 
 
+def _is_remark(step: EntryView) -> bool:
+    return step["type"] == "comment" and not is_withdrawn(step)
+
+
 def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[CaseTask]:
     """Yield the pending handovers, and the differences that neither the taker nor a later remark has explained."""
     steps = record["steps"] if record else []
-    last_comment = max((index for index, step in enumerate(steps) if step["type"] == "comment"), default=0)
+    last_comment = max((index for index, step in enumerate(steps) if _is_remark(step)), default=0)
     commented_ids = {step["id"] for step in steps[:last_comment]}
     for move in exhibit["moves"]:
         give, take = move["give"], move["take"]

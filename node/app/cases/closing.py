@@ -17,7 +17,7 @@ def close_case(session: Session, id_: str, outcome: str) -> WriteResult:
 
     If something in the case is still open, say what and ask first.
     """
-    target = target_of(session, id_, "case", content=True)
+    target = target_of(session, id_, "case", content=True, steps=())
     with open_reading(session) as node:
         case = load_entry(session, node, target.record.hex(), asks_purpose=False).entry
         tasks = load_case_file(session, node, case).tasks if case is not None else ()

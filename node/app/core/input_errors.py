@@ -6,6 +6,7 @@ from contextlib import contextmanager
 from typing import Final
 
 from keys.errors import FormatError, UsageError
+from keys.translatable import translatable
 
 _ID: Final = re.compile(r"[0-9a-f]{1,64}")
 
@@ -25,3 +26,13 @@ def parse_id_prefix(prefix: str) -> str:
     if _ID.fullmatch(normalized) is None:
         raise UsageError("{id} is not an id: an id is up to 64 characters from 0-9 and a-f", id=repr(prefix))
     return normalized
+
+
+def step_named_error(prefix: str, record: bytes) -> UsageError:
+    """Return the refusal of a step's id by a command that would change the whole record."""
+    return UsageError(
+        "{id} is a step on record {record}, and this command would act on the whole record; nothing was written",
+        id=prefix,
+        record=record.hex()[:7],
+        hint=translatable("if you mean the record, give its id"),
+    )

@@ -10,6 +10,7 @@ from node.app.core.session import Session
 from node.app.forms.amounts import confirm_large_changes
 from node.app.forms.questions import Answers, Question
 from node.app.merging.list_edits import check_conflicts_answered, plain_field_names
+from node.app.records.ended_alerts import keep_earlier_alerts_ended
 from node.app.records.write import Target, check_named_fields, warn_of_plain_step, write_changes
 from node.text.changes import change_lines
 from node.text.labels import is_bookkeeping
@@ -40,7 +41,16 @@ def correct_record(
     if not is_reviewed:
         show_changes(target, changed)
         warn_of_plain_step(session, target)
-    return write_changes(session, target, "amend", changed)
+    return write_correction(session, target, changed)
+
+
+def write_correction(
+    session: Session, target: Target, changed: Mapping[str, Value], *, assigned: Collection[str] | None = None
+) -> WriteResult:
+    """Do what `write_changes` does for an amendment. If it changes an alert's kind, what that has ended stays so."""
+    if "kind" in changed:
+        keep_earlier_alerts_ended(session, target)
+    return write_changes(session, target, "amend", changed, assigned=assigned)
 
 
 def _check_field_names(target: Target, changed: Mapping[str, Value]) -> None:

@@ -24,6 +24,9 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.reading.store import open_reader
+from node.app.records.ended_alerts import plan_ends, write_ends
+from node.app.records.returning import ask_what_returns, describe_returning_values
+from node.app.records.write import Target
 from node.client import Node
 from node.client.offline import up_to_date
 from node.client.sealed_access import fetch
@@ -70,6 +73,7 @@ def erase_texts(
     rows = erasure_rows(session, ids, owner.public)
     for row in rows:
         _check_erasable(row)
+    ends, returns = ([], []) if undo else _prepare_for_returns(session, rows)
     if not session.json:
         for row in rows:
             for line in _describe_text(row):
@@ -86,7 +90,10 @@ def erase_texts(
     if others := {step["agency"] or "–" for row in rows for step in row.get("sealed_steps") or ()} - {owner.agency}:
         text = _("sealed steps by other agencies remain until those agencies erase them: {agencies}")
         notify(Notice(text.format(agencies=", ".join(sorted(others)))))
-    signed_ids = _sign_orders(session, _group_into_orders(owner.agency, rows), rows, None if undo else ground, reason)
+    for notice in returns:
+        (notify if session.json else preview)(notice)
+    orders = _group_into_orders(owner.agency, rows)
+    signed_ids = _sign_orders(session, orders, rows, None if undo else ground, reason, ends)
     if not signed_ids:
         return EraseResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
     rows = erasure_rows(session, ids)
@@ -194,6 +201,22 @@ def _check_erasable(row: ErasureAnswer) -> None:
         )
 
 
+def _prepare_for_returns(
+    session: Session, rows: Sequence[ErasureAnswer]
+) -> tuple[list[tuple[Target, str]], list[Notice]]:
+    """Return the ends to write so that no alert returns, and the lines that say which replaced values would.
+
+    Raises UsageError if a text is itself the end of an alert, or if this key cannot write an end.
+    """
+    ids, has_sealed = [bytes.fromhex(row["id"]) for row in rows], any(row["kind"] == "sealed" for row in rows)
+    answer = ask_what_returns(session, ids, has_sealed=has_sealed)
+    if answer["ends"]:
+        raise UsageError("{id} ends an alert and has no text; it cannot be erased", id=answer["ends"][0][:7])
+    ends = plan_ends(session, answer["alerts"])
+    staying = (Notice(_("alert {id} stays ended").format(id=alert.record.hex()[:7])) for alert, _cause in ends)
+    return ends, [*describe_returning_values(answer), *staying]
+
+
 def _describe_text(row: ErasureAnswer) -> Iterator[Notice]:
     """Describe the text's entry, its steps, the records that link to it, and who has read it."""
     yield Notice(f"{row['short']}  {_(row['kind'])}  {who_of(row)}  {when(row['time_ms'])}")
@@ -239,11 +262,17 @@ def _group_into_orders(agency: str, rows: Sequence[ErasureAnswer]) -> list[list[
 
 
 def _sign_orders(
-    session: Session, orders: Iterable[Iterable[bytes]], rows: Sequence[ErasureAnswer], ground: str | None, reason: str
+    session: Session,
+    orders: Iterable[Iterable[bytes]],
+    rows: Sequence[ErasureAnswer],
+    ground: str | None,
+    reason: str,
+    ends: Sequence[tuple[Target, str]] = (),
 ) -> tuple[EntryId, ...]:
     """Ask for confirmation and the passphrase, and sign the orders. Return their ids, or () if the person declines.
 
-    A `ground` of None cancels earlier orders. Names from the texts in `rows` are removed from the reason.
+    A `ground` of None cancels earlier orders. Names from the texts in `rows` are removed from the reason. `ends` are
+    written first.
     """
     batches = []
     for order in orders:
@@ -257,6 +286,9 @@ def _sign_orders(
     signer = unlocked[path][0] if path in unlocked else None
     if signer is None or isinstance(signer, OpenedKey):  # An open key may read, but erasing needs the passphrase.
         signer, _owner = session.unlock(path, "officer", "admin", "agency", signs="erasure")
+    if ends:
+        unlocked.setdefault(path, (signer, session.key[1]))
+        write_ends(session, ends)
     reason = _remove_personal_words(session, signer, rows, reason)
     with as_usage_error():
         drafts = [("erasure", encode_erasure(Erasure(batch, ground, reason)), ()) for batch in batches]

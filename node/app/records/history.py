@@ -84,6 +84,8 @@ def _describe_creation(row: HistoryRow) -> str:
 
 def _describe_changes(row: HistoryRow) -> list[str]:
     """Return a line for each field, tag, link or file that a step changed; if it changed none, what the step says."""
+    if row["fields"]:
+        return [step_sentence(row["step"], row["fields"])]
     before: dict[str, Value] = {}
     after: dict[str, Value] = {}
     tie_lines = []

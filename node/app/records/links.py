@@ -1,6 +1,7 @@
 """Links records, and declares two seizures to be one event."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from keys.errors import UsageError
 from keys.translatable import translatable
@@ -13,6 +14,7 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.purpose import ask_to_write
 from node.app.records.duplicates import ask_same, report_text
+from node.app.records.ended_alerts import keep_earlier_alerts_ended
 from node.app.records.write import Target, step_draft, target_of, write_step, write_steps
 from protocol.body import encode_step
 from protocol.codec import Value
@@ -27,6 +29,8 @@ def write_link(session: Session, prefix: str, other: str, relation: str, *, remo
     slot = f"{LINK}{relation}:{target.record.hex()}"
     if remove:
         fields["remove"] = True
+        if relation in ("cancels", "updates"):
+            keep_earlier_alerts_ended(session, source)
     return write_step(session, source, "link", fields, source.refs([slot] if remove else []))
 
 
@@ -75,7 +79,7 @@ def declare_same_seizure(session: Session, *, id_: str, other: str, remove: bool
     reverse_drafts = _draft_withdrawal(session, target, source, withdrawn, reads_marked=reads_marked)
     if not remove or not (drafts or reverse_drafts):
         answer: dict[str, Value] = {"to": target.record.hex(), "relation": relation}
-        drafts.insert(0, step_draft(source, "link", answer | ({"remove": True} if remove else {})))
+        drafts.insert(0, step_draft(replace(source, saw={}), "link", answer | ({"remove": True} if remove else {})))
     steps_by_record = ((source, drafts), (target, reverse_drafts))
     written = [write_steps(session, record, steps) for record, steps in steps_by_record if steps]
     return WriteResult(tuple(step_id for result in written for step_id in result.ids))
@@ -102,7 +106,8 @@ def _draft_withdrawal(
         for step in record["steps"]
         if step["type"] == "link" and step["author"]["agency"] == agency and link.items() <= step["fields"].items()
     ]
-    return [step_draft(source, "link", link | {"remove": True}, source.refs((), *reversed(own_steps)))]
+    naming_only = replace(source, saw={})  # as the originator, it would also remove the others' links that it saw
+    return [step_draft(naming_only, "link", link | {"remove": True}, source.refs((), *reversed(own_steps)))]
 
 
 def find_open_pairs(session: Session) -> SeizureQuestionsAnswer:

@@ -11,7 +11,7 @@ from ledger.records.merged_field import ITEM_WORDS, ITEMS, MergedField, Option, 
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.merging.list_edits import unsettled_error
-from node.app.records.write import Target, target_of, write_changes, write_step
+from node.app.records.write import CORRECTING_STEPS, Target, target_of, write_changes, write_step
 from protocol.codec import Value
 
 
@@ -22,7 +22,9 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
     If `decline` is not None, decline it for that reason.
     """
     target = target_of(session, id_, content=True)
-    candidates = [op for op in target.proposals if op == target.named] or list(target.proposals)
+    candidates = [op for op in target.proposals if op == target.named or not target.names_step]
+    if not candidates and target.names_step:
+        raise UsageError("{id} is not an open proposal", id=id_)
     if not candidates:
         raise UsageError("{id} has no open proposals", id=id_)
     if len(candidates) > 1:
@@ -65,7 +67,7 @@ def settle(session: Session, *, id_: str, take: list[str]) -> WriteResult:
 
     A step settles a whole field, so all the conflicts among its elements need a choice. FIELD=N takes value N in each.
     """
-    return settle_target(session, target_of(session, id_, content=True), take)
+    return settle_target(session, target_of(session, id_, content=True, steps=CORRECTING_STEPS), take)
 
 
 def settle_target(session: Session, target: Target, take: Sequence[str]) -> WriteResult:

@@ -13,9 +13,11 @@ from ledger.records.amendments import RESPONSE_STEPS
 from ledger.records.document import FIELD
 from ledger.records.field_values import names
 from ledger.records.merged_field import MergedField
-from node.api.calls.records import OpenProposal, RecordAnswer, RecordRequest
+from node.api.calls.records import ChainMember, NamedStep, OpenProposal, RecordAnswer, RecordRequest
+from node.api.calls.rows import LinkRow
 from node.api.request import as_value, send
-from node.app.core.input_errors import as_usage_error, parse_id_prefix
+from node.api.row_state import public_cause_in
+from node.app.core.input_errors import as_usage_error, parse_id_prefix, step_named_error
 from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.plain_text_rules import Readers, is_sealed, refuse_mark
@@ -42,8 +44,10 @@ from protocol.schema import Problem, record_problems, step_problems, type_names,
 if TYPE_CHECKING:
     from node.client.sealed_access import DecryptedView
 
+CORRECTING_STEPS: Final = ("amend", "accept")  # whoever corrects such a step corrects its record
 _FINDING_STEPS: Final = ("attach", "comment")  # steps whose writer may have no other copy
 _CHANGING_STEPS: Final = ("amend", "accept", "retract")  # steps after which a record may name other targets
+_SEEING_STEPS: Final = ("amend", "accept", "retract", "review")  # with removals, the steps that state what they saw
 _WARNED_KEY: Final = "warned of erasure"  # in the officer's "seen" file
 
 
@@ -67,6 +71,20 @@ class Target:
     state: str = ""  # such as CANCELLED, in the reader's language
     amendments: Sequence[str] = ()  # that an acknowledgement or an answer names, to show which text it is about
     merged: Mapping[str, MergedField] = field(default_factory=dict)  # the lists and maps whose values merge
+    saw: Mapping[bytes, int] | None = None  # belongs to `live`; a node of an earlier release does not say it
+    step: NamedStep | None = None  # the step that was named in place of the record
+    # Of an alert:
+    end_cause: str = ""  # "cancelled" or "replaced", if it is
+    ended_by: str = ""  # the agency that wrote its end
+    is_unattended: bool = False  # it is in force, and its agency no longer answers for it
+    follows: Sequence[str] = ()  # the alerts of its agency that it cancels or updates
+    chain: Sequence[ChainMember] = ()  # like the next two, only if its content was asked for
+    tags: Sequence[str] = ()
+    links: Sequence[LinkRow] = ()
+
+    @property
+    def names_step(self) -> bool:
+        return self.named != self.record.hex()
 
     @property
     def is_secret(self) -> bool:
@@ -153,12 +171,15 @@ def write_steps(session: Session, target: Target, drafts: list[Draft]) -> WriteR
         written = WriteResult(
             tuple(seal(session, node, target.mine, target.readers, drafts)), addressees, steps_on=target.record
         )
-        is_changed = any(parse_step(body).step in _CHANGING_STEPS for _kind, body, _refs in drafts)
+        steps = (parse_step(body) for _kind, body, _refs in drafts)
+        is_changed = any(
+            step.step in _CHANGING_STEPS or (step.step == "end" and "undo" in step.fields) for step in steps
+        )
         if not is_changed or session.key[1].agency != target.agency:  # another agency only proposes
             return written
         from node.app.hits.keeping import follow_changed_records
 
-        records = target.mine.opened.records.related_alerts(target.record)  # retracting a cancellation restores them
+        records = target.mine.opened.records.related_alerts(target.record)  # they may be in force again
         return written.with_notices(*follow_changed_records(session, node, records))
 
 
@@ -197,11 +218,19 @@ def write_record(
 
 
 def write_filled_record(
-    session: Session, type_name: str, filled: Mapping[str, Value], *, to_units: bool = False, readers: Readers = None
+    session: Session,
+    type_name: str,
+    filled: Mapping[str, Value],
+    *,
+    to_units: bool | None = False,
+    readers: Readers = None,
 ) -> WriteResult:
-    """Check and write one record whose fields come from `fill_record`. The options are those of `write_record`."""
+    """Check and write one record whose fields come from `fill_record`. The options are those of `write_record`.
+
+    If `to_units` is None, the caller has checked the addressees.
+    """
     check(record_problems(type_name, filled), type_name)
-    if type_name in ADDRESSED:
+    if type_name in ADDRESSED and to_units is not None:
         with session.node() as node:
             check_units(node, filled, refuse=to_units)
     with as_usage_error():
@@ -240,8 +269,13 @@ def step_draft(target: Target, step: str, fields: Mapping[str, Value], refs: tup
     filled = fill_step(target.type, step, fields, wall_ms())
     check(step_problems(target.type, step, filled), f"{target.type} {step}")
     with as_usage_error():
-        body = encode_step(target.record, step, filled)
+        body = encode_step(target.record, step, filled, target.saw if _replaces_values(step, filled) else None)
     return "step", body, refs or step_refs(target, step)
+
+
+def _replaces_values(step: str, fields: Mapping[str, Value]) -> bool:
+    """Return whether a step replaces what its writer saw, and so must say what that was (SPEC.md 10.1)."""
+    return step in _SEEING_STEPS or (step != "end" and not fields.keys().isdisjoint(("remove", "detach", "undo")))
 
 
 def step_refs(target: Target, step: str) -> tuple[EntryId, ...]:
@@ -249,12 +283,20 @@ def step_refs(target: Target, step: str) -> tuple[EntryId, ...]:
     return target.refs((), *(target.amendments if step in RESPONSE_STEPS else ()))
 
 
-def target_of(session: Session, prefix: str, *types: str, sealed: str = "", content: bool = False) -> Target:
+def target_of(
+    session: Session,
+    prefix: str,
+    *types: str,
+    sealed: str = "",
+    content: bool = False,
+    steps: Container[str] | None = None,
+) -> Target:
     """Return the record whose id, or the id of one of whose steps, begins with `prefix`. Raises HamkorError.
 
     `types` are the record types that are allowed; by default, all.
     `sealed` is the message with which to refuse a sealed record. If it is empty, the record is decrypted.
     `content` asks for the record's fields. For a marked record, that is logged as a reading.
+    `steps` are the types of steps whose ids are allowed. By default all are, which suits a command that only adds.
     """
     request = RecordRequest(prefix=parse_id_prefix(prefix))
     with session.node() as node:
@@ -279,12 +321,14 @@ def target_of(session: Session, prefix: str, *types: str, sealed: str = "", cont
         raise UsageError(
             "{id} is of type {type}; this works only for {types}", id=prefix, type=target.type, types=", ".join(types)
         )
+    if steps is not None and target.names_step and (target.step is None or target.step["type"] not in steps):
+        raise step_named_error(prefix, target.record)
     return target
 
 
 def shown_target(session: Session, *, id_: str) -> Target:
     """Return a record whose content is shown before it is changed. If it is marked, ask for the purpose."""
-    target = target_of(session, id_)
+    target = target_of(session, id_, steps=CORRECTING_STEPS)
     if not target.marked or target.mine is not None:
         return target
     if not session.purpose():
@@ -307,6 +351,17 @@ def find_target(node: Node, prefix: str) -> Target:
 
 
 def _to_target(answer: RecordAnswer) -> Target:
+    end_cause = public_cause_in(answer)
+    follows = [
+        earlier["id"] for earlier in answer.get("follows", ()) if earlier["author"]["agency"] == answer["agency"]
+    ]
+    alone: ChainMember = {  # a node of an earlier release does not list the chain
+        "id": answer["record"].hex(),
+        "relation": "",
+        "is_retracted": bool(answer.get("retracted")),
+        "cause": end_cause,
+        "follows": [],
+    }
     return Target(
         EntryId(answer["record"]),
         answer["type"],
@@ -322,6 +377,15 @@ def _to_target(answer: RecordAnswer) -> Target:
         state=state_word(answer),
         merged={name: MergedField.unpack(name, packed) for name, packed in answer.get("merged", {}).items()},
         amendments=answer.get("amendments", ()),
+        saw={bytes.fromhex(key): seq for key, seq in answer["saw"].items()} if "saw" in answer else None,
+        step=answer.get("step"),
+        end_cause=end_cause,
+        ended_by=answer["end"]["author"]["agency"] if "end" in answer else "",
+        is_unattended=bool(answer.get("unattended")),
+        follows=follows,
+        chain=answer.get("chain") or [alone],
+        tags=answer.get("tags", ()),
+        links=answer.get("links", ()),
     )
 
 
@@ -352,7 +416,7 @@ def write_changes(
     fields: dict[str, Value] = {"set": dict(changed)} | ({"proposal": proposal} if proposal else {})
     refs = target.refs([FIELD + name for name in changed], *([proposal] if proposal else []))
     with as_usage_error():
-        body = encode_step(target.record, step_name, fields)
+        body = encode_step(target.record, step_name, fields, target.saw)
     written = write_steps(session, target, [("step", body, refs)])
     if step_name == "amend" and session.key[1].agency != target.agency and not session.json:
         text = _("this is a proposal, because the record belongs to {agency}").format(agency=target.agency)

@@ -14,7 +14,7 @@ from ledger.compartments.scope import compartment
 from node.api.calls.records import RecordRequest, ShowRequest
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
-from node.app.core.input_errors import as_usage_error, parse_id_prefix
+from node.app.core.input_errors import as_usage_error, parse_id_prefix, step_named_error
 from node.app.core.interaction import can_ask, confirmed, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -101,11 +101,13 @@ def _find_sealed_entry(node: Node, prefix: str) -> EntryId:
 
 
 def _check_shareable(decrypted: DecryptedView, entry_id: EntryId) -> Audiences:
-    """Check that the officer may share a record, and return who reads it now. `entry_id` may be a step on it."""
+    """Check that the officer may share a record, and return who reads it now."""
     records, people, key = decrypted.opened.records, decrypted.sealed.held.people, decrypted.ring.public
     if entry_id not in records.items:
         raise cannot_decrypt_error(entry_id.hex())
     record = records.record_of(entry_id)
+    if record != entry_id and record in records.items:
+        raise step_named_error(entry_id.hex()[:7], record)
     access, short_id = decrypted.courier.audiences(record), record.hex()[:7]
     if access is None or not records.thread(record):
         raise UsageError("{id} is not a valid sealed record, so it cannot be shared", id=short_id)

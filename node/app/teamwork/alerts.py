@@ -1,16 +1,25 @@
 """Send, replace and cancel alerts."""
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 
-from ledger.records.field_values import extract_message, names
+from keys.errors import UsageError
+from keys.translatable import translatable
+from ledger.records.field_values import expiry_ms, extract_message, names
+from node.api.calls.members import UnitsRequest
 from node.api.calls.teamwork import AlertRow, AlertsRequest
 from node.api.request import send
-from node.app.core.interaction import can_ask, notify
+from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.forms.normalize import fill_record
 from node.app.reading.reader import open_reading
-from node.app.records.write import Target, target_of, write_record
+from node.app.reading.record_ids import whole_ids
+from node.app.records.ended_alerts import write_ends
+from node.app.records.write import Target, write_filled_record
+from node.app.teamwork.alert_ends import list_alerts_to_cancel, load_chain, may_end
+from node.app.teamwork.alert_updates import describe_update, list_kept_fields, list_replaced_alerts
 from node.app.teamwork.sending import (
     NO_FIELDS,
     Audience,
@@ -21,10 +30,21 @@ from node.app.teamwork.sending import (
     settle_audience,
     stated_fields,
 )
+from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import has_ended
+from node.text.summaries import row_text
 from protocol.codec import Value
+
+
+@dataclass(frozen=True, slots=True)
+class _Sequel:
+    """How a new alert follows earlier ones."""
+
+    fields: dict[str, Value]  # that it takes from them
+    linked: Sequence[Target] = ()  # the alerts that it names
+    ended: Sequence[Target] = ()  # the alerts on which its writer signs an end
 
 
 def send_alert(
@@ -36,47 +56,48 @@ def send_alert(
     replaces: str | None = None,
     cancels: str | None = None,
     fields: Mapping[str, Value] = NO_FIELDS,
+    confirms: bool = True,
 ) -> WriteResult:
-    """Send an alert to units. If `instruction` is None, the person is asked for it.
+    """Send an alert to units. If `instruction` is None, the person is asked for it, unless an update changes a field.
 
     `replaces` or `cancels` is the id of an earlier alert. The new one then goes to the same units unless `to` names
-    others, and it is sealed if the earlier one is. `fields` are further fields of the alert, such as its headline.
+    others, and it is sealed if the earlier one is. `fields` are further fields of the alert, such as its headline. An
+    update keeps all that it does not name; None removes a field. With `confirms`, a person is asked first.
     """
-    earlier_id = replaces or cancels
-    if to or not earlier_id:
+    if instruction is None and replaces and (to or fields):
+        instruction = ""  # the earlier one is kept
+    if instruction is None and not can_ask():
+        raise UsageError("a reason is required") if cancels else UsageError("the alert has no text")
+    if to or not (replaces or cancels):
         to = resolve_units(session, to)
-    status = "exercise" if session.home.exercise else "actual"
-    alert = stated_fields(to=[*to], status=status, kind="alert") | dict(fields)
-    readers: Readers = None
-    is_secret = audience is Audience.ADDRESSEES
-    earlier = target_of(session, earlier_id, "alert", content=not to) if earlier_id else None
-    if earlier is not None:
-        alert["kind"] = "update" if replaces else "cancel"
-        alert["links"] = [{"to": earlier.record.hex(), "relation": "updates" if replaces else "cancels"}]
-        alert.setdefault("to", earlier.values.get("to"))
-        is_secret = is_secret or earlier.is_secret
-        _quote_earlier(session, earlier, to)
-        if earlier.mine is not None:
-            readers = [*to] or earlier.readers
-    if instruction is None:
-        check_addressees(session, to)
+    sequel = _plan_update(session, replaces) if replaces else _plan_cancellation(session, cancels) if cancels else None
+    sequel = sequel or _Sequel({"kind": "alert", "status": "exercise" if session.home.exercise else "actual"})
+    alert = sequel.fields | stated_fields(to=[*to]) | dict(fields)
+    for earlier in sequel.linked:
+        _quote_earlier(session, earlier, to, is_binding=bool(sequel.ended))
+    new_units = [unit for unit in names(alert.get("to")) if unit not in names(sequel.fields.get("to"))]
+    if new_units:
+        check_addressees(session, new_units)
+    sealed = next((earlier for earlier in sequel.linked if earlier.mine is not None), None)
+    readers: Readers = None if sealed is None else [*to] or sealed.readers
     if readers is None:
-        units = names(alert.get("to"))
         command = f"cancel {cancels[:7]}" if cancels else f"send --update {replaces[:7]}" if replaces else "send"
+        units = names(alert.get("to"))
         choice = settle_audience(session, audience, units, f"alert {command}", has_text=instruction is not None)
         if choice is None:
             return declined()
-        readers = units if choice is Audience.ADDRESSEES else None
+        readers = _list_existing(session, units) or [session.key[1].agency] if choice is Audience.ADDRESSEES else None
     question = _("Why is it cancelled?") if cancels else _("What should they do?")
-    with message_text(session, instruction, question, earlier_id or ",".join(to), is_secret=is_secret) as text:
-        alert = stated_fields(instruction=text) | alert
-        written = write_record(session, "alert", alert, to_units=True, readers=readers)
-    if cancels and earlier and earlier.mine is not None and earlier.agency == session.key[1].agency:
-        from node.app.hits.keeping import follow_changed_records  # imported late: few alerts are sealed
-
-        with session.node() as node:
-            ended_alerts = earlier.mine.opened.records.related_alerts(earlier.record)
-            return written.with_notices(*follow_changed_records(session, node, ended_alerts))
+    is_secret = audience is Audience.ADDRESSEES or any(earlier.is_secret for earlier in sequel.linked)
+    with message_text(session, instruction, question, replaces or cancels or ",".join(to), is_secret=is_secret) as text:
+        alert = stated_fields(
+            **(alert | {"instruction": fields.get("instruction") or text or alert.get("instruction")})
+        )
+        alert = whole_ids(session, "alert", fill_record("alert", alert, session.key[1], wall_ms()))
+        if replaces and not _review_update(session, sequel, alert, is_sealed=bool(readers), confirms=confirms):
+            return declined()
+        written = write_filled_record(session, "alert", alert, to_units=None, readers=readers)
+    written = replace(written, notices=(*written.notices, *_end_earlier(session, sequel, is_cancelled=bool(cancels))))
     if cancels or session.json or not can_ask():
         return written
     return written.with_notices(
@@ -84,6 +105,75 @@ def send_alert(
         Notice("", _("to see who has read it: {command}").format(command="hamkor alert list")),
         Notice("", _("to cancel it: {command}").format(command=f"hamkor alert cancel {written.ids[0].hex()[:7]}")),
     )
+
+
+def _plan_update(session: Session, id_: str) -> _Sequel:
+    """Plan an update of the alerts of a chain that are in force: one, or all of those that are in conflict."""
+    alerts = list_replaced_alerts(session, load_chain(session, id_))
+    fields, is_binding = list_kept_fields(alerts), may_end(session, alerts[0])
+    if not is_binding:  # the alert stays in force, and its targets must end with it
+        fields = {name: value for name, value in fields.items() if name not in ("targets", "tags", "links")}
+    kept_links = fields.get("links")
+    links: list[Value] = [{"to": alert.record.hex(), "relation": "updates"} for alert in alerts]
+    fields |= {"kind": "update", "links": links + (kept_links if isinstance(kept_links, list) else [])}
+    return _Sequel(fields, alerts, alerts if is_binding else ())
+
+
+def _plan_cancellation(session: Session, id_: str) -> _Sequel:
+    """Plan the cancellation of an alert with its updates. It goes to their addressees, as far as those still exist."""
+    chain = load_chain(session, id_)
+    named, alerts = chain.named, list_alerts_to_cancel(session, chain)
+    if not session.json and chain.latest and all(row["cause"] == "cancelled" for row in chain.latest):
+        notify(Notice(_("{id} is cancelled already; the units are told again").format(id=named.record.hex()[:7])))
+    alike = [named, *(alert for alert in alerts if alert.readers == named.readers)]
+    units = [*dict.fromkeys(unit for alert in alike for unit in alert.to)]
+    fields: dict[str, Value] = {
+        "kind": "cancel",
+        "status": named.values.get("status"),
+        "to": [*(_list_existing(session, units) or units)],
+        "links": [{"to": named.record.hex(), "relation": "cancels"}],
+    }
+    is_binding = any(may_end(session, alert) for alert in alerts)
+    if is_binding and not session.json:
+        for row in (row for row in chain.latest if row["id"] != named.record.hex() and not row["cause"]):
+            notify(Notice(_("This also cancels the update {id}.").format(id=row["id"][:7])))
+    return _Sequel(fields, [named], alerts if is_binding else ())
+
+
+def _list_existing(session: Session, units: Sequence[str]) -> list[str]:
+    """Return those of the units that have not been dissolved."""
+    existing_units = {row["unit"] for row in send(session, UnitsRequest())}
+    return [unit for unit in units if unit in existing_units]
+
+
+def _review_update(
+    session: Session, sequel: _Sequel, update: Mapping[str, Value], *, is_sealed: bool, confirms: bool
+) -> bool:
+    """Show what an update changes, and return whether to sign it. Raises UsageError if it would not be in force."""
+    ends_ms = expiry_ms("alert", update)
+    if ends_ms is not None and ends_ms <= wall_ms() and update["valid_until"] == sequel.fields.get("valid_until"):
+        raise UsageError(
+            "the alert has expired, and an update keeps its end; nothing was written",
+            hint=translatable("give a new end with --until"),
+        )
+    for line in describe_update(session, sequel.ended, update):
+        notify(Notice(line))
+    if is_sealed and any(alert.mine is None for alert in sequel.ended):
+        notify(Notice(_("The update is sealed. For all others the alert ends, and its targets are no longer wanted.")))
+    may_ask = confirms and can_ask() and not (session.json or session.yes) and session.passphrase_fd is None
+    return not (may_ask and sequel.ended) or agreed(_("Send it?"))
+
+
+def _end_earlier(session: Session, sequel: _Sequel, *, is_cancelled: bool) -> list[Notice]:
+    """Write the end on each earlier alert. A cancelled sealed alert also loses the targets that its desk kept."""
+    write_ends(session, [(alert, "cancelled" if is_cancelled else "replaced") for alert in sequel.ended])
+    sealed = next((alert for alert in sequel.ended if alert.mine is not None), None)
+    if not is_cancelled or sealed is None or sealed.mine is None or sealed.agency != session.key[1].agency:
+        return []
+    from node.app.hits.keeping import follow_changed_records  # imported late: few alerts are sealed
+
+    with session.node() as node:
+        return [*follow_changed_records(session, node, sealed.mine.opened.records.related_alerts(sealed.record))]
 
 
 def _warn_of_unlisted_plates(alert: Mapping[str, Value], short_id: str) -> list[Notice]:
@@ -99,10 +189,26 @@ def _warn_of_unlisted_plates(alert: Mapping[str, Value], short_id: str) -> list[
 
 
 def cancellable_alerts(session: Session) -> list[AlertRow]:
-    """Return the alerts of the officer's agency that are in force, newest first."""
+    """Return the alerts in force that are of the officer's agency or that nobody answers for, newest first."""
     with open_reading(session) as node:
         alerts = send(node, AlertsRequest(settled_max=0, **session.purpose()))["rows"]
-    return [alert for alert in alerts if alert["author"]["agency"] == session.key[1].agency and is_in_force(alert)]
+    agency, in_force = session.key[1].agency, filter(is_in_force, alerts)
+    return [alert for alert in in_force if alert["author"]["agency"] == agency or alert.get("unattended")]
+
+
+def describe_alerts_left(session: Session, agency: str) -> list[Notice]:
+    """List the alerts in force that an agency leaves behind if it is removed."""
+    with open_reading(session) as node:
+        answer = send(node, AlertsRequest(settled_max=0))
+    alerts = [alert for alert in answer["rows"] if alert["author"]["agency"] == agency and is_in_force(alert)]
+    text = _("alerts of {agency} that stay in force: {count}").format(agency=agency, count=len(alerts))
+    advice = _("After the removal a coordinator can end each: {command}").format(command="hamkor alert cancel ID")
+    notices = (
+        [Notice(text, advice), *(Notice(f"  {row['short']}  {row_text(row)}") for row in alerts)] if alerts else []
+    )
+    if count := answer.get("sealed_unread"):
+        notices.append(Notice(_("sealed entries that cannot be read here: {count}").format(count=count)))
+    return notices
 
 
 def is_in_force(alert: AlertRow) -> bool:
@@ -110,15 +216,18 @@ def is_in_force(alert: AlertRow) -> bool:
     return alert["kind"] != "cancel" and not has_ended(alert)
 
 
-def _quote_earlier(session: Session, earlier: Target, to: Sequence[str]) -> None:
+def _quote_earlier(session: Session, earlier: Target, to: Sequence[str], *, is_binding: bool) -> None:
     """Show the alert that is being cancelled or replaced, and warn if it will stay in force for anybody."""
     if session.json:
         return
     if not earlier.marked:
         text = extract_message("alert", earlier.values).replace("\n", " ")
         notify(Notice(_("earlier text: {text}").format(text=text)))
-    if session.key[1].agency != earlier.agency:
-        warning = _("only {agency}, which sent the alert, can end it; your message will be shown above it")
+    if session.key[1].agency != earlier.agency and not is_binding:
+        if earlier.is_unattended:
+            warning = _("only a coordinator can end this alert of {agency}; your message will be shown above it")
+        else:
+            warning = _("only {agency}, which sent the alert, can end it; your message will be shown above it")
         notify(Notice(warning.format(agency=earlier.agency)))
     if to and (omitted_units := [unit for unit in earlier.to if unit not in to]):
         advice = _("the alert also went to {units}, which --to does not include")

@@ -120,18 +120,18 @@ def load_shift_summary(
     )
 
 
-def standing_alerts(node: Node, unit: str, limit: int) -> tuple[list[AlertRow], int]:
-    """Return the newest alerts to or from a unit that all have acknowledged and that are in force, and how many more.
+def standing_alerts(session: Session, node: Node, unit: str, limit: int | None) -> tuple[list[AlertRow], int]:
+    """Return the newest alerts in force that are not among a unit's open ones, and how many more there are.
 
-    Marked ones are left out, because without a purpose it is not known whether they are in force.
+    The unit has acknowledged them, whatever other addressees have done; or it sent them, and all have. Without a
+    purpose, marked ones are listed although they may have expired.
     """
-    answer = send(node, AlertsRequest(settled_max=0, standing_for=unit, open_max=limit))
-    alerts = [
-        alert
-        for alert in answer["rows"]
-        if not alert["marked"]
-        and unit in (*alert["to"], alert["author"]["unit"])
-        and is_in_force(alert)
-        and not units_owing(alert)
-    ]
-    return alerts[:limit], len(alerts[limit:]) + answer.get("open_unlisted", 0)
+    answer = send(node, AlertsRequest(settled_max=0, standing_for=unit, open_max=limit, **session.purpose()))
+    alerts = [alert for alert in answer["rows"] if is_in_force(alert) and _is_settled_for(alert, unit)]
+    alerts.sort(key=lambda alert: bool(alert.get("masked")))
+    return alerts[:limit], len(alerts) - len(alerts[:limit]) + answer.get("open_unlisted", 0)
+
+
+def _is_settled_for(alert: AlertRow, unit: str) -> bool:
+    owing_units = units_owing(alert)
+    return not owing_units if alert["author"]["unit"] == unit else unit in alert["to"] and unit not in owing_units

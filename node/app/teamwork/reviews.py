@@ -43,7 +43,7 @@ def keep_records(session: Session, ids: Sequence[str], reason: str, *, until: st
     until_ms = span("until", until, now_ms, "future")[0] if until else None
     if until_ms is not None and until_ms <= now_ms:
         raise UsageError("{day} is not in the future", day=until)
-    targets = [target_of(session, id_) for id_ in ids]
+    targets = [target_of(session, id_, steps=()) for id_ in ids]
     for id_, target in zip(ids, targets, strict=True):
         if target.agency != session.key[1].agency:
             raise UsageError(
@@ -58,7 +58,7 @@ def keep_records(session: Session, ids: Sequence[str], reason: str, *, until: st
         fields: dict[str, Value] = {"reason": reason, "review_at": day}
         check(step_problems(target.type, "review", fields), f"{target.type} review")
         with as_usage_error():
-            draft = ("step", encode_step(target.record, "review", fields), target.refs([REVIEWED]))
+            draft = ("step", encode_step(target.record, "review", fields, target.saw), target.refs([REVIEWED]))
         if target.mine is None:
             plain_drafts.append(draft)
         else:

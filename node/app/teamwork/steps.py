@@ -6,6 +6,7 @@ from typing import Final
 from ledger.records.field_values import names
 from node.api.calls.records import ShowAnswer
 from node.api.calls.teamwork import AlertRow, RfiRow
+from node.api.row_state import binding_successor, cause_in
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.records.write import target_of, write_step
@@ -35,9 +36,12 @@ def available_steps(record: ShowAnswer, *, unit: str, agency: str) -> list[str]:
     if is_sealed and "reply-sealed" in steps:
         steps.remove("reply-sealed")  # every reply to a sealed question is sealed
     steps += _FOR_ANYBODY.get(record["type"], ())
-    if record["author"]["agency"] == agency:
-        if is_alert and not has_ended(record):
-            steps += ["update", "cancel"]
+    is_ours, can_end = record["author"]["agency"] == agency, is_alert and record["fields"].get("kind") != "cancel"
+    if can_end and (is_ours or record.get("unattended")) and not has_ended(record):
+        steps += ["update", "cancel"]
+    if is_ours:
+        if can_end and (cause_in(record) == "cancelled" or ("end" in record and not binding_successor(record))):
+            steps.append("reinstate")
         if is_sealed:
             steps.append("tell")
         steps.append("restore" if record["retracted"] else "retract")

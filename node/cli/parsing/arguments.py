@@ -135,9 +135,19 @@ def list_of(
     parser.set_defaults(more=(name, kind))
 
 
-def add_text(parser: argparse.ArgumentParser, name: str, metavar: str = "TEXT", text: str | None = None) -> None:
-    """Add a positional text. At a terminal it may be left out, and the command then asks for it."""
-    nargs = "*" if _can_ask() else "+"
+def add_text(
+    parser: argparse.ArgumentParser,
+    name: str,
+    metavar: str = "TEXT",
+    text: str | None = None,
+    *,
+    is_optional: bool = False,
+) -> None:
+    """Add a positional text. At a terminal it may be left out, and the command then asks for it.
+
+    With `is_optional`, some options need no text, and the command itself says if it is missing.
+    """
+    nargs = "*" if is_optional or _can_ask() else "+"
     list_of(parser, name, str, metavar, nargs=nargs, text=text or _("if omitted, you are asked for it"))
 
 

@@ -15,12 +15,14 @@ from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
 from ledger.search.merges import proposal_merges
 from ledger.search.operations import operation, step_operations
-from node.requests.views.alert_chain import validity, validity_of
+from node.requests.views.alert_chain import chain_members, validity, validity_of
 from node.requests.views.boards import amendment_ids
 from node.requests.views.caveats import add_caveats, add_replaced
 from node.requests.views.erasures import check_there, erasure_view, gone_view
+from node.requests.views.named_step import describe_named_step
 from node.requests.views.rows import author_row, document_state, entry_row, history_rows
 from protocol.body import parse_record
+from protocol.limits import SAW_MAX
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -128,7 +130,24 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
     }
     if type_name in CONTENT_FIELDS:
         answer["amendments"] = _amendments_of(sources, type_name, document)
+    answer["saw"] = _list_last_steps(sources, document)
+    if entry.kind == "step" and entry.body is not None:
+        answer["step"] = describe_named_step(sources.ledger, sources.index, entry, document)
+    if type_name == "alert" and (request.why or sources.ledger.readers_of(record_id) is not None):
+        state = document_state(sources.ledger, document)
+        answer["tags"], answer["links"] = state["tags"], state["links"]
+        answer["chain"] = chain_members(sources.ledger, sources.index, document)
     return answer
+
+
+def _list_last_steps(sources: Sources, document: Document) -> dict[str, int]:
+    """Return the `saw` for a new step. If too many have written on the record, its own agency's officers come first."""
+    positions = document.positions.written
+    if len(positions) > SAW_MAX:
+        authority = sources.ledger.authority
+        keys = sorted(positions, key=lambda key: author_row(authority, key)["agency"] != document.agency)
+        positions = {key: positions[key] for key in keys[:SAW_MAX]}
+    return {key.hex(): seq for key, seq in positions.items()}
 
 
 def _amendments_of(sources: Sources, type_name: str, document: Document) -> list[str]:
@@ -169,6 +188,8 @@ def history(sources: Sources, request: records.HistoryRequest) -> records.Histor
             answer["retracted"] = view["retracted"]
         if "followed_by" in view:
             answer["followed_by"] = view["followed_by"]
+        if "end" in view:
+            answer["end"] = view["end"]
     return answer
 
 

@@ -17,8 +17,9 @@ from ledger.search.query import parse_query, wanted_authors
 from node.api.arguments import COUNTED_MAX, LIMIT_MAX
 from node.requests.handlers.brief_matches import BriefMatches
 from node.requests.handlers.record import marked_views
-from node.requests.views.alert_chain import later_alerts_of, validity_of
+from node.requests.views.alert_chain import later_alerts_of, list_rival_updates, validity_of
 from node.requests.views.caveats import add_caveats, add_replaced
+from node.requests.views.named_step import describe_named_step
 from node.requests.views.rows import author_row, document_state, entry_row, header_row
 from protocol.limits import SEQ_MAX
 
@@ -228,6 +229,10 @@ def _match_row(
             row["links"] = state["links"]
         _add_remarks(sources, row, sources.index.steps_of(hit.id) if view["type"] in ("rfi", "alert") else hit.matched)
         add_caveats(sources.ledger, sources.index, view["type"], document, row.get("remarks", ()))
+    if stored is None and (row["kind"], row["type"], row["status"]) == ("step", "comment", "ok"):
+        comment = sources.ledger.entry(hit.id)  # its record is plain, or has not arrived
+        if comment is not None and describe_named_step(sources.ledger, sources.index, comment, None)["is_withdrawn"]:
+            row["only_in"] = "earlier"
     if hit.alike:
         row["alike"] = True
     return row
@@ -259,10 +264,12 @@ def stats(sources: Sources, request: StatsRequest) -> StatsAnswer:
 
 def conflicts(sources: Sources, request: ConflictsRequest) -> list[ConflictRow]:
     unsettled = sources.index.listed(unsettled=True, limit=SEQ_MAX)
-    matching = [listed for listed in unsettled if listed.record.hex().startswith(request.prefix or "")]
+    rivals = list_rival_updates(sources.ledger, sources.index, sources.clock())
+    types = {**dict.fromkeys(rivals, "alert"), **{listed.record: listed.type for listed in unsettled}}
+    matching = [record for record in types if record.hex().startswith(request.prefix or "")]
     rows: list[ConflictRow] = []
-    for listed in matching[:LIMIT_MAX]:
-        stored = sources.index.document(sources.ledger, listed.record)
+    for record in matching[:LIMIT_MAX]:
+        stored = sources.index.document(sources.ledger, record)
         if stored is None:
             continue
         _entry, document = stored
@@ -270,9 +277,9 @@ def conflicts(sources: Sources, request: ConflictsRequest) -> list[ConflictRow]:
         add_replaced(sources.ledger, sources.index, document, state["proposals"])
         rows.append(
             {
-                "id": listed.record.hex(),
-                "short": short_id(sources.ledger, listed.record),
-                "type": listed.type,
+                "id": record.hex(),
+                "short": short_id(sources.ledger, record),
+                "type": types[record],
                 "agency": document.agency,
                 "summary": state["summary"],
                 "conflicts": state["conflicts"],
@@ -281,6 +288,8 @@ def conflicts(sources: Sources, request: ConflictsRequest) -> list[ConflictRow]:
                 "marked": state["marked"],
             }
         )
+        if record in rivals:
+            rows[-1]["rivals"] = rivals[record]
     return rows
 
 

@@ -45,13 +45,15 @@ def _records() -> _Table:
 
 
 def _erasures() -> _Table:
-    from node.api.calls.erasures import ErasureRequest, GoneRequest, VoidRequest
+    from node.api.calls.erasures import ErasureRequest, GoneRequest, ReturningRequest, VoidRequest
     from node.requests.handlers import record
     from node.requests.views.erasures import gone, void_view
+    from node.requests.views.returning import list_returning
 
     return [
         ErasureRequest.answered_by(record.erasure),
         VoidRequest.answered_by(lambda sources, request: void_view(sources.ledger, request.name, request.key)),
+        ReturningRequest.answered_by(lambda sources, request: list_returning(sources.ledger, sources.index, request)),
         GoneRequest.answered_by(lambda sources, request: gone(sources.ledger, request.ids)),
     ]
 

@@ -13,14 +13,16 @@ from dataclasses import replace
 from typing import cast
 
 from keys.signing import PublicKey
+from ledger.compartments.audiences import find_audiences
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.plain_entries import open_all
 from ledger.compartments.ring import Ring
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived
 from ledger.hits.companions import find_entries_erased_together
-from ledger.records.document import Document
+from ledger.records.document import Document, fold_steps
 from ledger.records.view import author_view, document_view, entry_view, short_id
+from ledger.records.withdrawals import find_withdrawn
 from ledger.search.index import HISTORY_MAX, Hit, Index
 from ledger.search.marked_records import record_marks
 from ledger.search.operations import step_operations
@@ -131,6 +133,7 @@ class DecryptedIndex:
         self.viewers = frozenset([] if me is None else [me])
         self.hidden = frozenset[EntryId]()
         self.in_plain: Events | None = indexed(plain, ledger.beside) if plain is not None else None
+        self.catalogue: Catalogue | None = None  # the latest one, which says who can read each record
         self._me = me
         self._plain = plain
         self.records.add(ledger.found())
@@ -138,10 +141,15 @@ class DecryptedIndex:
 
     def _start_index(self, ledger: InMemory) -> None:
         self.ledger = ledger
+        ledger.find_readers = self._find_readers
         self._index = _Index(ledger, self._plain)
         self.desk = RequestRouter(ledger, self._index, self._me)
         self.desk.searched.elsewhere = self._counted_in_plain
         self._receipts_cursor = -1  # the position up to which `receipts_due` has looked
+
+    def _find_readers(self, record: EntryId, space: bytes) -> frozenset[PublicKey] | None:
+        home = self.catalogue.definitions.get(Space(space)) if self.catalogue is not None else None
+        return None if self.catalogue is None or home is None else find_audiences(self.catalogue, record, home).people
 
     def decrypt(
         self, catalogue: Catalogue, ring: Ring, sealed: Iterable[Arrived], hidden_spaces: Container[Space] = ()
@@ -150,6 +158,7 @@ class DecryptedIndex:
 
         The keys of the compartments in `hidden_spaces` are not used. Cost: 25 us for each new entry, plus indexing.
         """
+        self.catalogue = catalogue
         new_entries = (arrived for arrived in sealed if self.ledger.opened(arrived.entry.id) is None)
         self.take(open_all(catalogue, ring, new_entries, hidden_spaces))
 
@@ -272,12 +281,14 @@ class DecryptedIndex:
     def _sealed_additions(self, record: EntryId) -> Value:
         """Return the sealed steps on a plain record, their tags, links and files, and sealed links to it."""
         ids = self._index.steps_of(record, HISTORY_MAX)
+        operations = step_operations(self.ledger, ids)
+        blank = fold_steps("", operations)
+        withdrawn_ids = set(find_withdrawn(blank, operations))
         steps: list[Value] = [
-            entry_view(self.ledger, entry) for entry in map(self.ledger.opened, ids) if entry is not None
+            entry_view(self.ledger, entry) | ({"caveat": "withdrawn"} if entry.id in withdrawn_ids else {})
+            for entry in map(self.ledger.opened, ids)
+            if entry is not None
         ]
-        blank = Document(record, "", b"", 0)
-        for step in step_operations(self.ledger, ids):
-            blank.apply(step)
         links = self._index.links_to(record)
         marks = record_marks(self.ledger, self._index, [source for source, _ in links])
         back_links: list[Value] = [

@@ -220,6 +220,12 @@ def _merge_erasure(_request: Request, plain: ErasureAnswer, sealed: SealedResult
     return {**plain, "sealed_steps": [*steps_by_id.values()]}
 
 
+def _merge_returning(_request: Request, plain: _RowsAnswer, sealed: SealedResult) -> _RowsAnswer:
+    answer = _with_counts(plain, sealed, "alerts", "ends", "unexamined")
+    answer["rows"] = [*plain["rows"], *_flag_sealed(_as_map(sealed.get("answer")).get("rows"))]
+    return answer
+
+
 # -- many records -------------------------------------------------------------------------------------
 
 
@@ -462,6 +468,7 @@ _JOINS: Final = {  # how sealed records are merged into the answer to each reque
     "show": Join(_merge_show, _ask_show),
     "history": Join(_merge_history, _ask_history),
     "erasure": Join(_merge_erasure, _ask_erasure),
+    "returning": Join(_merge_returning, lambda request, plain: dict(request) if plain["unexamined"] else None),
     "log": Join(_merge_log, _ask_log),
     "find": Join(_merge_hits, _ask_hits),
     "match_table": Join(_merge_match_table),

@@ -10,6 +10,7 @@ from keys.errors import FormatError
 from keys.signing import PublicKey
 from ledger.authority.evaluate import Authority
 from ledger.entries.ledger import Arrived
+from ledger.records.document import RETRACTED, Operation, fold_steps
 from protocol.body import Step, encode_record, parse_record, parse_step
 from protocol.entry import EntryId
 
@@ -96,10 +97,13 @@ class DecryptedRecords:
         agency = authority.first_root(self.items[record].entry.key)
         own_retractions = [arrived.entry for arrived in self.thread(record) if arrived.entry.id in steps]
         own_retractions = [entry for entry in own_retractions if authority.first_root(entry.key) == agency]
-        latest_ids = {entry.id for entry in own_retractions}.difference(*(entry.refs for entry in own_retractions))
+        operations = (
+            Operation(entry.id, entry.key, "", 0, "retract", {}, entry.refs, seq=entry.seq, saw=steps[entry.id].saw)
+            for entry in own_retractions
+        )
         return any(
             steps[step_id].fields.get("hide") is True and steps[step_id].fields.get("undo") is not True
-            for step_id in latest_ids
+            for step_id in fold_steps("", operations).live([RETRACTED])
         )
 
     def hidden_from(self, authority: Authority, viewers: Set[PublicKey]) -> frozenset[EntryId]:

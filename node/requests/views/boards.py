@@ -24,7 +24,7 @@ from ledger.records.workflow import (
 )
 from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
-from node.requests.views.alert_chain import validity
+from node.requests.views.alert_chain import validity, with_all_targets
 from node.requests.views.rows import author_row
 from node.system.clock import wall_ms
 from protocol.limits import NEVER_MS, SEQ_MAX
@@ -148,7 +148,7 @@ class Boards:
             **self._common_keys("alert", document),
             "units": units,
             "amendments": amendment_ids("alert", document, steps),
-            "message": extract_message("alert", fields),
+            "message": extract_message("alert", with_all_targets(document)),
             "kind": fields.get("kind"),
             "status": fields.get("status"),
             "headline": fields.get("headline"),

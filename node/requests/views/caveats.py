@@ -5,14 +5,15 @@ The values of "caveat" are those of `EntryView`.
 The rules are in `ledger/records/amendments.py` and `ledger/records/exhibits.py`.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import cast
 
 from ledger.entries.ledger import Ledger
 from ledger.records.amendments import CONTENT_FIELDS, outdated_responses
-from ledger.records.document import Document
+from ledger.records.document import WITHDRAWN, Document
 from ledger.records.exhibits import Receivers, compute_possession, custody, find_changes_in_custody
 from ledger.records.view import plain_map
+from ledger.records.withdrawals import find_withdrawn
 from ledger.search.index import Index
 from ledger.search.language.folding import fold
 from ledger.search.merges import replaced_by_proposals
@@ -32,6 +33,10 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
     for row in rows:
         if row["id"] in replaced:
             row["replaces"] = replaced[row["id"]]
+    if document.members(WITHDRAWN) or any(map(_is_attachment, rows)):
+        rows_by_id = {EntryId(bytes.fromhex(row["id"])): row for row in rows}
+        for step_id in find_withdrawn(document, step_operations(ledger, rows_by_id)):
+            rows_by_id[step_id]["caveat"] = "withdrawn"
     if not rows or (type_name != "evidence" and type_name not in CONTENT_FIELDS):
         return
     steps = step_operations(ledger, index.steps_of(document.record))
@@ -50,6 +55,10 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
     for row in rows:
         if row["id"] in by_hex_id:
             row["caveat"] = by_hex_id[row["id"]]
+
+
+def _is_attachment(row: Mapping[str, object]) -> bool:
+    return "attach" in (row.get("type"), row.get("step"))
 
 
 def _replaced_fields(ledger: Ledger, index: Index, document: Document) -> dict[str, Fields]:

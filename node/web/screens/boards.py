@@ -97,7 +97,7 @@ def handover(call: PageCall) -> Response:
     status, limits = call.status, None if call.part("all") else _HANDOVER_LIMITS
     with call.reading() as node:
         summary = load_shift_summary(call.session, node, status, since, limits)
-        standing, more_standing = standing_alerts(node, summary.unit, limits.own if limits else LIMIT_MAX)
+        standing, more_standing = standing_alerts(call.session, node, summary.unit, limits.own if limits else LIMIT_MAX)
     for notice in unheard_notices(status.get("not_heard") or ()):
         notify(notice)
     return call.screen(

@@ -1,54 +1,74 @@
 """The form that corrects a record, or proposes a correction to another agency."""
 
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
 from starlette.responses import Response
 
 from keys.errors import UsageError
+from ledger.records.field_values import names
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
+from node.app.forms.questions import Question
 from node.app.records.correct import changed_fields, correct_record, current_answers
 from node.app.records.write import target_of
 from node.app.submission.all_fields import all_questions
 from node.app.submission.answers import move_plate_words
+from node.app.teamwork.alert_ends import load_chain
+from node.app.teamwork.alert_updates import list_kept_fields, list_replaced_alerts
+from node.app.teamwork.alerts import send_alert
+from node.app.teamwork.sending import Audience
 from node.system.clock import wall_ms
 from node.web.core.form_view import parse_lines, refuse_open_line, render_form
 from node.web.core.lines import answers_from
 from node.web.core.request import PageCall, Responder
+from protocol.codec import Value
 
 
-def show_form(call: PageCall) -> Response:
+def show_form(call: PageCall, *, is_update: bool = False) -> Response:
     """Show the form filled with a record's fields, or with the correction that the officer has not finished."""
     id_, unsent = parse_id_prefix(call.part("id")), call.shift.typed
     target = target_of(call.session, id_, content=bool(call.session.why))
     if target.marked and not call.session.why:
         return call.go(f"/r/{id_}")
-    questions = all_questions(call.session, target.type, wall_ms(), is_correction=True)
-    key = f"/r/{target.record.hex()[:20]}/correct"
+    if is_update:
+        alerts = list_replaced_alerts(call.session, load_chain(call.session, id_))
+        target = replace(target, values=list_kept_fields(alerts))
+    questions = _list_questions(call, target.type, is_update=is_update)
+    key = f"/r/{target.record.hex()[:20]}/{'update' if is_update else 'correct'}"
     texts = unsent.forms[key].texts() if key in unsent.forms else {}
     token = "".join(texts.get(":seen", ()))
     is_continued = unsent.corrections.get(token) is not None
     if not is_continued:
         texts = current_answers(target.type, target.values, questions).lines
         token = unsent.corrections.add(replace(target, mine=None))
-    values = {"target": target, "token": token, "key": key, "is_continued": is_continued}
+    values = {"target": target, "token": token, "key": key, "is_continued": is_continued, "is_update": is_update}
     return render_form(call, target.type, questions, texts, **values)
 
 
-def correct(call: PageCall) -> Response:
+def _list_questions(call: PageCall, type_name: str, *, is_update: bool) -> list[Question]:
+    questions = all_questions(call.session, type_name, wall_ms(), is_correction=True)
+    return [question for question in questions if not is_update or question.name != "kind"]
+
+
+def correct(call: PageCall, *, is_update: bool = False) -> Response:
     """Sign what differs from the record as the form showed it, so that a colleague's later change is not undone."""
     original = call.shift.typed.corrections.get(call.field(":seen"))
     if original is None:
         raise UsageError("The record has changed since you opened it. Open it again.")
-    questions = all_questions(call.session, original.type, wall_ms(), is_correction=True)
+    questions = _list_questions(call, original.type, is_update=is_update)
     before = current_answers(original.type, original.values, questions)
     lines = parse_lines(call, before, questions)
     after = answers_from(before, lines)
 
+    updates: list[str] = []
+
     def sign() -> WriteResult:
         move_plate_words(questions, after)
         changed = changed_fields(before.fields(questions), after.fields(questions))
+        if is_update:
+            return _send_update(call, original.record.hex(), changed, updates)
         current = target_of(call.session, original.record.hex())
         # The step replaces only what the form showed, so only a conflict from that time can be lost by it.
         unsettled = {
@@ -56,12 +76,24 @@ def correct(call: PageCall) -> Response:
             for name, values in original.conflicting.items()
             if name in current.conflicting or current.marked
         }
-        target = replace(
-            current, live=original.live, values=original.values, conflicting=unsettled, merged=original.merged
-        )
-        return correct_record(call.session, target, changed)
+        as_shown = replace(current, live=original.live, saw=original.saw, values=original.values)
+        return correct_record(call.session, replace(as_shown, conflicting=unsettled, merged=original.merged), changed)
 
-    return refuse_open_line(after, questions, lines) or call.run(sign, lambda: f"/r/{parse_id_prefix(call.part('id'))}")
+    id_ = parse_id_prefix(call.part("id"))
+    return refuse_open_line(after, questions, lines) or call.run(sign, lambda: f"/r/{updates[0] if updates else id_}")
 
 
-ADDRESSES: Final[dict[str, Responder]] = {"GET /r/{id}/correct": show_form, "POST /r/{id}/correct": correct}
+def _send_update(call: PageCall, id_: str, changed: dict[str, Value], new_ids: list[str]) -> WriteResult:
+    """Replace an alert with one that differs in these fields, and add its id to `new_ids`."""
+    to = names(changed.pop("to", None))
+    written = send_alert(call.session, "", audience=Audience.EVERY_AGENCY, to=to, replaces=id_, fields=changed)
+    new_ids += [new_id.hex()[:20] for new_id in written.ids]
+    return written
+
+
+ADDRESSES: Final[dict[str, Responder]] = {
+    "GET /r/{id}/correct": show_form,
+    "POST /r/{id}/correct": correct,
+    "GET /r/{id}/update": partial(show_form, is_update=True),
+    "POST /r/{id}/update": partial(correct, is_update=True),
+}

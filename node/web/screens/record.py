@@ -23,7 +23,7 @@ from node.app.records.duplicates import TwinCheck
 from node.app.records.history import AUTOMATIC_STEPS, handover_warnings
 from node.app.records.links import removable_links
 from node.app.records.show import displayed_fields, load_entry
-from node.app.records.steps import removable_tags
+from node.app.records.steps import list_withdrawable_steps, removable_tags
 from node.app.subjects.identity import mentions_in
 from node.app.submission.link_lines import USUAL_RELATIONS
 from node.app.teamwork.exhibits import can_give, takeable_gives
@@ -75,6 +75,7 @@ def record(call: PageCall) -> Response:
         usual_relations=USUAL_RELATIONS,
         removable_links=removable_links(view, call.shift.owner.agency),
         removable_tags=removable_tags(view, call.shift.owner.agency),
+        withdrawable=list_withdrawable_steps(view, call.shift.owner.agency),
         describe_vicinity=describe_vicinity,
         twin=_find_twin(call, view) if is_ours else None,
         progress=send(call, progress)["rows"] if view["type"] == "alert" else [],

@@ -14,9 +14,10 @@ from node.app.forms.questions import Question, parse_grams, step_questions
 from node.app.records.erase import erase_texts
 from node.app.records.links import declare_same_seizure
 from node.app.records.proposals import accept, settle_target
-from node.app.records.steps import comment, retract
+from node.app.records.steps import check_has_no_command, comment, retract
 from node.app.records.write import target_of, write_step
 from node.app.sealing.share import share_records
+from node.app.teamwork.alert_ends import restore_alert
 from node.app.teamwork.alerts import send_alert
 from node.app.teamwork.assets import move_asset, record_service
 from node.app.teamwork.exhibits import ExhibitCondition, begin_taking, find_held_exhibit, give_exhibit, take_exhibit
@@ -44,6 +45,7 @@ _TITLES: Final = {
     "grade": noted("Grade it again"),
     "update": noted("Replace the alert"),
     "cancel": noted("Cancel the alert"),
+    "reinstate": noted("Put it back in force"),
     "retract": noted("Retract the record"),
     "restore": noted("Restore the record"),
     "tell": noted("Let others read it"),
@@ -55,6 +57,7 @@ _TEXT_FIELDS: Final = {  # of the forms that do not follow a step's schema
     "tell": ("recipients",),
     "retract": ("reason",),
     "restore": (),
+    "reinstate": (),
 }
 _ID_FIELDS: Final = ("give", "records")  # they name other entries, so nobody types them
 
@@ -101,6 +104,7 @@ def _read_fields(call: PageCall, type_name: str, step: str) -> dict[str, Value]:
 def _write_other_step(call: PageCall, id_: str) -> WriteResult:
     """Write a step that has no rule beyond its schema."""
     target, step = target_of(call.session, id_), call.part("step")
+    check_has_no_command(step)
     return write_step(call.session, target, step, _read_fields(call, target.type, step))
 
 
@@ -112,7 +116,9 @@ def _reply(call: PageCall, id_: str) -> WriteResult:
 
 def _follow_alert(call: PageCall, text: str, *, replaces: str | None = None, cancels: str | None = None) -> WriteResult:
     """Replace or cancel an alert. The form is on that alert's screen, so its readers are the choice of readers."""
-    return send_alert(call.session, text, audience=Audience.EVERY_AGENCY, replaces=replaces, cancels=cancels)
+    return send_alert(
+        call.session, text, audience=Audience.EVERY_AGENCY, replaces=replaces, cancels=cancels, confirms=False
+    )
 
 
 def _give(call: PageCall, id_: str) -> WriteResult:
@@ -172,6 +178,7 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "refuse": lambda call, id_: refuse(call.session, id_, call.required("reason"), seen=_seen(call)),
     "update": lambda call, id_: _follow_alert(call, call.required("instruction"), replaces=id_),
     "cancel": lambda call, id_: _follow_alert(call, call.required("reason"), cancels=id_),
+    "reinstate": lambda call, id_: restore_alert(call.session, id_),
     "give": _give,
     "take": _take,
     "move": lambda call, id_: move_asset(call.session, id_, _read_fields(call, "asset", "move")),

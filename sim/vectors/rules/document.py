@@ -4,8 +4,10 @@ The expected values are written out here, slot by slot, not computed.
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 
+from protocol.codec import encode
 from protocol.entry import EntryId
 from sim.vectors.fixtures.document_story import DocumentStory
 from sim.vectors.fixtures.vector_cast import Case, filler
@@ -26,7 +28,7 @@ def _make_amendment_cases() -> Iterator[Case]:
     yield story.state_case("who saw both settles it", fields={"place": ["Sherobod"]})
     story.amend("one", "Sherobod", [first])
     yield story.state_case("the same value twice is no conflict", fields={"place": ["Sherobod", "Sherobod"]})
-    story.amend("one", None, [third])
+    story.amend("one", None, [third], read=[first, third])
     yield story.state_case("a removal stands as nil", fields={"place": ["Sherobod", None]})
 
     story = DocumentStory({"place": "Denov"})
@@ -143,6 +145,59 @@ def _make_void_step_cases() -> Iterator[Case]:
     )
 
 
+def _make_position_cases() -> Iterator[Case]:
+    """Yield cases in which a step replaces what it saw without naming it."""
+    story, missing = DocumentStory({"place": "Denov"}), EntryId(filler("never came"))
+    story.amend("one", "Termiz")
+    story.amend("one", "Boysun", [missing])
+    yield story.state_case("a step without saw has seen its own log", fields={"place": ["Boysun"]})
+    story.amend("one", "Sherobod", read=[])
+    yield story.state_case("saw limits that", fields={"place": ["Boysun", "Sherobod"]})
+
+    story = DocumentStory({"place": "Denov"})
+    kept = story.amend("two", "Termiz")
+    stolen = story.amend("two", "Nowhere", [kept], read=[kept])
+    story.amend("one", "Boysun", [stolen], read=[stolen])
+    story.revoke("mia", "officer two", 1)
+    name = "a replaced value stays replaced after a cutoff in a colleague's log"
+    yield story.state_case(name, counts={"officer two": 1}, fields={"place": ["Boysun"]})
+
+    story = DocumentStory({"place": "Denov"})
+    seen = story.amend("two", "Termiz")
+    story.amend("one", "Boysun", read=[seen])
+    yield story.state_case("saw includes its seq", fields={"place": ["Boysun"]})
+    story.amend("two", "Sherobod", [seen], read=[seen])
+    yield story.state_case("and nothing later", fields={"place": ["Boysun", "Sherobod"]})
+
+    story = DocumentStory({"place": "Denov"})
+    liar = story.amend("two", "Nowhere", read=[replace(story.amend("one", "Termiz"), seq=99)])
+    story.amend("one", "Boysun", [liar], read=[liar])
+    yield story.state_case("a claim to have seen a later step does not count", fields={"place": ["Boysun"]})
+
+    story = DocumentStory({"place": "Denov"})
+    seen = story.amend("two", "Termiz")
+    pairs = [[seen.key, seen.seq], [bytes(32), 0]]
+    body = encode({"fields": {"set": {"place": "Boysun"}}, "record": story.record, "saw": pairs, "step": "amend"})
+    story.write("officer one", "step", body, [story.record])
+    yield story.state_case("a saw that is out of order is ignored", fields={"place": ["Boysun", "Termiz"]})
+
+    story = DocumentStory({"place": "Denov"})
+    story.step("one", "tag", {"remove": ["night"]}, [missing], read=[story.step("three", "tag", {"add": ["night"]})])
+    yield story.state_case("a removal takes away what it saw by position")
+
+
+def _make_withdrawal_cases() -> Iterator[Case]:
+    story = DocumentStory({"place": "Denov"})
+    comment = story.step("three", "comment", {"text": "meant for another record"}).id.hex()
+    story.step("one", "withdraw", {"comment": comment, "reason": "wrong"})
+    yield story.state_case("another agency cannot withdraw a comment", withdrawn=[])
+    withdrawal = story.step("three", "withdraw", {"comment": comment, "reason": "wrong"})
+    story.step("one", "withdraw", {"comment": comment, "undo": True}, [withdrawal])
+    yield story.state_case("its own agency can, and the originator cannot undo that", withdrawn=[comment])
+    story.step("three", "withdraw", {"comment": comment, "undo": True}, [withdrawal])
+    yield story.state_case("its own agency undoes it", withdrawn=[])
+
+
 def documents() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `document.json` (SPEC.md 10.1)."""
     about = (
@@ -150,7 +205,7 @@ def documents() -> tuple[str, list[Case], list[Case]]:
         " stand, sorted as JSON; nil is a removal. `tags`, `links` (relation, to) and `files` (chunks) are those that"
         " are there, `retracted` what stands in that slot, `proposals` the open ones' ids."
         " Where they are given: `reviewed`, the days that stand there, and `review_ms`, when the record is to be"
-        " looked at by what was said of it (10.3)."
+        " looked at by what was said of it (10.3); `withdrawn`, the ids of the comments that are."
         " Also where given (10.1.1): `merged`, the fields whose values merge; `current`, the value that counts;"
         " `element_conflicts`, the values of each element in conflict, the one that counts first."
     )
@@ -162,6 +217,8 @@ def documents() -> tuple[str, list[Case], list[Case]]:
             *_make_set_cases(),
             *_make_review_cases(),
             *_make_void_step_cases(),
+            *_make_position_cases(),
+            *_make_withdrawal_cases(),
             *merge_cases(),
         ],
         [],

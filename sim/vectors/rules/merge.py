@@ -30,14 +30,20 @@ class _MergeStory(DocumentStory):
         super().__init__(fields)
         self._standing: dict[str, dict[EntryId, object]] = {name: {self.record: fields[name]} for name in fields}
 
-    def change(self, number: str, *saw: Entry | EntryId, **changed: object) -> Entry:
-        """Write an amendment by officer `number` that names the steps `saw`."""
-        step = self.step(number, "amend", {"set": changed}, saw)
-        replaced = {self.record, *(earlier.id if isinstance(earlier, Entry) else earlier for earlier in saw)}
+    def change(
+        self, number: str, *saw: Entry | EntryId, read: Sequence[Entry] | None = None, **changed: object
+    ) -> Entry:
+        """Write an amendment by officer `number` that names the steps `saw`, and states the positions of `read`."""
+        step = self.step(number, "amend", {"set": changed}, saw, read=read)
+        seen = (*saw, *(read or ()))
+        replaced = {self.record, *(earlier.id if isinstance(earlier, Entry) else earlier for earlier in seen)}
         for name, value in changed.items():
             unreplaced = {op: old for op, old in self._standing.get(name, {}).items() if op not in replaced}
             self._standing[name] = unreplaced | {step.id: value}
         return step
+
+    def standing(self, name: str) -> Mapping[EntryId, object]:
+        return self._standing[name]
 
     def merge_case(
         self,
@@ -68,7 +74,7 @@ def _by_id(*pairs: tuple[Entry, object]) -> list[object]:
 
 def _two_sides(name: str, base: object, one: object, other: object) -> tuple[_MergeStory, Entry, Entry]:
     story = _MergeStory(**{name: base})
-    return story, story.change("one", **{name: one}), story.change("two", **{name: other})
+    return story, story.change("one", read=None, **{name: one}), story.change("two", read=None, **{name: other})
 
 
 def _make_list_cases() -> Iterator[Case]:
@@ -168,9 +174,80 @@ def _make_history_cases() -> Iterator[Case]:
     yield story.merge_case("a missing step before the base does not", suspects=["S"])
 
 
+def _make_copy_cases() -> Iterator[Case]:
+    """Yield cases about how many copies of an item the merge has."""
+    grams = _HEROIN_2 | {"amount": "2000.0", "unit": "g"}
+    story, first_step, second_step = _two_sides(
+        "items", [_HEROIN_2, _OPIUM_1, _HEROIN_2], [_HEROIN_2, _OPIUM_1], [_OPIUM_1, _HEROIN_2]
+    )
+    kept = _by_id((first_step, [_HEROIN_2, _OPIUM_1]), (second_step, [_OPIUM_1, _HEROIN_2]))[0]
+    yield story.merge_case("an item that every side kept stays", items=kept)
+    story, first_step, second_step = _two_sides(
+        "items", [_OPIUM_1, _HEROIN_2, grams], [_OPIUM_1, _HEROIN_2], [_OPIUM_1, grams]
+    )
+    first = _by_id((first_step, _HEROIN_2), (second_step, grams))[0]
+    name = "if the sides kept it in different spellings, it is in conflict"
+    yield story.merge_case(name, {"items[1]": [first, None]}, items=[_OPIUM_1, first])
+    story, first_step, second_step = _two_sides("items", [_OPIUM_1], [_OPIUM_1, _HEROIN_2], [_OPIUM_1, grams])
+    first, second = _by_id((first_step, _HEROIN_2), (second_step, grams))
+    yield story.merge_case(
+        "one parcel that both add counts once", {"items[2]": [None, second]}, items=[_OPIUM_1, first]
+    )
+    story, *_ = _two_sides("items", [_OPIUM_1], [_OPIUM_1, _HEROIN_2, grams], [_OPIUM_5])
+    yield story.merge_case("two parcels that one officer lists stay two", items=[_OPIUM_5, _HEROIN_2, grams])
+
+
+def _make_replay_cases() -> Iterator[Case]:
+    """Yield cases about what a step finds after a conflict, and about whose words an item gets."""
+    story, first_step, second_step = _two_sides("suspects", ["A", "X"], ["X", "X"], ["Y", "X"])
+    story.change("two", first_step, second_step, suspects=["Y", "X"])
+    story.change("one", first_step, suspects=["X"])
+    name = "a step says a value that it found in any element in conflict"
+    yield story.merge_case(name, {"suspects[1]": ["X", None]}, suspects=["Y", "X"])
+
+    story, first_step, second_step = _two_sides("suspects", ["S"], ["T"], ["S", "T"])
+    settled = story.change("two", first_step, second_step, suspects=["T"])
+    options = _by_id((settled, "T"), (story.change("one", first_step, suspects=["U"]), "U"))
+    yield story.merge_case("a repeat is such an element", {"suspects[0]": options}, suspects=options[:1])
+
+    story, first_step, second_step = _two_sides("suspects", ["S", "Q", "B"], ["T", "Q", "B"], ["S", "T", "B"])
+    story.change("two", first_step, second_step, suspects=["T", "C"])
+    story.change("one", first_step, suspects=["T", "Q", "D"])
+    name = "a repeat keeps its place in what a later step finds"
+    yield story.merge_case(name, {"suspects[2]": ["D", None]}, suspects=["T", "C", "D"])
+
+    words = [{"text": "geroin 2 kg"}, {"text": "ещё героин 2 кг"}, {}]
+    story = _MergeStory(items=[_HEROIN_2, _HEROIN_2, _OPIUM_1], items_as_written=words)
+    story.change("one", items=[_HEROIN_2, _HEROIN_2, _OPIUM_5])
+    story.change("two", items=[_HEROIN_2, _HEROIN_2, _OPIUM_1, _HEROIN_3])
+    items = [_HEROIN_2, _HEROIN_2, _OPIUM_5, _HEROIN_3]
+    yield story.merge_case("equal items keep their own words", items=items, items_as_written=[*words, {}])
+
+    story = _MergeStory(items=[_HEROIN_2, _OPIUM_1], items_as_written=words[:2])
+    first_step = story.change("one", items=[_HEROIN_2], items_as_written=words[:1])
+    second_step = story.change("two", items=[_OPIUM_1], items_as_written=words[1:2])
+    first = _by_id((first_step, words[:1]), (second_step, words[1:2]))[0]
+    yield story.merge_case("without a merge the words of the smallest id count", merges=False, items_as_written=first)
+
+
+def _make_gap_cases() -> Iterator[Case]:
+    """Yield cases in which a step with `saw` names one that is missing."""
+    story, missing = _MergeStory(suspects=["S"]), EntryId(filler("never came"))
+    base = story.change("one", suspects=["S", "A"])
+    story.change("one", missing, read=[base], suspects=["S", "A", "B"])
+    other = story.change("two", base, read=[base], suspects=["S"])
+    yield story.merge_case("saw leads past one gap", suspects=["S", "B"])
+    other = story.change("two", other, missing, read=[other], suspects=["S", "C"])
+    sides = sorted(story.standing("suspects").items())
+    yield story.merge_case("but not past two", merges=False, suspects=sides[0][1])
+
+
 def merge_cases() -> Iterator[Case]:
     """Yield all the cases."""
     yield from _make_list_cases()
     yield from _make_item_cases()
     yield from _make_map_cases()
     yield from _make_history_cases()
+    yield from _make_copy_cases()
+    yield from _make_replay_cases()
+    yield from _make_gap_cases()

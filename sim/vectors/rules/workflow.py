@@ -61,6 +61,10 @@ class _WorkflowStory(RecordStory):
             "ended": {alert_id.hex(): sorted(map(bytes.hex, ids)) for alert_id, ids in ended_by.items()}
         }
 
+    def cause_case(self, name: str, causes: Mapping[EntryId, str]) -> Case:
+        """Return a case that says why each alert is ended: "cancelled", "replaced" or ""."""
+        return self.bundle(name) | {"causes": {alert_id.hex(): cause for alert_id, cause in causes.items()}}
+
     def review_case(self, name: str, due: Mapping[EntryId, float], closed_days: int = 90) -> Case:
         """Return a case that says when each record is due for review. It closes to searches `closed_days` later."""
         times = {record_id.hex(): _to_ms(hours, hours + 24 * closed_days) for record_id, hours in due.items()}
@@ -262,6 +266,49 @@ def _make_cancellation_cases() -> Iterator[Case]:
     yield story.ending_case("a cancellation of the first alert ends its updates, but not those dated later", ends)
 
 
+def _make_end_cases() -> Iterator[Case]:
+    """Yield cases about the step that ends an alert."""
+    story, colleague = _WorkflowStory().at(1), "mia/mia-south officer"
+    alert, erased = story.alert(), story.alert()
+    end = story.at(2).step(_ASKER, alert, "end", cause="cancelled")
+    story.at(3).step(colleague, alert, "amend", set={"valid_until": _to_iso_time(99)})
+    story.step(_ASKER, alert, "end", undo=True)
+    story.step(_OFFICER, alert, "end", [end], undo=True)
+    story.without_body(story.write(_ASKER, "step", encode_step(erased, "end", {"cause": "replaced"}), [erased]))
+    name = "an end outlasts an amendment, an erasure, and an undoing that does not name it or is another agency's"
+    yield story.cause_case(name, {alert: "cancelled", erased: "replaced"})
+    story.step(colleague, alert, "end", [end], undo=True)
+    yield story.cause_case("a step that names it undoes it", {alert: ""})
+
+    story = _WorkflowStory().at(1)
+    bound, restarted = story.alert(), story.alert()
+    for first in (bound, restarted):
+        story.at(2).step(_ASKER, first, "end", cause="cancelled")
+    update, new_start = (story.at(3).alert("update", first, who=colleague) for first in (bound, restarted))
+    story.step(colleague, bound, "end", cause="replaced")
+    name = "a cancellation ends a later update, unless that left no end"
+    yield story.cause_case(name, {update: "cancelled", new_start: ""})
+
+    story, coordinator = _WorkflowStory().at(1), "coordinator"
+    story.hire("scc", coordinator, "officer", "scc", "coordinator")
+    story.at(2).ensure_certified(_ASKER)
+    early, by_officer, abandoned = (story.at(3).alert() for _ in range(3))
+    story.at(1.5).write(coordinator, "step", encode_step(early, "end", {"cause": "cancelled"}), [early])
+    yield story.cause_case("a coordinator cannot end an alert that somebody answers for", {early: ""})
+    story.at(4).revoke("mia", _ASKER, 3)
+    story.step(_OFFICER, by_officer, "end", cause="cancelled")
+    story.write(coordinator, "step", encode_step(abandoned, "end", {"cause": "cancelled"}), [abandoned])
+    story.at(5).ensure_certified(colleague)
+    name = "only a coordinator ends an abandoned alert, and a new officer does not bring it back"
+    yield story.cause_case(name, {by_officer: "", abandoned: "cancelled"})
+
+    story = _WorkflowStory().at(1)
+    alert = story.record(_OFFICER, "alert", headline="A white van", kind="alert", to=["scc-hq"])
+    story.at(2).step(_OFFICER, alert, "amend", set={"headline": "A grey van"})
+    story.at(3).step(_OFFICER, alert, "ack")
+    yield story.alert_case("an acknowledgement has seen its own writer's amendment", alert, 3, 3, 3)
+
+
 def _make_review_cases() -> Iterator[Case]:
     """Yield cases about when a record is due for review."""
     story = _WorkflowStory().at(10)
@@ -297,7 +344,9 @@ def _make_handling_mark_cases() -> Iterator[Case]:
     twin = story.record(_ASKER, "intel")
     for record, words in ((plain, ("CLEAR", "RED", "GREEN")), (twin, ("GREEN", "CLEAR", "RED"))):
         for word in words:
-            story.step(_ASKER, record, "amend", set={"handling": {"tlp": word}})
+            story.write(
+                _ASKER, "step", encode_step(record, "amend", {"set": {"handling": {"tlp": word}}}, {}), [record]
+            )
     yield story.bundle("marked by any value of a conflict") | {"marked": {plain.hex(): True, twin.hex(): True}}
 
 
@@ -306,8 +355,9 @@ def make_workflow_vectors() -> tuple[str, list[Case], list[Case]]:
     about = (
         "SPEC.md 9.3, 10.3, 11.1, 11.2, 12. Bundles of the network in charter.json. Each case has one of these maps by"
         " record. `requests`: for each unit in `to` its state, when its clock started and when it is due; `alerts`: for"
-        " each unit when it was delivered, read and acknowledged; `ended`: the alerts that end it; `reviews`: when it"
-        " is due and when closed to searches; `marked`. Or `receipts`, by a node's key: the records that it owes one."
+        " each unit when it was delivered, read and acknowledged; `ended`: the alerts that end it; `causes`: why it is"
+        " ended; `reviews`: when it is due and when closed to searches; `marked`. Or `receipts`, by a node's key: the"
+        " records that it owes one."
     )
     cases = [
         *_make_deadline_cases(),
@@ -317,6 +367,7 @@ def make_workflow_vectors() -> tuple[str, list[Case], list[Case]]:
         *_make_amended_alert_cases(),
         *_make_amended_request_cases(),
         *_make_cancellation_cases(),
+        *_make_end_cases(),
         *_make_review_cases(),
         *_make_handling_mark_cases(),
     ]

@@ -7,6 +7,7 @@ import pytest
 
 from ledger.search.one_name import NameCheck, pack_names
 from ledger.search.query import find_name_words
+from protocol.body import encode_step
 from protocol.entry import EntryId
 from tests.support.changing_ledger import ChangingLedger, drug
 
@@ -76,8 +77,8 @@ def test_a_proposal_counts_only_once_it_is_accepted(world: ChangingLedger) -> No
 
 def test_the_side_of_a_conflict_that_is_not_counted_is_labelled_as_such(world: ChangingLedger) -> None:
     seizure = world.record(world.mia, place="Denov", items=[drug("heroin", 7)])
-    for place in ("Boysun", "Muzrabot"):
-        world.step(world.mia, seizure, "amend", set={"place": place})
+    for place in ("Boysun", "Muzrabot"):  # the second did not see the first
+        world.write(world.mia, ("step", encode_step(seizure, "amend", {"set": {"place": place}}, {}), (seizure,)))
     assert sorted(found(world, "Boysun") + found(world, "Muzrabot")) == [(seizure, ""), (seizure, "conflict")]
 
 

@@ -188,6 +188,7 @@ class BusyLedger:
             *(seizures.StatsRequest(by=by, twins=True) for by in ("substance", "region", "month", "agency")),
             records.MarksRequest(records=ids),
             erasures.GoneRequest(ids=ids),
+            erasures.ReturningRequest(ids=ids, keys=[officer], sizes=[0]),
             erasures.VoidRequest(name="Aliyev", key=officer),
             search.FindRequest(words="since:1970", limit=1000, total=True, links=True),
             search.FindRequest(words="lorry blue nowhere", partly=True),

@@ -36,5 +36,5 @@ def test_an_alert_is_reported_as_cancelled_even_if_its_cancellation_matches_too(
     cancellation = office.write(0, "alert", "cancel", alert, "Found", "--yes", by=0)
     lines = [(line["id"], line.get("change")) for line in watcher.read_news()]
     assert lines == [(cancellation, None), (alert, "cancelled")]
-    office.ok(0, "retract", cancellation, "It was another car", by=0)
+    office.ok(0, "alert", "cancel", alert, "--undo", by=0)
     assert (alert, "restored") in [(line["id"], line.get("change")) for line in watcher.read_news()]

@@ -7,6 +7,7 @@ from node.app.core.interaction import can_ask
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.fields import parse_fields
+from node.app.teamwork.alert_ends import restore_alert
 from node.app.teamwork.alerts import cancellable_alerts, is_in_force, send_alert
 from node.app.teamwork.sending import Audience
 from node.app.teamwork.steps import acknowledge
@@ -63,16 +64,17 @@ def declare(parser: Parser) -> None:
         _("send an alert to units"),
         "hamkor alert send --to imt-1 --to imt-3 --target 01B204CA 'Stop and search; fuel tanks.'",
     )
-    add_text(sub, "instruction")
+    add_text(sub, "instruction", is_optional=True)
     sub.add_argument("--to", action=Each, default=[], metavar="UNIT,...")
     sub.add_argument("--headline")
     sub.add_argument("--status", choices=("actual", "exercise", "test"))
     sub.add_argument("--target", action="append", default=[], metavar="TEXT", help=_("a plate, phone or name"))
     sub.add_argument("--until", metavar="TIME", help=_("when the alert expires: a time, or +2d, +8h from now"))
     one_of = sub.add_mutually_exclusive_group()
-    one_of.add_argument("--update", metavar="ID", help=_("replace this alert"))
+    one_of.add_argument("--update", metavar="ID", help=_("replace this alert; what you do not give stays as it is"))
     one_of.add_argument("--cancel", metavar="ID", help=_("cancel this alert"))
     sub.set_defaults(fields=[])
+    add_why(sub)
     add_sealed(sub)
     add_key(sub)
 
@@ -80,7 +82,8 @@ def declare(parser: Parser) -> None:
         commands, "cancel", alert_cancel, _("cancel an alert"), "hamkor alert cancel 3fa9c1d 'The car is found'"
     )
     add_id_or_choice(sub)
-    add_text(sub, "reason")
+    add_text(sub, "reason", is_optional=True)
+    sub.add_argument("--undo", action="store_true", help=_("put the alert back in force"))
     add_sealed(sub)
     add_key(sub)
 
@@ -126,8 +129,14 @@ def alert_dialogue(session: Session) -> WriteResult:
     return send_alert(session, None, audience=Audience.NOT_CHOSEN)
 
 
-def alert_cancel(session: Session, *, id_: str | None, reason: list[str], sealed: bool) -> WriteResult:
+def alert_cancel(
+    session: Session, *, id_: str | None, reason: list[str], sealed: bool, undo: bool = False
+) -> WriteResult:
     """End an alert. Without an id, offer those of the officer's agency that are in force."""
+    if undo:
+        if id_ is None:
+            raise UsageError("which record? give the first digits of its id")
+        return restore_alert(session, id_)
     if id_ is None:
         if_none = UsageError("no alert of your agency is in force")
         id_ = choose_id(_("Which alert?"), cancellable_alerts(session), if_none)

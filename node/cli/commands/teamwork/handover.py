@@ -36,8 +36,7 @@ from node.text.formatting import when
 from node.text.i18n import _
 
 _CHANGED_MAX: Final = 12  # changes that a terminal shows
-_IN_FORCE_MAX: Final = 5
-_LISTED_MAX: Final = 20  # own questions, and exhibits in hand, that a terminal shows
+_LISTED_MAX: Final = 20  # alerts in force, own questions, and exhibits in hand, that a terminal shows
 _LIMITS: Final = ScreenLimits(news=40, owed=40, own=_LISTED_MAX)  # some of the news is in the other sections
 _FRAME_LINES: Final = 5  # the heading, and the lines below the list
 
@@ -58,11 +57,12 @@ def handover(session: Session, *, since: str) -> int:
         is_for_person = sys.stdout.isatty() and not session.json
         summary = load_shift_summary(session, node, status, since, _LIMITS if is_for_person else None)
         warnings = [text for text in (stale_warning, unsent_sentence(node)) if text]
-        standing, more_standing = standing_alerts(node, summary.unit, _IN_FORCE_MAX) if is_for_person else ([], 0)
+        standing, more_standing = standing_alerts(session, node, summary.unit, _LISTED_MAX if is_for_person else None)
     if session.json:
         page = {
             "unit": summary.unit,
             "alerts": summary.alerts,
+            "alerts_in_force": standing,
             "questions": summary.questions,
             "operations": summary.operations,
             "exhibits": summary.exhibits,
@@ -81,7 +81,7 @@ def handover(session: Session, *, since: str) -> int:
     fits = print_sections(sections, screen_height() - _FRAME_LINES - warning_lines)
     for sentence in summary.cuts:
         note(sentence)
-    print_masked_notice([*summary.alerts, *summary.questions, *summary.exhibits, *summary.changed])
+    print_masked_notice([*summary.alerts, *standing, *summary.questions, *summary.exhibits, *summary.changed])
     if not fits:
         counts = _(
             "open alerts: {alerts}, open questions: {questions}, exhibits: {exhibits}; scroll up to see them all"

@@ -27,9 +27,11 @@ from ledger.records.view import short_id
 from node.api.calls.rows import Author
 from node.app.core.files import read_card
 from node.app.core.input_errors import as_usage_error
-from node.app.core.interaction import confirmed
+from node.app.core.interaction import confirmed, notify
 from node.app.core.session import Session
 from node.app.reading.store import open_reader
+from node.app.records.returning import describe_voiding, request_for_voiding
+from node.app.teamwork.alerts import describe_alerts_left
 from node.cli.commands.enrol.threshold import warn_if_unanimous
 from node.cli.parsing.arguments import Parser, add_agency_key, command, group, subcommands
 from node.cli.terminal.output import note, print_json, red, say, table
@@ -406,12 +408,16 @@ def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
         refs = deciding_acts(ledger.authority)
         name = ledger.authority.council.roots[root_key].name
         votes_needed = ledger.authority.council.threshold - (name in eligible)
+        voiding = request_for_voiding(ledger, new_authority)
     _warn_if_all_must_agree(change, new_authority)
     if not session.json:
         say(_("{agency} proposes: {what}").format(agency=name, what=change_sentence(change)))
         _print_effects(change)
         say_moved(losses)
         say_returning(reinstated)
+    alerts_left = describe_alerts_left(session, change.name) if isinstance(change, Remove) else []
+    for notice in (*describe_voiding(session, voiding), *alerts_left):
+        notify(notice)
     answer = {"what": change_sentence(change), "would_change": losses, "would_return": reinstated, "more": votes_needed}
     return _confirm_and_sign(
         session,

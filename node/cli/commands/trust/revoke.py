@@ -9,10 +9,11 @@ from ledger.authority.evaluate import Standing
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import moved, why_not_revoke, with_acts
 from node.app.core.input_errors import as_usage_error
-from node.app.core.interaction import confirmed
+from node.app.core.interaction import confirmed, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.store import open_reader
+from node.app.records.returning import describe_voiding, request_for_voiding
 from node.cli.commands.trust.council import (
     NoEffectError,
     describe_cutoff,
@@ -63,6 +64,7 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
             [moved_view(ledger, row) for row in moved(ledger, new_authority)],
             returning_view(ledger, new_authority),
         )
+        voiding = request_for_voiding(ledger, new_authority)
         log = ledger.log(subject.key)
         endorses = log is not None and log.forked_at is not None and last_id is not None and seq >= log.forked_at
     if not session.json:
@@ -76,6 +78,8 @@ def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason:
             say(_("the key's log is forked: the branch with that entry stays valid, and the other becomes void"))
         say_moved(losses)
         say_returning(reinstated)
+    for notice in describe_voiding(session, voiding):
+        notify(notice)
     if not confirmed(yes=session.yes):
         note(_("nothing was signed"))
         return 1

@@ -9,7 +9,8 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.fields import amended_fields
 from node.app.merging.list_edits import assigned_names, plain_field_names
-from node.app.records.write import shown_target, target_of, write_changes
+from node.app.records.correct import write_correction
+from node.app.records.write import CORRECTING_STEPS, shown_target, target_of
 from node.cli.parsing.arguments import Parser, add_id, add_key, add_why, list_of, runs
 from node.cli.terminal.editor import edited_fields, editor_hints, typed
 from node.cli.terminal.output import note
@@ -30,7 +31,7 @@ def declare(parser: Parser) -> None:
 
 def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> WriteResult:
     """Change a record's fields. From an officer of another agency, the change is a proposal."""
-    target = shown_target(session, id_=id_) if edit else target_of(session, id_, content=True)
+    target = shown_target(session, id_=id_) if edit else target_of(session, id_, content=True, steps=CORRECTING_STEPS)
     if edit:
         refuse_editor(sealed=target.mine is not None)
         version = sha256(json.dumps(target.values, sort_keys=True, default=str).encode()).hexdigest()[:8]
@@ -45,7 +46,7 @@ def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | N
             if not changed:
                 text.forget()
                 raise UsageError("nothing was changed; nothing was written")
-            return write_changes(session, target, "amend", changed, assigned=plain_field_names(changed))
+            return write_correction(session, target, changed, assigned=plain_field_names(changed))
     else:
         changed = amended_fields(fields, target.values)
         for name, count in dropped(target.values, changed).items():
@@ -56,4 +57,4 @@ def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | N
         changed |= dict.fromkeys(unset or [])
     if not changed:
         raise UsageError("no fields; give FIELD=VALUE, --unset FIELD, or --edit")
-    return write_changes(session, target, "amend", changed, assigned=assigned_names([*fields, *(unset or [])]))
+    return write_correction(session, target, changed, assigned=assigned_names([*fields, *(unset or [])]))

@@ -23,6 +23,7 @@ from node.text.changes import proposal_lines
 from node.text.formatting import masked_text, when, who_of
 from node.text.i18n import _
 from node.text.labels import in_words
+from node.text.record_state import rivals_sentence
 
 
 def declare(parser: Parser) -> None:
@@ -51,6 +52,8 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
         return 0 if rows else 1
     for row in rows:
         say_row(f"{row['short']}  {format_type(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
+        if rivals := row.get("rivals"):
+            say_row(f"    {rivals_sentence(rivals)}: hamkor alert send --update {row['short']}")
         for conflict in worded_conflicts(row):
             for number, (text, version) in enumerate(conflict.choices, 1):
                 origin = f"({who_of(version)}, {when(version['time_ms'])})"

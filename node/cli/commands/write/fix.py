@@ -90,6 +90,7 @@ def _kept_until_signed(session: Session, target: Target, changed: dict[str, Valu
     slots = [FIELD + name for name in changed]
     based_on: Value = {
         "live": {slot: list(target.live.get(slot, ())) for slot in slots},
+        "saw": {key.hex(): seq for key, seq in (target.saw or {}).items()},
         "values": {name: target.values.get(name) for name in changed},
     }
     content = changed | {_BASED_ON: based_on}
@@ -104,9 +105,10 @@ def _load_unsent(session: Session, target: Target) -> tuple[dict[str, Value], Ta
     saved = unsigned(session, target.record.hex())
     changed = dict(saved) if isinstance(saved, dict) else {}
     match changed.pop(_BASED_ON, None):
-        case {"live": dict() as live, "values": dict() as values}:
+        case {"live": dict() as live, "values": dict() as values, **others}:
             old_live = {**target.live, **cast("dict[str, list[str]]", live)}
-            return changed, replace(target, live=old_live, values=target.values | values)
+            saw = {bytes.fromhex(key): seq for key, seq in cast("dict[str, int]", others.get("saw", {})).items()}
+            return changed, replace(target, live=old_live, saw=saw, values=target.values | values)
         case _:
             return changed, target
 

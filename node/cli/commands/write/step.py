@@ -1,10 +1,10 @@
 """`hamkor step`: add to a record: any step that its type has."""
 
-from keys.errors import UsageError
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.normalize import fill_step
 from node.app.records.custody import check_holder, check_taker
+from node.app.records.steps import check_has_no_command
 from node.app.records.write import check, step_refs, target_of, write_step, write_steps
 from node.cli.parsing.arguments import Parser, add_fields_from, add_id, list_of, runs
 from node.cli.parsing.field_input import given_fields
@@ -27,8 +27,7 @@ def declare(parser: Parser) -> None:
 def step(session: Session, *, id_: str, step: str, fields: list[str], file: str | None) -> WriteResult:
     """Write any step that the record's type has, or many from a file."""
     target = target_of(session, id_)
-    if step in ("amend", "accept", "tag", "link", "retract", "attach", "tell"):
-        raise UsageError("this step has its own command: hamkor {step} --help", step=step)
+    check_has_no_command(step)
     if (target.type, step) == ("evidence", "give"):
         check_holder(session, target)
     entries = given_fields(empty=True, fields=fields, file=file)

@@ -1,0 +1,89 @@
+"""Tells a person what would come back if texts were erased or a key were revoked, before they sign."""
+
+from collections.abc import Iterator, Sequence
+
+from keys.errors import UsageError
+from ledger.authority.evaluate import Authority
+from ledger.entries.ledger import Ledger
+from node.api.calls.erasures import ReturningAnswer, ReturningRequest, ReturningRow
+from node.api.request import as_value, send
+from node.app.core.session import Session
+from node.app.reading.purpose import send_signed
+from node.text.formatting import masked_text
+from node.text.i18n import _
+from node.text.labels import code_label, describe_tag_or_link, label, type_label
+from node.text.notices import Notice
+from protocol.codec import Value
+
+
+def ask_what_returns(session: Session, ids: Sequence[bytes], *, has_sealed: bool = False) -> ReturningAnswer:
+    """Return what comes back without these entries. With `has_sealed`, the officer's own key is used too."""
+    request = ReturningRequest(ids=ids, **session.purpose())
+    with session.node() as node:
+        try:
+            answer = send_signed(session, node, request)
+        except UsageError:  # the node has not been restarted since the upgrade that added this request
+            return {"rows": [], "total": 0, "alerts": [], "ends": [], "unexamined": len(ids)}
+        if not has_sealed:
+            return answer
+        from node.app.reading.sealed import with_own_records  # imported late: it loads the ciphers
+
+        return request.answer_from(with_own_records(session, node, request.as_map(), as_value(answer)))
+
+
+def request_for_voiding(ledger: Ledger, new_authority: Authority) -> ReturningRequest:
+    """Return the question what comes back when the entries that count now are judged by `new_authority`."""
+    sizes = {}
+    for key in ledger.authority.standings:
+        standing, cutoff = new_authority.of(key), new_authority.cutoff(key)
+        if standing is None or cutoff is not None:
+            size = 0 if cutoff is None or cutoff.id is None else cutoff.seq + 1
+            if size < ledger.heads.get(key).size:
+                sizes[bytes(key)] = size
+    return ReturningRequest(keys=[*sizes], sizes=[*sizes.values()])
+
+
+def describe_voiding(session: Session, request: ReturningRequest) -> list[Notice]:
+    """Say which values and alerts come back when entries become void. `request` is from `request_for_voiding`."""
+    if not request.keys:
+        return []
+    try:
+        answer = send(session, request)
+    except UsageError:  # the node has not been restarted since the upgrade that added this request
+        return [Notice(_("This node runs an older version, and cannot say which replaced values would return."))]
+    text = _("alert {id} would no longer be cancelled or replaced")
+    advice = _("An officer can end it again: {command}")
+    alerts = [
+        Notice(text.format(id=short), advice.format(command=f"hamkor alert cancel {short}"), is_alarm=True)
+        for short in (alert["id"][:7] for alert in answer["alerts"])
+    ]
+    return [*describe_returning_values(answer), *alerts]
+
+
+def describe_returning_values(answer: ReturningAnswer) -> Iterator[Notice]:
+    """Yield a line for each record in which a replaced value comes back, and say what was not examined."""
+    for row in answer["rows"]:
+        text = _("{type} {id} would say again: {values}")
+        values = masked_text(row) or "; ".join(_describe_values(row))
+        yield Notice(text.format(type=type_label(row["type"]), id=row["short"], values=values), is_alarm=True)
+    if (count := answer["total"] - len(answer["rows"])) > 0:
+        yield Notice(_("and {count} more").format(count=count))
+    if answer["unexamined"] > 0:
+        text = _("entries that cannot be read here: {count}. What they have replaced or ended may return too.")
+        yield Notice(text.format(count=answer["unexamined"]))
+
+
+def _describe_values(row: ReturningRow) -> Iterator[str]:
+    value: Value
+    for name, value in row["values"].items():
+        kind, blank, rest = name.partition(" ")
+        if name == "retracted":
+            yield _("no longer retracted") if value is None else f"{_('retracted')}: {value}"
+        elif blank and kind in ("tag", "link"):
+            yield describe_tag_or_link(kind, rest, gone=False)
+        elif blank and kind == "file" and isinstance(value, dict):
+            yield f"{_('file')}: {value.get('name')}"
+        elif blank and kind == "withdrawn":
+            yield f"{_('comment')} {rest[:7]}"
+        else:
+            yield f"{label(name)} {code_label(name, value)}"

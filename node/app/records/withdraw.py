@@ -1,0 +1,96 @@
+"""Withdraws one comment or one file from a record, or puts it back. The record itself stays as it is."""
+
+from dataclasses import replace
+
+from keys.errors import UsageError
+from keys.translatable import translatable
+from ledger.records.document import FILE, WITHDRAWN
+from ledger.records.withdrawals import WITHDRAWABLE_STEPS, list_withdrawing_agencies
+from node.api.calls.records import RecordRequest
+from node.api.request import send
+from node.app.core.input_errors import parse_id_prefix
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.records.write import Target, step_draft, target_of, write_steps
+from node.requests.views.named_step import describe_named_step
+from node.text.i18n import _
+from node.text.labels import step_label
+from node.text.notices import Notice
+from protocol.codec import Value
+from protocol.compartment import Space
+from protocol.entry import EntryId
+
+
+def find_retraction_target(session: Session, id_: str) -> Target:
+    """Return the record that an id names, or that its comment or file is on. Raises UsageError for any other step."""
+    try:
+        target = target_of(session, id_, steps=WITHDRAWABLE_STEPS)
+    except UsageError:
+        if (aside := _find_sealed_comment(session, id_)) is None:
+            raise
+        return aside
+    if target.names_step and target.marked and target.mine is None:
+        return target_of(session, id_, content=True)
+    return target
+
+
+def check_may_withdraw(session: Session, target: Target) -> None:
+    """Raise UsageError unless the officer's agency wrote the named step, or for a file owns the record."""
+    assert target.step is not None, "the target names a comment or a file"
+    agencies = list_withdrawing_agencies(target.step["type"], target.step["agency"], target.agency)
+    if session.key[1].agency not in agencies:
+        raise UsageError(
+            "only officers of {agency} can withdraw {id}",
+            agency=", ".join(sorted(agencies)),
+            id=target.named[:7],
+            hint=translatable("to object to it: hamkor comment {id}", id=target.record.hex()[:7]),
+        )
+
+
+def withdraw(session: Session, target: Target, reason: str | None) -> WriteResult:
+    """Withdraw the comment or file that `target` names. Without a `reason`, put it back."""
+    step, short = target.step, target.named[:7]
+    assert step is not None, "the target names a comment or a file"
+    names = {"step": step_label(step["type"]), "id": short, "record": target.record.hex()[:7]}
+    if step["is_withdrawn"] == (reason is not None):
+        text = _("{step} {id} is withdrawn already") if reason else _("{step} {id} is not withdrawn")
+        return WriteResult(notices=(Notice(text.format(**names)),))
+    fields: dict[str, Value]
+    if step["type"] == "comment":
+        fields = {"comment": target.named, **({"undo": True} if reason is None else {"reason": reason})}
+        draft = step_draft(target, "withdraw", fields, target.refs([WITHDRAWN + target.named], target.named))
+    elif reason is None:
+        draft = step_draft(target, "attach", step["file"])
+    else:
+        # It does not repeat the file's name, which would outlive an erasure of the step that attached it.
+        fields = {"chunks": step["file"]["chunks"], "detach": True, "reason": reason}
+        draft = step_draft(target, "attach", fields, target.refs([f"{FILE}{fields['chunks']}"], target.named))
+    written = write_steps(session, target, [draft])
+    if reason is None:
+        return written.with_notices(Notice(_("{step} {id} is part of record {record} again").format(**names)))
+    text = _("{step} {id} is withdrawn. Record {record} stays, and its history still shows both.")
+    advice = _("To remove it from every node: {command}").format(command=f"hamkor erase {short}")
+    return written.with_notices(Notice(text.format(**names), advice))
+
+
+def _find_sealed_comment(session: Session, id_: str) -> Target | None:
+    """Return a plain record, if the id names a sealed comment on it. Steps on the result get that comment's readers."""
+    from node.app.reading.sealed import decrypt_with_own_key  # imported late: it loads the ciphers
+    from node.client.sealed_access import fetch
+
+    with session.node() as node:
+        answer = send(node, RecordRequest(prefix=parse_id_prefix(id_)))
+        if answer is None or "record" in answer:
+            return None
+        step_id = EntryId(bytes.fromhex(answer["sealed"]))
+        mine = decrypt_with_own_key(session, fetch(session.home, node), step_id)
+    records = mine.opened.records if mine is not None else None
+    if mine is None or records is None or records.record_of(step_id) in (step_id, *records.items):
+        return None
+    record, arrived = records.record_of(step_id), records.items[step_id]
+    step = describe_named_step(mine.desk.ledger, mine.desk.index, arrived.entry, None)
+    if step["type"] != "comment":
+        return None
+    readers = mine.sealed.held.definitions[Space(arrived.space or b"")]
+    plain = target_of(session, record.hex())
+    return replace(plain, named=step_id.hex(), step=step, mine=mine, readers=readers, saw=None)

@@ -1,0 +1,122 @@
+"""Writes the step that ends an alert, and the one that puts it back in force (SPEC.md 11.2).
+
+An alert and its updates and cancellations form a chain. Its members may be plain, or sealed for different readers.
+"""
+
+from contextlib import suppress
+from dataclasses import dataclass
+
+from keys.errors import HamkorError, UsageError
+from keys.translatable import translatable
+from ledger.records.document import ENDED, RETRACTED
+from node.api.calls.members import WhoRequest
+from node.api.calls.records import ChainMember
+from node.api.calls.states import StatesRequest
+from node.api.request import send
+from node.app.core.interaction import notify
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.reading.reader import open_reading
+from node.app.records.write import Target, target_of, write_step
+from node.text.i18n import _
+from node.text.notices import Notice
+from protocol.body import END_CAUSES
+
+
+@dataclass(frozen=True, slots=True)
+class AlertChain:
+    """The members of a chain that the officer can read, by id."""
+
+    named: Target
+    members: dict[str, ChainMember]
+
+    @property
+    def latest(self) -> list[ChainMember]:
+        """The alerts that no update replaces. There are several if officers updated one alert while apart."""
+        alerts = [row for row in self.members.values() if row["relation"] != "cancels" and not row["is_retracted"]]
+        replaced_ids = {earlier for row in alerts for earlier in row["follows"]}
+        return [row for row in alerts if row["id"] not in replaced_ids]
+
+    @property
+    def first(self) -> list[ChainMember]:
+        """The alerts with which the chain begins."""
+        alerts = (row for row in self.members.values() if row["relation"] != "cancels")
+        return [row for row in alerts if self.members.keys().isdisjoint(row["follows"])]
+
+    def load(self, session: Session, member: ChainMember) -> Target:
+        return self.named if member["id"] == self.named.record.hex() else _load_alert(session, member["id"])
+
+
+def load_chain(session: Session, id_: str) -> AlertChain:
+    """Return the chain of the alert with this id. Raises UsageError if the id is a step's or a cancellation's."""
+    named = target_of(session, id_, "alert", content=True, steps=())
+    if named.values.get("kind") == "cancel":
+        raise UsageError(
+            "{id} is a cancellation",
+            id=id_,
+            hint=translatable("to put its alert back in force: hamkor alert cancel ALERT --undo"),
+        )
+    chain = AlertChain(named, {row["id"]: row for row in named.chain})
+    tried_ids = set(chain.members)
+    while ids := _list_linked_ids(session, chain) - tried_ids:
+        tried_ids |= ids
+        for other_id in sorted(ids):
+            with suppress(HamkorError):  # it is erased, or sealed for others
+                if other_id not in chain.members and (other := _load_alert(session, other_id)).agency == named.agency:
+                    chain.members.update((row["id"], row) for row in other.chain)
+    return chain
+
+
+def _load_alert(session: Session, id_: str) -> Target:
+    return target_of(session, id_, "alert", content=True)
+
+
+def _list_linked_ids(session: Session, chain: AlertChain) -> set[str]:
+    """Return the alerts that the members follow, and the sealed ones that may follow a plain member that has ended."""
+    ids = {earlier for row in chain.members.values() for earlier in row["follows"]}
+    if ended_ids := [bytes.fromhex(row["id"]) for row in chain.latest if row["cause"]]:
+        with open_reading(session) as node:
+            rows = send(node, StatesRequest(records=ended_ids))["rows"]
+        ids.update(later["id"] for row in rows for later in row.get("followed_by", ()) if later["binding"])
+    return ids
+
+
+def may_end(session: Session, alert: Target) -> bool:
+    """Return whether the officer is of the sending agency, or is a coordinator while nobody answers for the alert."""
+    owner = session.key[1]
+    if owner.agency == alert.agency or not alert.is_unattended:
+        return owner.agency == alert.agency
+    return any("coordinator" in chain[0]["roles"] for chain in send(session, WhoRequest(name=owner.public.hex())))
+
+
+def list_alerts_to_cancel(session: Session, chain: AlertChain) -> list[Target]:
+    """Return the alerts on which a cancellation writes its end: the latest, and the first for unknown updates."""
+    members = {row["id"]: row for row in (*chain.latest, *chain.first)}
+    alerts = [chain.load(session, row) for row in members.values()]
+    return [alert for alert in alerts if ENDED + "cancelled" not in alert.live or alert.end_cause != "cancelled"]
+
+
+def restore_alert(session: Session, id_: str) -> WriteResult:
+    """Put a cancelled alert back in force, or one whose update was retracted. Its cancellations are retracted."""
+    chain = load_chain(session, id_)
+    named, short = chain.named, chain.named.record.hex()[:7]
+    if chain.members[named.record.hex()]["is_retracted"]:
+        raise UsageError("{id} is retracted", id=short, hint=translatable("see: hamkor retract {id} --undo", id=short))
+    latest_ids = [row["id"] for row in chain.latest]
+    names = ", ".join(alert_id[:7] for alert_id in latest_ids)
+    if not any(row["cause"] for row in chain.latest):
+        return WriteResult(notices=(Notice(_("{id} is not cancelled").format(id=names)),))
+    if session.key[1].agency != named.agency and session.key[1].agency != named.ended_by:
+        raise UsageError("only {agency}, which sent the alert, can put it back in force", agency=named.agency)
+    if latest_ids != [named.record.hex()]:
+        notify(Notice(_("{id} was replaced by {later}, which will be in force again").format(id=short, later=names)))
+    written = WriteResult()
+    for member in chain.members.values():
+        alert = chain.load(session, member)
+        slots = [ENDED + cause for cause in END_CAUSES if cause == "cancelled" or member["id"] in latest_ids]
+        if member["relation"] == "cancels" and not member["is_retracted"]:
+            fields = {"reason": _("The alert is in force again.")}
+            written += write_step(session, alert, "retract", fields, alert.refs([RETRACTED]))
+        elif len(refs := alert.refs(slots)) > 1:
+            written += write_step(session, alert, "end", {"undo": True}, refs)
+    return written.with_notices(Notice(_("{id} is no longer cancelled or replaced").format(id=names)))

@@ -1,0 +1,96 @@
+"""Works out what an update keeps of the alerts that it replaces, and describes what it changes."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from keys.errors import UsageError
+from keys.translatable import translatable
+from ledger.records.field_values import expiry_ms, names
+from ledger.records.handling import handling_level
+from node.app.core.session import Session
+from node.app.records.write import Target
+from node.app.teamwork.alert_ends import AlertChain
+from node.text.changes import change_lines
+from node.text.i18n import _
+from node.text.labels import is_bookkeeping, label
+from protocol.codec import Value
+from protocol.limits import NEVER_MS
+
+_PRECEDENCES: Final = (None, "routine", "priority", "immediate", "flash")
+
+
+def list_replaced_alerts(session: Session, chain: AlertChain) -> list[Target]:
+    """Return the alerts of a chain that are not ended, the named one first. Raises UsageError if there is none."""
+    short, members = chain.named.record.hex()[:7], [row for row in chain.latest if not row["cause"]]
+    if not members:
+        is_retracted = chain.members[chain.named.record.hex()]["is_retracted"]
+        raise UsageError(
+            "alert {id} is no longer in force, so it cannot be updated; nothing was written",
+            id=short,
+            hint=translatable(
+                "send a new alert, or put this one back in force: {command}",
+                command=f"hamkor {'retract' if is_retracted else 'alert cancel'} {short} --undo",
+            ),
+        )
+    alerts = [chain.load(session, row) for row in members]
+    return sorted(alerts, key=lambda alert: (alert is not chain.named, alert.record))
+
+
+def list_kept_fields(alerts: Sequence[Target]) -> dict[str, Value]:
+    """Return the fields with which an update begins. Where officers disagree, nobody and nothing is dropped.
+
+    It has all targets, addressees, tags and links, the latest end, the highest precedence and every mark. Any other
+    field is as the first alert has it.
+    """
+    versions = [version for alert in alerts for version in _list_versions(alert)]
+    fields = {name: value for version in reversed(versions) for name, value in version.items()}
+    fields = {name: value for name, value in fields.items() if not name.startswith("import_") and name != "kind"}
+    for name in ("targets", "to"):
+        fields[name] = [*dict.fromkeys(text for version in versions for text in names(version.get(name)))]
+    fields["valid_until"] = max(versions, key=lambda version: expiry_ms("alert", version) or NEVER_MS).get(
+        "valid_until"
+    )
+    fields["precedence"] = max((version.get("precedence") for version in versions), key=_rank_precedence)
+    fields["handling"] = _join_handlings([version.get("handling") for version in versions])
+    if any(version.get("status") == "actual" for version in versions):
+        fields["status"] = "actual"
+    fields["tags"] = [*sorted({tag for alert in alerts for tag in alert.tags})]
+    links = {(link["relation"], link["to"]) for alert in alerts for link in alert.links if alert.agency in link["by"]}
+    fields["links"] = [{"to": to, "relation": how} for how, to in sorted(links) if how not in ("updates", "cancels")]
+    return {name: value for name, value in fields.items() if value not in (None, [])}
+
+
+def describe_update(session: Session, alerts: Sequence[Target], update: Mapping[str, Value]) -> Iterator[str]:
+    """Yield a line for each field in which an update differs from an alert that it replaces."""
+    for alert in alerts:
+        yield _("This replaces alert {id}. What is not listed here stays as it is:").format(id=alert.record.hex()[:7])
+        before = list_kept_fields([alert])
+        changed = [name for name in {**before, **update} if before.get(name) != update.get(name)]
+        changed = [name for name in changed if name not in ("kind", "links") and not is_bookkeeping(name)]
+        if alert.marked and not session.purpose():
+            yield from (f"  {label(name)}" for name in changed)
+        else:
+            lines = change_lines(*({name: fields.get(name) for name in changed} for fields in (before, update)))
+            yield from (f"  {line}" for line in lines)
+
+
+def _list_versions(alert: Target) -> Iterator[dict[str, Value]]:
+    """Yield an alert's fields as they count, and then with each other value of a field that is in conflict."""
+    yield alert.values
+    for name, sides in alert.conflicting.items():
+        if name != "retracted":
+            yield from (alert.values | {name: value} for _step, value in sides)
+
+
+def _rank_precedence(precedence: Value) -> int:
+    return _PRECEDENCES.index(precedence) if precedence in _PRECEDENCES else 0
+
+
+def _join_handlings(handlings: Sequence[Value]) -> Value:
+    """Return the first of these `handling` values, with the strictest level and all the codes of any of them."""
+    joined = dict(next((handling for handling in handlings if isinstance(handling, dict)), {}))
+    if (mark := handling_level(*handlings)) != handling_level(joined):
+        codes: list[Value] = [word for word in mark.split() if word.startswith("H")]
+        joined |= {"codes": codes} if codes else {}
+        joined |= {"tlp": mark.split()[0]} if mark.split()[0] not in codes else {}
+    return joined or None

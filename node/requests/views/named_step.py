@@ -1,0 +1,26 @@
+"""Describes the step whose id was typed in place of a record's, so that a command can act on just that step."""
+
+from ledger.entries.ledger import Ledger
+from ledger.records.document import Document, fold_steps
+from ledger.records.view import plain_map
+from ledger.records.withdrawals import find_withdrawn
+from ledger.search.index import HISTORY_MAX, Index
+from ledger.search.operations import operation, step_operations
+from node.api.calls.records import NamedStep
+from protocol.body import parse_step
+from protocol.entry import Entry
+
+
+def describe_named_step(ledger: Ledger, index: Index, entry: Entry, document: Document | None) -> NamedStep:
+    """Describe a readable step. `document` is that of its record, or None for a sealed step on a plain record."""
+    step = operation(ledger, entry)
+    if document is None:
+        record = parse_step(entry.body or b"").record
+        document = fold_steps("", step_operations(ledger, index.steps_of(record, HISTORY_MAX)))
+    is_detachment = step.step == "attach" and step.fields.get("detach") is True
+    return {
+        "type": "withdraw" if is_detachment else step.step,
+        "agency": step.agency,
+        "is_withdrawn": bool(find_withdrawn(document, [step])),
+        "file": plain_map(dict(step.fields)) if step.step == "attach" else {},
+    }

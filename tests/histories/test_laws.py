@@ -1,0 +1,92 @@
+"""Laws 2 and 3 hold after random histories, and the checks find each known fault when it is put back."""
+
+import pytest
+
+from tests.histories.laws import LONG_RUN_SEEDS, play_laws
+from tests.support.paths import ROOT
+from tests.support.planting import plant
+
+FAULTS = {
+    "an update drops the targets": (
+        "node/app/teamwork/alert_updates.py",
+        "for version in versions for text in names(version.get(name))",
+        'for version in versions for text in names(version.get(name)) if name == "to"',
+    ),
+    "an update drops the mark": (
+        "node/app/teamwork/alert_updates.py",
+        '_join_handlings([version.get("handling") for version in versions])',
+        "None",
+    ),
+    "a sealed cancellation leaves the plate wanted": (
+        "node/app/teamwork/alerts.py",
+        '"cancelled" if is_cancelled else "replaced") for alert in sequel.ended]',
+        '"replaced") for alert in sequel.ended if not is_cancelled]',
+    ),
+    "erasing a cancellation revives its alert": (
+        "node/app/records/erase.py",
+        'ends = plan_ends(session, answer["alerts"])',
+        "ends = []",
+    ),
+    "retracting an update revives its alert": (
+        "node/app/records/ended_alerts.py",
+        'write_ends(session, plan_ends(session, answer["alerts"]))',
+        "pass",
+    ),
+    "a step replaces only what it names": (
+        "ledger/records/document.py",
+        "return not slot.startswith(_SET_PREFIXES) or (is_removal and not slot.startswith(ENDED))",
+        "return False",
+    ),
+    "a step sees only its own log": (
+        "node/app/records/write.py",
+        "step_name, fields, target.saw)",
+        "step_name, fields)",
+    ),
+    "erase does not show what returns": ("node/app/records/erase.py", "*describe_returning_values(answer), ", ""),
+    "retracting a comment retracts its record": (
+        "node/app/records/steps.py",
+        "if target.names_step:\n            return withdraw(session, target, text)",
+        "if False:\n            return withdraw(session, target, text)",
+    ),
+    "an item that both kept is lost": (
+        "ledger/records/merge.py",
+        "if copies_lacking[self._likeness(_first_value(versions))] < 0:",
+        "if True:",
+    ),
+    "one parcel counts twice": (
+        "ledger/records/merge.py",
+        "(value and substance_and_amount(self.decoded[value])) or value",
+        "value",
+    ),
+    "the handover waits for all addressees": (
+        "node/app/teamwork/handover.py",
+        'unit in alert["to"] and unit not in owing_units',
+        "not owing_units",
+    ),
+    "a list shows one side of a conflict": (
+        "node/requests/views/alert_chain.py",
+        'alert.conflicts().get("targets", ())',
+        "()",
+    ),
+}
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_the_fault_quotes_a_line_that_exists(fault):
+    file, right, _wrong = FAULTS[fault]
+    assert right in (ROOT / file).read_text()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [pytest.param(seed, marks=[pytest.mark.ci] * (seed < 3)) for seed in LONG_RUN_SEEDS])
+def test_nothing_returns_and_nothing_else_changes(seed):
+    play_laws(seed)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", FAULTS)
+def test_the_laws_find_the_fault(fault, monkeypatch):
+    plant(*FAULTS[fault], monkeypatch)
+    with pytest.raises(AssertionError):  # noqa: PT012  # the first history that fails ends the run
+        for seed in LONG_RUN_SEEDS:
+            play_laws(seed)

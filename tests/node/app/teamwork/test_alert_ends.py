@@ -1,0 +1,153 @@
+"""An alert ends once, and an update keeps what it does not change."""
+
+from pathlib import Path
+
+import pytest
+
+from keys.keyfile import load_key_file
+from node.client import open_node
+from node.client.writing import write
+from node.home import open_home
+from protocol.body import encode_step
+from protocol.erasure import Erasure, encode_erasure
+from tests.support.sealed_town import answering, town
+
+__all__ = ["town"]
+
+PLATE, OTHER_PLATE = "01A444AA", "01A555AA"
+ERASE = "--reason order --ground court --yes"
+
+
+def send(town, words="", by="Karimov", at="mia-hq", to="scc-hq"):
+    return town.json(f"alert send --to {to} --target {PLATE} Stop {words} --yes", by, at)["ids"][0]
+
+
+def follow(town, how, alert, words="Found", by="Karimov", at="mia-hq"):
+    (written,) = town.json(f"alert send --{how} {alert} {words} --yes", by, at)["ids"]
+    return written
+
+
+def follow_as_released(town, kind, alert, more=""):
+    fields = f"kind={kind} status=actual to[]=scc-hq instruction=Old links[0].to={alert} links[0].relation={kind}s"
+    return town.json(f"add alert {fields} {more} --yes", "Karimov")["ids"][0]
+
+
+def wanted(town, at="mia-hq"):
+    return sorted({target["value"] for target in town.json("wanted --why check", at=at)["targets"]})
+
+
+def sign(name, kind, body, refs=()):
+    """Sign an entry without hamkor's guards, as another program may."""
+    path = Path(f"{name}.key").resolve()
+    with open_node(open_home(Path("mia-hq"))) as node:
+        return write(node, load_key_file(path, b"a long pass phrase 1")[0], path, kind, [(kind, body, refs)])[0]
+
+
+def test_update_keeps_what_it_does_not_name_and_shows_the_difference(town):
+    case = town.json("add case title=Shamol", "Karimov")["ids"][0]
+    fields = f"kind=alert status=test to[]=scc-hq to[]=imt-4 instruction=Stop targets[]={PLATE} valid_until=+2d"
+    fields += f" precedence=flash handling.tlp=AMBER headline=Cobalt tags[]=night links[0].to={case}"
+    alert = town.json(f"add alert {fields}", "Karimov")["ids"][0]
+    with answering():
+        said = town.ok(f"alert send --update {alert} Armed --why 'case 7'", "Karimov")
+    before, after = (town.json(f"show {record} --why check") for record in (alert, said.split()[0]))
+    assert after["fields"] == before["fields"] | {"kind": "update", "instruction": "Armed"}
+    assert (after["tags"], {link["to"] for link in after["links"]}) == (["night"], {alert, case})
+    assert "Stop → Armed" in said
+    assert before["end"]["cause"] == "replaced"
+
+    later = follow(town, "update", alert, "--status actual")  # the id of a replaced alert means the latest
+    assert town.json(f"show {later} --why check")["fields"] == after["fields"] | {"status": "actual"}
+    follow(town, "cancel", alert)
+    assert "no longer in force" in town.refused(f"alert send --update {later} Again", "Karimov")
+
+
+def test_updates_written_apart_are_a_conflict_until_one_replaces_both(town):
+    alert = send(town)
+    town.carry("mia-hq", "imt-4")
+    ours, theirs = (
+        follow(town, "update", alert),
+        follow(town, "update", alert, f"Too --target {OTHER_PLATE}", "Yusupov", "imt-4"),
+    )
+    town.carry("imt-4", "mia-hq")
+    assert wanted(town) == [PLATE, OTHER_PLATE]
+    assert {row["id"]: row["rivals"] for row in town.json("conflicts")} == {ours: [theirs], theirs: [ours]}
+    assert town.ok("alert list").count("IN CONFLICT") == 2
+    follow(town, "update", ours, "Both")
+    assert (wanted(town), town.json("conflicts")) == ([PLATE, OTHER_PLATE], [])
+
+
+def test_cancellation_beats_what_was_written_apart_and_is_undone_only_on_request(town):
+    extended, updated = send(town, "--until +1d"), send(town)
+    town.carry("mia-hq", "imt-4")
+    cancellations = [follow(town, "cancel", alert) for alert in (extended, updated)]
+    town.ok(f"fix {extended} valid_until=+9d", "Yusupov", "imt-4")
+    follow(town, "update", updated, "Armed", "Yusupov", "imt-4")
+    town.carry("imt-4", "mia-hq")
+    assert "stays ended" in town.ok(f"retract {cancellations[0]} mistake", "Karimov")
+    assert wanted(town) == []
+    for alert in (extended, updated):
+        town.ok(f"alert cancel {alert} --undo", "Karimov")
+    assert len(town.json("wanted")["targets"]) == 2
+    assert "is not cancelled" in town.ok(f"alert cancel {extended} --undo", "Karimov")
+
+
+def test_sealed_reason_ends_a_plain_alert_for_all_and_its_end_cannot_be_erased(town):
+    alert = send(town, to="imt-4")
+    follow(town, "cancel", alert, "Ours --sealed")
+    end = town.json(f"show {alert}")["end"]["id"]
+    assert "cannot be erased" in town.refused(f"erase {end} {ERASE}", "Karimov")
+    for name in ("Karimov", "mia"):  # as an earlier release would
+        sign(name, "erasure", encode_erasure(Erasure((bytes.fromhex(end),), "court", "order")))
+    town.carry("mia-hq", "scc-hq")
+    assert town.json(f"erased {end}", at="scc-hq")["state"] == "erased"
+    assert wanted(town) == wanted(town, "scc-hq") == []
+    assert "CANCELLED" in town.page(alert, at="scc-hq")
+
+
+@pytest.mark.parametrize("seal", ["", "--to mia-hq"])
+def test_chain_of_an_earlier_release_gets_its_end_before_it_would_break(town, seal):
+    cancellation = follow_as_released(town, "cancel", send(town), seal)
+    assert "a coordinator of mia" in town.refused(f"erase {cancellation} {ERASE}", "mia")
+    for name in ("Karimov", "mia"):
+        town.ok(f"erase {cancellation} {ERASE}", name)
+    update = follow_as_released(town, "update", send(town), seal)
+    follow_as_released(town, "cancel", update, seal)
+    town.ok(f"retract {update} mistake", "Karimov")
+    assert wanted(town) == []
+
+
+def test_alert_to_a_dissolved_unit_can_be_updated_and_cancelled(town):
+    alert = send(town, to="sss-hq")
+    town.ok("revoke Umarov --reason left --yes", "sss")
+    follow(town, "cancel", follow(town, "update", alert), "Found --sealed")
+    assert wanted(town) == []
+
+
+@pytest.mark.parametrize("seal", ["", "--sealed"])
+def test_coordinator_ends_an_alert_that_nobody_answers_for(town, seal):
+    alert = send(town, seal, by="Umarov", to="mia-hq")
+    sign("Karimov", "step", encode_step(bytes.fromhex(alert), "end", {"cause": "cancelled"}), (bytes.fromhex(alert),))
+    assert wanted(town) == [PLATE]
+    alert = send(town, f"{seal} --target {OTHER_PLATE}", by="Umarov", to="mia-hq")
+    assert alert[:7] in town.decide("remove sss")
+    assert "NOBODY ANSWERS" in town.page(alert)
+    assert "only a coordinator" in town.ok(f"alert cancel {alert} Left", "Saidov")
+    assert OTHER_PLATE in wanted(town)
+    cancellation = follow(town, "cancel", alert)
+    town.ok("certify Karimov.card --role officer", "mia")
+    assert OTHER_PLATE not in wanted(town)
+    assert "DOES NOT END" not in town.page(cancellation)
+
+
+def test_handover_has_every_alert_in_force_with_both_sides_of_a_conflict(town):
+    alert = send(town, to="scc-hq,imt-4")
+    town.carry("mia-hq", "imt-4")
+    town.ok(f"fix {alert} targets=01A112AA", "Karimov")
+    town.ok(f"fix {alert} targets=01A117AA", "Yusupov", "imt-4")
+    town.carry("mia-hq", "imt-4")
+    town.ok(f"alert ack {alert}", "Yusupov", "imt-4")
+    for line in ("handover", "alert list", "find type:alert"):
+        listed = town.ok(line, at="imt-4").partition("what changed")[0]
+        assert all(word in listed for word in ("01A112AA", "01A117AA")), line
+    assert [row["id"] for row in town.json("handover", at="imt-4")["alerts_in_force"]] == [alert]
