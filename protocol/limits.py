@@ -1,7 +1,7 @@
 """Every bound the protocol knows, each with its unit and its reason.
 
 Some bounds are marked as part of validity: nodes with different values would disagree on which entries are valid. The
-others are local and may be tightened by a node's settings.
+others are local and may be tightened by a node's settings. The limits on what is shown are in `list_limits.py`.
 """
 
 from typing import Final

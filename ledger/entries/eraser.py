@@ -93,12 +93,10 @@ def copy_erasure_states(reader: Reader, copy: Writer) -> None:
 
 
 def erased_records(reader: Reader) -> int:
-    """Count the records that were erased here.
+    """Count the erased records, including those whose texts never came here.
 
     Cost: 1 us for each text that an erasure ever named, or that was erased with its record.
     """
-    if reader.get("meta", EMPTIED) is None:
-        return 0
     return sum(status[:1] == RECORD for _, status in reader.scan("meta", GONE, _GONE_END))
 
 

@@ -8,11 +8,10 @@ from ledger.records.causes import cause_of_end
 from ledger.records.document import LINK, Document
 from ledger.records.state import AlertEnd, LaterAlert
 from ledger.search.alert_ends import list_ends
+from protocol import list_limits
 from protocol.entry import Entry, EntryId
 
 _RELATIONS: Final = {"cancel": "cancels", "update": "updates"}  # an alert's kind -> its link to the earlier alert
-_CHAIN_MAX: Final = 256  # alerts that are followed from one alert
-LISTED_MAX: Final = 8
 
 
 class AlertSource(Protocol):
@@ -92,7 +91,7 @@ def find_later_alerts(ledger: Ledger, index: AlertSource, alert: Document) -> li
             ]
     distinct = {later.document.record: later for later in later_alerts}.values()
     ordered = sorted(distinct, key=lambda later: rank(later.is_binding, later.order_ms, later.document.record))
-    return ordered[:LISTED_MAX]
+    return ordered[: list_limits.LATER_ALERTS]
 
 
 def rank(is_binding: bool, order_ms: int, record: bytes) -> tuple[bool, int, bytes]:  # noqa: FBT001  # a sort key
@@ -113,7 +112,7 @@ def follow_chain(ledger: Ledger, index: AlertSource, record: bytes, agency: str)
             order_ms = max(later.time_ms, since_ms + 1)  # it comes after the alert that it names, whatever its clock
             is_binding = later.agency == agency
             later_alerts[later.record] = LaterAlert(later, is_binding, order_ms)
-            if is_binding and len(chain) < _CHAIN_MAX:
+            if is_binding:
                 chain.append((later.record, order_ms))
     return list(later_alerts.values())
 
@@ -130,14 +129,14 @@ def earlier_alerts(alert: Document) -> list[bytes]:
         bytes.fromhex(link.rpartition(":")[2])
         for link, versions in alert.members(LINK).items()
         if link.rpartition(":")[0] == relation and any(version.agency == alert.agency for version in versions)
-    ][:LISTED_MAX]
+    ]
 
 
 def _find_first_alerts(ledger: Ledger, index: AlertSource, alert: Document) -> list[bytes]:
     """Return the id of the first alert of each chain of updates that leads to this one."""
     chain, seen_ids, first_ids = [alert], {bytes(alert.record)}, []
     for current in chain:
-        ids = [] if len(seen_ids) > _CHAIN_MAX else earlier_alerts(current)
+        ids = earlier_alerts(current)
         predecessors = [earlier for earlier in load_alerts(ledger, index, ids) if earlier.record not in seen_ids]
         seen_ids.update(ids)
         chain += predecessors

@@ -23,7 +23,7 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import FIELD, LINK, Document, changes
 from ledger.records.handling import document_mark
 from ledger.records.view import author_view
-from ledger.search.index import HISTORY_MAX, Index, IndexProgress, Touched
+from ledger.search.index import Index, IndexProgress, Touched
 from ledger.search.likeness import SAME_EVENT
 from ledger.search.operations import created, step_operations
 from protocol.entry import Entry, EntryId
@@ -193,7 +193,7 @@ def _keeps_links_secret(seizure: Document, *, has_changed: bool) -> bool:
 
 def _list_all_links_ever(ledger: Ledger, index: Index, creation: Entry) -> list[tuple[EntryId, str]]:
     """Return a record's links, also the removed ones: that removal may be what has changed the other record."""
-    operations = step_operations(ledger, index.steps_of(creation.id, HISTORY_MAX))
+    operations = step_operations(ledger, index.steps_of(creation.id))
     return _list_links([*created(ledger, creation).slots, *(slot for op in operations for slot, _ in changes(op))])
 
 

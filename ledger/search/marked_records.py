@@ -41,10 +41,22 @@ def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dic
     """
     if not records:
         return {}
-    cursor = search.cursor()
-    if ledger.arrival() - cursor > _LATE_MAX:
+    marks = _read_late_marks(ledger, search)
+    if marks is None:
         return dict.fromkeys(records, UNKNOWN)
-    wanted_ids, marks = {bytes(record) for record in records}, dict[bytes, str]()
+    return {bytes(record): marks[record] for record in records if record in marks}
+
+
+def has_late_marks(ledger: Ledger, search: Index) -> bool:
+    """Return whether any record may have a mark that the index does not know yet."""
+    return _read_late_marks(ledger, search) != {}
+
+
+def _read_late_marks(ledger: Ledger, search: Index) -> dict[bytes, str] | None:
+    """Return the marks that steps beyond the index set, by record; None if the index is too far behind."""
+    cursor, marks = search.cursor(), dict[bytes, str]()
+    if ledger.arrival() - cursor > _LATE_MAX:
+        return None
     while cursor < ledger.arrival():
         rows, next_cursor = ledger.kept(cursor, _LATE_MAX)
         if next_cursor == cursor:
@@ -53,7 +65,7 @@ def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dic
         for row in rows:
             if row.kind == "step" and row.body is not None and b"handling" in row.body:
                 record, mark = _read_step_mark(row)
-                if mark and record in wanted_ids:
+                if mark:
                     marks[record] = mark
     return marks
 

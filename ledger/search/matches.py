@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
-from typing import Final
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
@@ -12,17 +11,17 @@ from ledger.search.operations import step_operations
 from ledger.search.query import Query, wanted_authors
 from protocol.codec import Value
 from protocol.entry import EntryId
+from protocol.limits import SEQ_MAX
 
-SELECTED_MAX: Final = 1_000_000
 DocumentReader = Callable[[Iterable[bytes]], Iterable[Document]]
 
 
 def select_records(ledger: Ledger, index: Index, query: Query | None, now_ms: int) -> list[EntryId]:
-    """Return the ids of up to SELECTED_MAX records that match, newest first; without a query, of all records."""
+    """Return the ids of the records that match, newest first; without a query, of all records."""
     if query is None:
-        return index.newest_ids(SELECTED_MAX)
+        return index.newest_ids(SEQ_MAX)
     authors = wanted_authors(query, ledger.authority)
-    ids = [hit.id for hit in index.find(replace(query, earlier=False), SELECTED_MAX, now_ms=now_ms, authors=authors)]
+    ids = [hit.id for hit in index.find(replace(query, earlier=False), SEQ_MAX, now_ms=now_ms, authors=authors)]
     mixed = find_mixed_names(ledger, index, query, ids)
     return [record for record in ids if record not in mixed]
 

@@ -1,16 +1,13 @@
 """Works out what accepting a proposal would write, from the steps that the index lists for its record."""
 
 from functools import cache, partial
-from typing import Final
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import FIELD, Document, Operation, OperationReader, changes, fold
-from ledger.search.index import HISTORY_MAX, Index
+from ledger.search.index import Index
 from ledger.search.operations import step_operations
 from protocol.codec import Value
 from protocol.entry import EntryId
-
-_DESCRIBED_MAX: Final = 50  # open proposals of one record; each costs a walk through the steps that it names
 
 
 def proposal_merges(ledger: Ledger, index: Index, document: Document) -> dict[EntryId, dict[str, Value]]:
@@ -18,7 +15,7 @@ def proposal_merges(ledger: Ledger, index: Index, document: Document) -> dict[En
     if not document.proposals:
         return {}
     read_operation = _operation_reader(ledger, index, document)
-    list_steps = partial(index.steps_of, document.record, HISTORY_MAX)
+    list_steps = partial(index.steps_of, document.record)
     return {
         proposal: {
             name: None if merged is None else merged.pack()
@@ -39,7 +36,7 @@ def replaced_by_proposals(ledger: Ledger, index: Index, document: Document) -> d
     read_operation = _operation_reader(ledger, index, document)
     creation, current = read_operation(document.record), document.fields()
     replaced = {}
-    for proposal in filter(None, map(read_operation, sorted(document.proposals)[:_DESCRIBED_MAX])):
+    for proposal in filter(None, map(read_operation, sorted(document.proposals))):
         seen = fold(creation, _named_steps(proposal, read_operation)).fields() if creation else current
         sources = {
             slot.removeprefix(FIELD): seen if isinstance(value, list | dict) else current
@@ -63,7 +60,7 @@ def _named_steps(step: Operation, read_operation: OperationReader) -> list[Opera
 
 def _operation_reader(ledger: Ledger, index: Index, document: Document) -> OperationReader:
     """Return a function that reads each operation on this record once, and gives None for any other id."""
-    own_ids = {document.record, *index.steps_of(document.record, HISTORY_MAX)}
+    own_ids = {document.record, *index.steps_of(document.record)}
 
     @cache
     def read_operation(op: EntryId) -> Operation | None:

@@ -5,7 +5,8 @@ method is told that the reader has a purpose, neither its selection nor its coun
 records.
 """
 
-from collections.abc import Collection, Iterable
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping
 from typing import NamedTuple, Protocol
 
 from keys.signing import PublicKey
@@ -27,18 +28,22 @@ class Shortlist(NamedTuple):
     unlisted: int = 0
 
 
-class NewRecord(NamedTuple):
-    """What is known of a new record without reading it."""
+class NewsKind(NamedTuple):
+    """What is known of a record with news without reading it. A marked record has only its type and author."""
 
-    arrival: int
-    id: EntryId
     type: str
     author: PublicKey
     is_retracted: bool
     has_expired: bool
-    import_file: str
+    import_file: str  # "" if somebody has written on the record, which is then news by itself
     is_owed: bool  # the reader's unit must acknowledge or answer it
-    must_be_read: bool  # the other facts are not enough: it is marked, or part of a chain of alerts
+    is_new: bool  # otherwise only some steps on it are
+
+
+class NewRecord(NamedTuple):
+    arrival: int
+    id: EntryId
+    kind: NewsKind
 
 
 class NewStep(NamedTuple):
@@ -112,10 +117,25 @@ class OpenWorkIndex(Protocol):
     def new_records(self, after: int, reader: bytes, unit: str, now_ms: int, most: int) -> list[NewRecord]:
         """Return the latest records that arrived after `after`, except the reader's own. `unit` is the reader's."""
 
-    def new_steps(self, after: int, reader: bytes, most: int) -> list[NewStep]:
-        """Return the latest steps that arrived after `after`, except the reader's own."""
+    def new_steps(self, after: int, reader: bytes) -> list[NewStep]:
+        """Return the last step of each type and author on each record after `after`, except the reader's own."""
 
-    def concerning(self, after: int, reader: bytes, unit: str, now_ms: int, most: int) -> dict[EntryId, int]:
+    def new_to_read(self, after: int, reader: bytes, wanted: Collection[bytes]) -> dict[EntryId, int]:
+        """Return, with their arrivals, the records whose kind does not tell where their news belongs.
+
+        Those are the new alerts in a chain, alerts that new steps may have changed, the unmarked exhibits on their
+        way, and the new records that are `wanted`.
+        """
+
+    def count_news(
+        self, after: int, reader: bytes, unit: str, now_ms: int, *, stepped: Mapping[int, bool], listed: Collection[int]
+    ) -> Counter[NewsKind]:
+        """Count by kind all of `new_records` and the records in `stepped`, except the `listed` ones.
+
+        Both name records by their arrivals. `stepped` says whether a record's news is more than a retraction.
+        """
+
+    def concerning(self, after: int, reader: bytes, unit: str, now_ms: int) -> dict[EntryId, int]:
         """Return the records whose news after `after` concerns a reader, the latest first, with their own arrivals.
 
         That is others' steps on the reader's records and on the unit's alerts and requests, new alerts to the unit that
@@ -123,4 +143,4 @@ class OpenWorkIndex(Protocol):
         """
 
     def came_on(self, records: Iterable[bytes], after: int, except_author: bytes) -> list[tuple[int, EntryId, EntryId]]:
-        """Return (arrival, id, record) of the latest STEPS_MAX steps on each record that arrived after `after`."""
+        """Return (arrival, id, record) of the steps on these records that arrived after `after`."""

@@ -13,7 +13,7 @@ from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
 from ledger.records.document import FIELD, FILE, LINK, RETRACTED, TAG, WITHDRAWN, Document, fold
 from ledger.search.alert_chain import AlertSource, cause_of_chain_end, earlier_alerts, list_chain, relation_of
-from ledger.search.index import HISTORY_MAX, Index
+from ledger.search.index import Index
 from ledger.search.operations import operation, step_operations
 from protocol.body import parse_step
 from protocol.codec import Value, encode
@@ -67,7 +67,7 @@ def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry]) -> Return
 
 
 def _fold_without(ledger: Ledger, index: Index, creation: Entry, gone_ids: Collection[EntryId]) -> Document:
-    step_ids = [step_id for step_id in index.steps_of(creation.id, HISTORY_MAX) if step_id not in gone_ids]
+    step_ids = [step_id for step_id in index.steps_of(creation.id) if step_id not in gone_ids]
     return fold(operation(ledger, creation), step_operations(ledger, step_ids))
 
 

@@ -8,14 +8,13 @@ from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import LogChange
 from ledger.records.document import Document, fold
-from ledger.search.index import HISTORY_MAX, Index
+from ledger.search.index import Index
 from ledger.search.operations import operation, step_operations
 from protocol.body import parse_record, parse_step
 from protocol.codec import Value
 from protocol.entry import Entry, EntryId
 
 _PAGE_ENTRIES: Final = 1000
-RECORDS_MAX: Final = 10_000  # records examined for one answer
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,10 +43,10 @@ def entries_of(ledger: Ledger, moved: LogChange) -> Iterator[Entry]:
 
 
 def changed_records(ledger: Ledger, search: Index, lost: Iterable[Entry]) -> tuple[list[Change], bool]:
-    """Return the records that would change if the entries `lost` did not count, and whether that list is truncated.
+    """Return the records that would change if the entries `lost` did not count.
 
-    Reads the lost entries from the ledger, and each record's steps from the index. Cost: O(steps) of
-    each record that they touch.
+    The second value is for released programs: it says that the list is not truncated. Cost: O(steps) of each record
+    that the entries touch.
     """
     created: dict[EntryId, str] = {}
     touched: dict[EntryId, set[EntryId]] = {}
@@ -63,16 +62,16 @@ def changed_records(ledger: Ledger, search: Index, lost: Iterable[Entry]) -> tup
             continue  # it has no effect now, so nothing changes
     changes = [Change(record, record_type, gone=True) for record, record_type in created.items()]
     surviving = [record for record in touched if record not in created]
-    for type_name, creation, document in search.documents(ledger, surviving[: max(0, RECORDS_MAX - len(changes))]):
+    for type_name, creation, document in search.documents(ledger, surviving):
         steps = touched[creation.id]
         fields = _diff_fields(document, _fold_without(ledger, search, creation, steps))
         changes.append(Change(creation.id, type_name, gone=False, fields=fields, steps=len(steps)))
-    return changes[:RECORDS_MAX], len(created) + len(surviving) > RECORDS_MAX
+    return changes, False
 
 
 def _fold_without(ledger: Ledger, search: Index, creation: Entry, lost: set[EntryId]) -> Document:
     """Return the document that a record would have without the steps in `lost`."""
-    steps = step_operations(ledger, search.steps_of(creation.id, HISTORY_MAX))
+    steps = step_operations(ledger, search.steps_of(creation.id))
     return fold(operation(ledger, creation), [step for step in steps if step.id not in lost])
 
 

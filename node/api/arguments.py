@@ -9,7 +9,6 @@ from protocol.limits import SEQ_MAX
 
 LIMIT_MAX: Final = 1000
 MATCHES_MAX: Final = 100_000  # of one search; such an answer takes about 100 MB
-COUNTED_MAX: Final = 10_000  # rows that are counted beyond those shown: more would slow down every broad search
 
 Request = Mapping[str, Value]  # as it comes from the socket, unchecked
 

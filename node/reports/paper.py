@@ -15,9 +15,9 @@ from node.reports.seizures import map_figure, month_figure, partial_months, reco
 from node.text.double_counting import credited_lines, uncounted_notes
 from node.text.i18n import _, language
 from node.text.labels import type_label, unit_text
+from protocol import list_limits
 from protocol.zone import local
 
-_ROWS_MAX: Final = 8  # of a table on the first sheet; the smallest are added up in the last row
 _ON_FIRST_SHEET: Final = 2  # this many records need no annex
 _STYLE: Final = """
 .pair { display: flex; justify-content: space-between; } .pair section { width: 48%; } .pair th.n { width: auto; }
@@ -64,8 +64,10 @@ def paper_lines(report: ReportContent) -> list[str]:
     if report["selection"]:
         lines.append(_("Only: {selection}").format(selection=report["selection"]))
     lines.append(f"  {_('seizures')}: {sum(row['count'] for row in agencies)}")
-    lines += [f"  {row['name']}: {', '.join(_amount_texts([row]))}" for row in report["substances"][:_ROWS_MAX]]
-    if rest := report["substances"][_ROWS_MAX:]:
+    lines += [
+        f"  {row['name']}: {', '.join(_amount_texts([row]))}" for row in report["substances"][: list_limits.SHEET_ROWS]
+    ]
+    if rest := report["substances"][list_limits.SHEET_ROWS :]:
         lines.append("  " + _("and {count} more").format(count=len(rest)))
     return [*lines, *_notes(report)]
 
@@ -118,7 +120,7 @@ def _figures_html(report: ReportContent) -> str:
 
 def _totals_table(rows: Sequence[ReportTotals]) -> str:
     """Return a table with the count and amount of each row. Rows beyond the limit are added up in the last one."""
-    named_rows = rows if len(rows) <= _ROWS_MAX else rows[: _ROWS_MAX - 1]
+    named_rows = rows if len(rows) <= list_limits.SHEET_ROWS else rows[: list_limits.SHEET_ROWS - 1]
     cells: list[tuple[object, ...]] = [
         (escaped(row["name"]), row["count"], escaped("\n".join(_amount_texts([row])))) for row in named_rows
     ]

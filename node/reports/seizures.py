@@ -29,14 +29,13 @@ from node.reports.map import MAP_REGIONS, Region, region_map
 from node.text.double_counting import credited_lines, uncounted_lines
 from node.text.i18n import language, noted
 from node.text.labels import label, page_lines, type_label
+from protocol import list_limits
 from protocol.zone import written
 
-_BARS_MAX: Final = 36
 _GAP_MONTHS_MAX: Final = 6  # a longer gap is one mark, so that a single wrong year does not push all others away
 _CHART_PX, _BAR_PX = 940, 150
 _FILL: Final = "#d9975b"
 _DIGITS_MAX: Final = 15  # of a mass in grams: more is not plausible, and would fill the page with zeros
-_UNHEARD_LISTED_MAX: Final = 3
 _UNIT_CHARS_MAX: Final = 32
 _UNITS: Final = (noted("tablet"), noted("plant"), noted("package"), noted("ml"), noted("l"))  # units without a mass
 Translate = Callable[[str], str]
@@ -144,8 +143,8 @@ def _foot(report: ReportContent, _: Translate) -> str:
 
 def _nothing_known(unheard: Sequence[str], _: Translate) -> str:
     """Return the text of an empty section: nothing is known here, and these unheard nodes may know more."""
-    more = ["…"] if len(unheard) > _UNHEARD_LISTED_MAX else []
-    message = "; ".join([_("none on this node"), *unheard[:_UNHEARD_LISTED_MAX], *more])
+    more = ["…"] if len(unheard) > list_limits.UNHEARD_NODES else []
+    message = "; ".join([_("none on this node"), *unheard[: list_limits.UNHEARD_NODES], *more])
     return f"<p>{escaped(message)}</p>"
 
 
@@ -192,7 +191,7 @@ def month_figure(rows: Sequence[MonthTotals], _: Translate, partial: Container[s
     if not rows:
         return ""
     slots = _month_slots(rows)
-    visible = slots[-_BARS_MAX:]
+    visible = slots[-list_limits.REPORT_MONTHS :]
     notes = [_("The number of seizures is above each bar, and their mass is below it.")] if visible else []
     if parts := [month for month, row in visible if row and month in partial]:
         notes.append(_("A dashed bar covers only part of its month: {months}.").format(months=", ".join(parts)))

@@ -2,16 +2,16 @@
 
 import shlex
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
+from node.text.formatting import abbreviate_list
 from node.text.i18n import _
+from protocol import list_limits
 
 if TYPE_CHECKING:
     from node.api.calls.rows import Author, KeysAwaited, SealedAccess
     from node.api.calls.sealed import CrossedListChange, ListChange
     from node.api.calls.status import SoleReader
-
-_IDS_SHOWN: Final = 6
 
 
 def reader_lines(view: "SealedAccess") -> Iterator[str]:
@@ -37,12 +37,15 @@ def describe_awaited_keys(awaited: "KeysAwaited") -> str:
         text = _("sealed entries for you: {count}; you get their key when {names} next reads or adds to them")
     else:
         text = _("sealed entries for you: {count}; no current reader is known to have their key")
-    return text.format(count=awaited["count"], names=" / ".join((awaited["helpers"] or awaited["people"])[:3]))
+    names = abbreviate_list(awaited["helpers"] or awaited["people"], list_limits.NAMES, " / ")
+    return text.format(count=awaited["count"], names=names)
 
 
 def describe_sole_reader(row: "SoleReader") -> str:
     """Warn that some sealed entries would be lost with one person's key."""
-    ids = ", ".join(entry_id[:7] for entry_id in row["ids"][:_IDS_SHOWN]) + (", …" if row["count"] > _IDS_SHOWN else "")
+    ids = ", ".join(entry_id[:7] for entry_id in row["ids"][: list_limits.SOLE_READER_IDS]) + (
+        ", …" if row["count"] > list_limits.SOLE_READER_IDS else ""
+    )
     text = _("sealed entries that only {name} can still read: {count} ({ids}). To share one: hamkor tell ID --to WHO")
     return text.format(name=row["name"], count=row["count"], ids=ids)
 

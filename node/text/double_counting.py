@@ -1,30 +1,30 @@
 """Sentences about how the reports of several agencies are counted, and the drugs that figures lack (SPEC.md 10.2)."""
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from node.text.audience import notice_text
+from node.text.cut_list import cut_list
 from node.text.i18n import _
 from node.text.labels import item_text
 from node.text.notices import Notice
+from protocol import list_limits
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from node.api.calls.seizures import CreditedRow, StatsAnswer, UncountedDrugs
 
-_LISTED_MAX: Final = 5
-
 
 def uncounted_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
     """Name the drugs that are not counted, report by report, with the command that gets them counted."""
     text = _("NOT COUNTED: {drugs}. Report {report} lists it, but this joint seizure is counted from report {counted}.")
     advice = _("An officer of {agency} can add it: hamkor fix {counted}")
-    rows = stats.get("uncounted", [])
+    listed = cut_list(stats.get("uncounted", []), list_limits.DOUBLE_REPORTS, "--json")
     notices = [
         Notice(text.format(drugs=", ".join(map(item_text, row["items"])), **row), advice.format(**row))
-        for row in rows[:_LISTED_MAX]
+        for row in listed.rows
     ]
-    return [*notices, *map(Notice, _count_unlisted(len(rows)) + _describe_uncompared(stats))]
+    return [*notices, *listed.notices(), *map(Notice, _describe_uncompared(stats))]
 
 
 def credited_lines(rows: "Iterable[CreditedRow]") -> list[str]:
@@ -45,7 +45,7 @@ def uncounted_notes(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
         "seizure should add it to its report."
     )
     drugs = [item_text(drug) for row in stats.get("uncounted", ()) for drug in row["items"]]
-    listing = ", ".join(drugs[:_LISTED_MAX] + _count_unlisted(len(drugs)))
+    listing = ", ".join(drugs[: list_limits.DOUBLE_REPORTS] + _count_unlisted(len(drugs)))
     return ([text.format(drugs=listing)] if drugs else []) + _describe_uncompared(stats)
 
 
@@ -56,4 +56,8 @@ def _describe_uncompared(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
 
 def _count_unlisted(total: int) -> list[str]:
     """Return "and N more" if a list of `total` things was cut."""
-    return [_("and {count} more").format(count=total - _LISTED_MAX)] if total > _LISTED_MAX else []
+    return (
+        [_("and {count} more").format(count=total - list_limits.DOUBLE_REPORTS)]
+        if total > list_limits.DOUBLE_REPORTS
+        else []
+    )

@@ -1,21 +1,21 @@
 """A record in one line, as every list shows it at a terminal and on the page."""
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final, cast
+from typing import TYPE_CHECKING, Any, cast
 
+from node.text.cut_list import CutList
 from node.text.entities import people_in
 from node.text.formatting import masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, summary_text, time_text, value_text
 from node.text.record_state import match_mark, message_text
+from protocol import list_limits
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
     from node.api.calls.records import ShowAnswer
     from node.api.calls.rows import Author, EntryView, Fields, FieldValue, OverlappingOperation
     from node.api.calls.teamwork import OperationRow
-
-_PEOPLE_MAX: Final = 6
 
 
 def row_text(row: "AnyRecordRow") -> str:
@@ -58,9 +58,9 @@ def row_marks(row: "AnyRecordRow", *, with_ended: bool = False) -> list[str]:
 def people_text(people: Sequence[str], line: str) -> str:
     """List those of a record's persons and phones that its `line` does not name."""
     unnamed = [name for name in people if name not in line]
-    excess = len(unnamed) - _PEOPLE_MAX
+    excess = len(unnamed) - list_limits.PEOPLE
     ending = [_("and {count} more").format(count=excess)] if excess > 0 else []
-    return "; ".join([*unnamed[:_PEOPLE_MAX], *ending])
+    return "; ".join([*unnamed[: list_limits.PEOPLE], *ending])
 
 
 def detail_lines(fields: "Fields", query: str, line: str) -> list[str]:
@@ -86,7 +86,8 @@ def printable_fields(entry: "EntryView") -> "Fields":
 def overlap_sentences(operation: "OperationRow | ShowAnswer") -> list[str]:
     """Return a warning for each other operation that overlaps this one."""
     warning = _("overlaps {id} of {unit} in place and time")
-    return [warning.format(id=other["short"], unit=lead_text(other)) for other in operation.get("meets", ())]
+    others = CutList(operation.get("meets", ()), operation.get("meets_total") or 0, "hamkor op list")
+    return [*(warning.format(id=other["short"], unit=lead_text(other)) for other in others.rows), *others.lines()]
 
 
 def lead_text(operation: "OperationRow | OverlappingOperation") -> str:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from node.text.formatting import span
 from node.text.i18n import _
+from protocol import list_limits
 
 if TYPE_CHECKING:
     from node.api.calls.operating import PeerRow
@@ -13,7 +14,6 @@ if TYPE_CHECKING:
 
 SLOW_RATE: Final = 128_000  # bytes a second: 1 Mbit/s
 _WORTH_MENTIONING_S: Final = 20  # a faster transfer is not mentioned
-_PEERS_SHOWN: Final = 3
 
 
 def duration_text(seconds: int) -> str:
@@ -48,7 +48,7 @@ def describe_file_times(size_bytes: int, peers: Sequence["PeerRow"]) -> Iterator
         for peer in linked_peers
         if 0 < (rate := peer.get("rate") or 0) * _WORTH_MENTIONING_S < size_bytes
     )
-    for rate, name in slow_links[:_PEERS_SHOWN]:
+    for rate, name in slow_links[: list_limits.SLOW_LINKS]:
         size = max(megabytes(size_bytes, 1), Decimal("0.1"))
         text = _("{size} MB: about {time} to {node}, when it fetches the file")
         yield text.format(size=size, time=duration_text(size_bytes // rate), node=name)

@@ -115,6 +115,8 @@ class SearchSuite:
         assert found(index, "denov", office, after=came) == [office.first]
         assert index.came(came, 9) == [(came + 1, comment, office.first)]
         assert (len(index.came(came, 9, office.scc.public)), index.came(came, 9, office.mia.public)) == (1, [])
+        assert index.came_latest(came, 1, b"") == index.came(came, 9)
+        assert {*index.steps_of(office.first)} - {*index.workflow_steps_of(office.first)} >= {comment}
         assert (index.count_came(came, office.scc.public), index.count_came(came, office.mia.public)) == (1, 0)
         assert [entry for _at, entry, _record in index.came_for(-1, office.scc.public, 9)] == [office.proposed]
         assert index.imported_as(["row7", "row8"]).keys() == {"row7"}
@@ -189,7 +191,7 @@ class SearchSuite:
             )
         assert [match.key for match in index.heaviest(Query(), 9, now_ms=0)] == [1_500_000]
         assert index.doubles(Query(), now_ms=0).counted_as == {max(pair): min(pair)}
-        assert index.possibly_alike(Query(), 1, now_ms=0) == ([], True)
+        assert index.possibly_alike(Query(), now_ms=0) == []
         assert [*index.ids_of(index.match_kinds(parse_query("denov", 0), 9, now_ms=0)).values()] == [office.case]
         [heroin, opium] = index.totals_by(["substance"], Query(), now_ms=0)["substance"]
         assert (heroin.key, heroin.count, heroin.mass_g) == ("heroin", 1, 1500)

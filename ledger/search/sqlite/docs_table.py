@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.search.operations import created, entry_at
-from protocol.entry import Entry
+from protocol.entry import Entry, EntryId
 
 _SELECT: Final = (
     "SELECT record, arrival, author, type, state, counts FROM authors CROSS JOIN docs INDEXED BY docs_author"
@@ -61,3 +61,12 @@ def docs_of_entries(db: sqlite3.Connection, entries: Collection[Entry]) -> list[
 def state_of(db: sqlite3.Connection, name: str) -> int:
     """Return the counter `name` from the index's table `state`. It must exist."""
     return int(db.execute("SELECT value FROM state WHERE name = ?", (name,)).fetchone()[0])
+
+
+def workflow_steps_of(db: sqlite3.Connection, record: bytes) -> list[EntryId]:
+    """Return the ids of the steps on a record, except the remarks, tags, links and files that no other step names."""
+    sql = (
+        "SELECT id FROM steps s WHERE record = ? AND (type NOT IN ('comment', 'tag', 'link', 'attach')"
+        " OR EXISTS (SELECT 1 FROM named n WHERE n.id = s.id)) ORDER BY arrival"
+    )
+    return [EntryId(step) for (step,) in db.execute(sql, (record,))]

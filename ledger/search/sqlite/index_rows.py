@@ -45,7 +45,6 @@ _COUNTS: Final = "ok"  # the status of an entry that counts
 _SEARCHED_KINDS: Final = frozenset(kind.name for kind in KINDS.values() if kind.found)
 SEALING: Final = frozenset({"readers", "keys", "sealed", "grant"})  # the kinds that concern compartments
 _NO_STEPS_VOICES: Final = Voices()  # who may speak for a unit does not matter before the first step
-_PLATES_MAX: Final = 20  # plates of one seizure by which it is compared with others
 _CHUNK_ENTRIES: Final = 256  # entries that go through each stage together: see `index_words`
 
 
@@ -282,7 +281,7 @@ def add_field_rows(
 
 def seizure_plates(fields: Mapping[str, Value]) -> str | None:
     """Return a seizure's plates, separated by spaces, or None for a record in which nothing was seized."""
-    return " ".join(sorted(names(fields.get("vehicles"))[:_PLATES_MAX])) if "items" in fields else None
+    return " ".join(sorted(names(fields.get("vehicles")))) if "items" in fields else None
 
 
 def marked_ms(mark: str, written_ms: int) -> int:
@@ -309,7 +308,7 @@ def doc_row(
     raw_items = fields.get("items")
     items: list[_Item] = [
         _make_item_row(number, seized_item)
-        for number, seized_item in enumerate(raw_items[:100] if isinstance(raw_items, list) else [])
+        for number, seized_item in enumerate(raw_items if isinstance(raw_items, list) else [])
         if isinstance(seized_item, dict)
     ]
     at_ms = time_ms(happened(fields))

@@ -1,14 +1,17 @@
 """Counts what is new, and selects the news that concerns a reader. `work_rows.py` writes the tables."""
 
+import json
 import sqlite3
-from collections.abc import Iterable
-from typing import Final
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from typing import Any, Final
 
-from ledger.search.index import STEPS_MAX
-from ledger.search.open_work import NewRecord, NewStep
+from keys.signing import PublicKey
+from ledger.search.open_work import NewRecord, NewsKind, NewStep
 from ledger.search.sqlite.change_tables import ChangeTables
-from ledger.search.sqlite.work_rows import EVERYBODY, SPAN_BITS
+from ledger.search.sqlite.work_rows import EVERYBODY, SPAN_BITS, WAITING
 from protocol.entry import EntryId
+from protocol.limits import SEQ_MAX
 
 IS_SUPERSEDED: Final = (  # for a row `w` of `work`: its own agency has updated or cancelled the alert
     "EXISTS (SELECT 1 FROM successors s WHERE s.earlier = w.record"
@@ -24,34 +27,51 @@ _SPANS_SQL: Final = (  # the spans after that of `:after` in which others have w
     "SELECT span, count - coalesce((SELECT count FROM arrival_counts WHERE author = :own AND span = a.span), 0) others"  # noqa: S608
     f" FROM arrival_counts a WHERE author = {EVERYBODY} AND span > :after >> {SPAN_BITS} AND others > 0"
 )
-_NEW_RECORDS_SQL: Final = f"""
-SELECT d.arrival, d.record, d.type, a.key, d.retracted, coalesce(e.end_ms <= :now, 0), coalesce(f.name, ''),
-  d.type IN ('alert', 'rfi') AND EXISTS (
+# SQLite evaluates both sides of AND in a column, but only one branch of `iif`.
+_KIND_COLUMNS: Final = """
+  d.type, d.author, iif(d.marked_ms, 0, d.retracted), iif(d.marked_ms, 0, e.end_ms <= :now),
+  iif(f.name IS NULL OR d.marked_ms OR d.arrival IN (SELECT value FROM json_each(:remarked)), '', f.name),
+  iif(d.type IN ('alert', 'rfi'), EXISTS (
     SELECT 1 FROM work_units u WHERE u.doc = d.arrival AND u.type = d.type AND u.unit = :unit AND u.waits
     AND (u.type = 'rfi' OR u.until_ms > :now)
-  ),
-  d.marked_ms > 0 OR (d.type = 'alert' AND (
-    EXISTS (SELECT 1 FROM successors WHERE doc = d.arrival)
-    OR EXISTS (SELECT 1 FROM successors WHERE earlier = d.record)
-  ))
-FROM docs d NOT INDEXED CROSS JOIN authors a ON a.number = d.author
-LEFT JOIN expiries e ON e.doc = d.arrival LEFT JOIN import_files f ON f.doc = d.arrival
-WHERE {_NEW_DOCS} ORDER BY d.arrival DESC LIMIT :most
-"""  # noqa: S608
+  ), 0)
+"""
+_KIND_JOINS: Final = "LEFT JOIN expiries e ON e.doc = d.arrival LEFT JOIN import_files f ON f.doc = d.arrival"
+_NEW_RECORDS_SQL: Final = (
+    f"SELECT d.arrival, d.record, {_KIND_COLUMNS} FROM docs d NOT INDEXED {_KIND_JOINS} WHERE {_NEW_DOCS}"  # noqa: S608
+    " ORDER BY d.arrival DESC LIMIT :most"
+)
+_NEWS_COUNTS_SQL: Final = {  # by whether the records are new, or only some steps on them
+    is_new: f"SELECT count(*), {_KIND_COLUMNS} FROM {source} {_KIND_JOINS} WHERE {condition}"  # noqa: S608
+    " AND d.arrival NOT IN (SELECT value FROM json_each(:listed)) GROUP BY 3, 2, 4, 5, 6, 7 ORDER BY 1 DESC, 2"
+    for is_new, source, condition in (
+        (True, "docs d NOT INDEXED", _NEW_DOCS),
+        (False, "json_each(:stepped) j CROSS JOIN docs d ON d.arrival = j.value", f"NOT ({_NEW_DOCS})"),
+    )
+}
+_NEW_TO_READ_SQL: Final = (
+    "SELECT d.record, d.arrival FROM docs d INDEXED BY docs_type"  # noqa: S608
+    f" WHERE d.type = 'alert' AND {_NEW_DOCS} AND (EXISTS (SELECT 1 FROM successors WHERE doc = d.arrival)"
+    " OR EXISTS (SELECT 1 FROM successors WHERE earlier = d.record))"
+    f" UNION SELECT d.record, d.arrival FROM {_NEW_STEPS} AND d.type = 'alert' AND d.counts"
+    " AND (d.arrival <= :after OR s.type != 'ack')"
+    " UNION SELECT d.record, d.arrival FROM work w INDEXED BY work_stage CROSS JOIN docs d ON d.arrival = w.doc"
+    f" WHERE w.type = 'evidence' AND w.stage = {WAITING} AND NOT d.marked_ms"
+)
 _IS_OF_UNIT: Final = (  # the record with this arrival and author is to or from the unit
     "({1} IN (SELECT number FROM authors WHERE unit = :unit)"
     " OR EXISTS (SELECT 1 FROM work_units WHERE doc = {0} AND unit = :unit))"
 )
 _CONCERNING_SQL: Final = (
     f"SELECT s.arrival, d.record, d.arrival FROM {_NEW_STEPS} AND (d.author = :own OR (d.type IN ('alert', 'rfi')"  # noqa: S608
-    f" AND {_IS_OF_UNIT.format('d.arrival', 'd.author')})) ORDER BY s.arrival DESC LIMIT :most",
+    f" AND {_IS_OF_UNIT.format('d.arrival', 'd.author')}))",
     "SELECT w.doc, w.record, w.doc FROM work_units u INDEXED BY work_units_unit CROSS JOIN work w ON w.doc = u.doc"  # noqa: S608
     " WHERE u.unit = :unit AND u.type = 'alert' AND u.waits = 0 AND u.until_ms > :now AND u.doc > :after"
-    f" AND w.author != :own AND NOT {IS_SUPERSEDED} ORDER BY w.doc DESC LIMIT :most",
+    f" AND w.author != :own AND NOT {IS_SUPERSEDED}",
     "SELECT w.doc, w.record, w.doc FROM successors s CROSS JOIN work w ON w.doc = s.doc"  # noqa: S608
     " CROSS JOIN work earlier INDEXED BY work_alerts ON earlier.type = 'alert' AND earlier.record = s.earlier"
     " WHERE s.doc > :after AND w.end_ms > :now AND w.author != :own"
-    f" AND {_IS_OF_UNIT.format('earlier.doc', 'earlier.author')} ORDER BY s.doc DESC LIMIT :most",
+    f" AND {_IS_OF_UNIT.format('earlier.doc', 'earlier.author')}",
 )
 
 
@@ -72,7 +92,8 @@ class NewsTables(ChangeTables):
     def new_records(self, after: int, reader: bytes, unit: str, now_ms: int, most: int) -> list[NewRecord]:
         records: list[NewRecord] = []
         with self.connection() as db:
-            values = {"after": after, "own": _find_number(db, reader), "unit": unit, "now": now_ms}
+            values = {"after": after, "own": _find_number(db, reader), "unit": unit, "now": now_ms, "remarked": "[]"}
+            keys = dict(db.execute("SELECT number, key FROM authors"))
             spans = [
                 span
                 for span, _count in db.execute(f"{_SPANS_SQL} ORDER BY span DESC LIMIT :most", values | {"most": most})
@@ -80,40 +101,67 @@ class NewsTables(ChangeTables):
             for span in (*spans, after >> SPAN_BITS):
                 if len(records) < most:
                     rows = db.execute(_NEW_RECORDS_SQL, values | _bounds_of(span) | {"most": most - len(records)})
-                    records += map(NewRecord._make, rows)
+                    records += (NewRecord(doc, record, _read_kind(kind, keys)) for doc, record, *kind in rows)
         return records
 
-    def new_steps(self, after: int, reader: bytes, most: int) -> list[NewStep]:
+    def new_steps(self, after: int, reader: bytes) -> list[NewStep]:
         sql = (
-            "SELECT s.arrival, d.record, d.arrival, s.type, (SELECT key FROM authors WHERE number = s.author)"  # noqa: S608
-            f" FROM {_NEW_STEPS} AND d.counts ORDER BY s.arrival DESC LIMIT :most"
+            "SELECT max(s.arrival), d.record, d.arrival, s.type, (SELECT key FROM authors WHERE number = s.author)"  # noqa: S608
+            f" FROM {_NEW_STEPS} AND d.counts GROUP BY s.doc, s.type, s.author"
         )
         with self.connection() as db:
-            return [
-                *map(NewStep._make, db.execute(sql, {"after": after, "own": _find_number(db, reader), "most": most}))
-            ]
+            return [*map(NewStep._make, db.execute(sql, _new_since(db, after, reader)))]
 
-    def concerning(self, after: int, reader: bytes, unit: str, now_ms: int, most: int) -> dict[EntryId, int]:
+    def new_to_read(self, after: int, reader: bytes, wanted: Collection[bytes]) -> dict[EntryId, int]:
+        with self.connection() as db:
+            values = _new_since(db, after, reader)
+            arrivals = dict(db.execute(_NEW_TO_READ_SQL, values))
+            if wanted:  # there is no index of ids
+                sql = f"SELECT d.record, d.arrival FROM docs d NOT INDEXED WHERE {_NEW_DOCS}"  # noqa: S608
+                arrivals.update(row for row in db.execute(sql, values) if row[0] in wanted)
+        return arrivals
+
+    def count_news(
+        self, after: int, reader: bytes, unit: str, now_ms: int, *, stepped: Mapping[int, bool], listed: Collection[int]
+    ) -> Counter[NewsKind]:
+        remarked = [doc for doc, has_remarks in stepped.items() if has_remarks]
+        lists = {"stepped": json.dumps([*stepped]), "remarked": json.dumps(remarked), "listed": json.dumps([*listed])}
+        counts = Counter[NewsKind]()
+        with self.connection() as db:
+            values = {**_new_since(db, after, reader), **lists, "unit": unit, "now": now_ms}
+            keys = dict(db.execute("SELECT number, key FROM authors"))
+            for is_new, sql in _NEWS_COUNTS_SQL.items():
+                for count, *kind in db.execute(sql, values):
+                    counts[_read_kind(kind, keys, is_new=is_new)] += count
+        return counts
+
+    def concerning(self, after: int, reader: bytes, unit: str, now_ms: int) -> dict[EntryId, int]:
         with self.connection() as db:
             # A unit without a name concerns nobody, and NULL is equal to nothing.
-            values = {
-                "after": after,
-                "own": _find_number(db, reader),
-                "unit": unit or None,
-                "now": now_ms,
-                "most": most,
-            }
+            values = {**_new_since(db, after, reader), "unit": unit or None, "now": now_ms}
             rows = [row for sql in _CONCERNING_SQL for row in db.execute(sql, values)]
         return {record: record_arrival for _arrival, record, record_arrival in sorted(rows, reverse=True)}
 
     def came_on(self, records: Iterable[bytes], after: int, except_author: bytes) -> list[tuple[int, EntryId, EntryId]]:
         sql = (
             "SELECT arrival, id, record FROM steps INDEXED BY steps_record"
-            " WHERE record = ? AND arrival > ? AND author != ? ORDER BY arrival DESC LIMIT ?"
+            " WHERE record = ? AND arrival > ? AND author != ?"
         )
         with self.connection() as db:
             own = _find_number(db, except_author)
-            return [row for record in records for row in db.execute(sql, (record, after, own, STEPS_MAX))]
+            return [row for record in records for row in db.execute(sql, (record, after, own))]
+
+
+def _new_since(db: sqlite3.Connection, after: int, reader: bytes) -> dict[str, int]:
+    """Return the parameters with which `_NEW_DOCS` and `_NEW_STEPS` select all that is new to a reader."""
+    return {"after": after, "own": _find_number(db, reader), "first": 0, "stop": SEQ_MAX}
+
+
+def _read_kind(columns: Sequence[Any], keys: Mapping[int, PublicKey], *, is_new: bool = True) -> NewsKind:
+    """Convert the values of `_KIND_COLUMNS`. `keys` has the authors' keys by their numbers."""
+    type_name, author, is_retracted, has_expired, import_file, is_owed = columns
+    import_file = "" if is_owed else import_file
+    return NewsKind(type_name, keys[author], bool(is_retracted), bool(has_expired), import_file, bool(is_owed), is_new)
 
 
 def _find_number(db: sqlite3.Connection, key: bytes) -> int:

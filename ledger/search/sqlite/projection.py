@@ -63,7 +63,6 @@ from ledger.records.exhibits import Receivers
 from ledger.records.handling import document_mark
 from ledger.records.sightings import Sightings
 from ledger.records.workflow import WORKFLOWS, outline
-from ledger.search.index import STEPS_MAX
 from ledger.search.language.folding import fold
 from ledger.search.operations import operation, step_operations, undisputed
 from ledger.search.reviews import review_ms
@@ -77,7 +76,7 @@ from ledger.search.sqlite.current_words import (
     write_current_words,
 )
 from ledger.search.sqlite.current_words import SCHEMA as CURRENT_WORDS_SCHEMA
-from ledger.search.sqlite.docs_table import doc_of, state_of
+from ledger.search.sqlite.docs_table import doc_of, state_of, workflow_steps_of
 from ledger.search.sqlite.index_rows import (
     Arriving,
     Batch,
@@ -644,9 +643,7 @@ def _store(
     row, items, place = doc_row(fields, document.time_ms, document.agency)
     steps: list[Operation] = []
     if type_name in WORKFLOWS:
-        sql = "SELECT id FROM steps WHERE record = ? ORDER BY arrival LIMIT ?"
-        ids = [EntryId(row[0]) for row in db.execute(sql, (document.record, STEPS_MAX))]
-        steps = step_operations(ledger, ids)
+        steps = step_operations(ledger, workflow_steps_of(db, document.record))
     receivers = Receivers(ledger, voices, fold)
     status_words, due_ms = outline(type_name, fields, steps, voices, document.agency, receivers=receivers)
     rewrite_work_rows(db, arrival, type_name, document, steps, receivers)

@@ -15,7 +15,6 @@ from ledger.compartments.teams import voices
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.search.index import (
-    STEPS_MAX,
     DoubleReports,
     Due,
     Hit,
@@ -32,16 +31,17 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.likeness import SAME_EVENT, SeizureFacts
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
-from ledger.search.reviews import Term, Terms
+from ledger.search.reviews import MONTH_MS, Term, Terms
 from ledger.search.same_event import group_events, read_links
 from ledger.search.sqlite.board_tables import BoardTables
 from ledger.search.sqlite.conditions import Condition
-from ledger.search.sqlite.docs_table import doc_of, docs_of_entries, state_of
+from ledger.search.sqlite.docs_table import doc_of, docs_of_entries, state_of, workflow_steps_of
 from ledger.search.sqlite.imports import has_imports_of_0_1, perhaps_imported
 from ledger.search.sqlite.matches.finder import MatchFinder, read_ids
 from ledger.search.sqlite.matches.tally import tally_matches
 from ledger.search.sqlite.seizures.selection import SeizureSelection
 from protocol.entry import Entry, EntryId
+from protocol.limits import SEQ_MAX
 
 _IDS_PER_SCAN: Final = 30_000  # SQLite takes 32,766 parameters
 _IDS_PER_LOOKUP: Final = 500
@@ -128,7 +128,7 @@ class Search(BoardTables):
         *,
         unsettled: bool = False,
         after: int = -1,
-        limit: int = 10_000,
+        limit: int = SEQ_MAX,
         retracted: bool = False,
     ) -> list[Listed]:
         """Return the records of a type ("" for all) that arrived after `after`, newest first.
@@ -157,13 +157,18 @@ class Search(BoardTables):
                 rows += db.execute(f"{sql} WHERE record IN ({', '.join('?' * len(part))})", part)
         return rows
 
-    def steps_of(self, record: bytes, limit: int = STEPS_MAX) -> list[EntryId]:
+    def steps_of(self, record: bytes, limit: int = SEQ_MAX) -> list[EntryId]:
         """Return the ids of the steps on a record, in order of arrival."""
         sql = "SELECT id FROM steps WHERE record = ? ORDER BY arrival LIMIT ?"
         with self.connection() as db:
             return [EntryId(row[0]) for row in db.execute(sql, (record, limit))]
 
-    def all_steps_of(self, record: bytes, limit: int = STEPS_MAX) -> list[EntryId]:
+    def workflow_steps_of(self, record: bytes) -> list[EntryId]:
+        """Return the ids of the steps that can affect a record's workflow."""
+        with self.connection() as db:
+            return workflow_steps_of(db, record)
+
+    def all_steps_of(self, record: bytes, limit: int = SEQ_MAX) -> list[EntryId]:
         """Return the ids of the steps on a record in order of arrival, including steps whose texts are not here."""
         sql = (
             "SELECT arrival, id FROM steps WHERE record = ?1 UNION SELECT arrival, id FROM bare WHERE record = ?1"
@@ -182,6 +187,19 @@ class Search(BoardTables):
         with self.connection() as db:
             rows = db.execute(sql, (after, except_author, most)).fetchall()
         return [(arrival, EntryId(entry), EntryId(record)) for arrival, entry, record in rows]
+
+    def came_latest(self, after: int, records_max: int, except_author: bytes) -> list[tuple[int, EntryId, EntryId]]:
+        """Return all rows of `came`, except receipts, for the `records_max` records that have the latest ones."""
+        sql = (
+            "WITH own AS (SELECT number FROM authors WHERE key = ?2), came (arrival, id, record) AS ("
+            " SELECT arrival, record, record FROM docs NOT INDEXED WHERE arrival > ?1 AND counts AND author NOT IN own"
+            " UNION ALL SELECT s.arrival, s.id, s.record FROM steps s CROSS JOIN docs d ON d.arrival = s.doc"
+            " WHERE s.arrival > ?1 AND s.type NOT IN ('receipt', 'read') AND d.counts AND s.author NOT IN own)"
+            " SELECT * FROM came WHERE record IN"
+            " (SELECT record FROM came GROUP BY record ORDER BY max(arrival) DESC LIMIT ?3) ORDER BY arrival DESC"
+        )
+        with self.connection() as db:
+            return db.execute(sql, (after, except_author, records_max)).fetchall()
 
     def came_for(self, after: int, author: bytes, most: int) -> list[tuple[int, EntryId, EntryId]]:
         """Return (arrival, entry id, record id) of what arrived after `after` and concerns `author`, latest first.
@@ -207,7 +225,7 @@ class Search(BoardTables):
 
     def links_to(self, record: bytes) -> list[tuple[EntryId, str]]:
         """Return (source record, relation) of the links that point to a record."""
-        sql = "SELECT DISTINCT source, relation FROM links WHERE target = ? ORDER BY source, relation LIMIT 1000"
+        sql = "SELECT DISTINCT source, relation FROM links WHERE target = ? ORDER BY source, relation"
         with self.connection() as db:
             return [(EntryId(source), str(relation)) for source, relation in db.execute(sql, (record,))]
 
@@ -353,26 +371,21 @@ class Search(BoardTables):
         )
         return Terms({(agency, name): Term(months, days) for agency, name, months, days in db.execute(sql)})
 
-    def due(self, now_ms: int, agency: str = "", limit: int = 1000) -> list[Due]:
-        """Return the records of an agency ("" for all) that are due for review, in order of arrival."""
-        terms = self.terms()
+    def due(self, now_ms: int, agency: str = "", limit: int = SEQ_MAX) -> list[Due]:
+        """Return the records of an agency ("" for all) that are due for review, the longest overdue first."""
+        terms, due_records = self.terms(), []
         with self.connection() as db:
-            arrivals = [
-                row
-                for source, values in _list_due_sources(db, terms, now_ms, agency, closed=False)
-                for row in db.execute(f"SELECT arrival FROM {source} ORDER BY arrival LIMIT ?", (*values, limit))  # noqa: S608
-            ]
-            sql = (
-                "SELECT arrival, record, agency, type, review_ms FROM docs JOIN authors ON number = author"
-                " WHERE arrival = ?"
-            )
-            rows = [row for arrival in sorted(arrivals)[:limit] for row in db.execute(sql, arrival)]
-        due_records = []
-        for arrival, record, record_agency, type_name, review_ms in rows:
-            due_ms = terms.due_ms(review_ms, record_agency, type_name)
-            closed = terms.closes_ms(due_ms, record_agency, type_name) <= now_ms
-            due_records.append(Due(arrival, EntryId(record), record_agency, type_name, due_ms, closed))
-        return due_records
+            for source, values in _list_due_sources(db, terms, now_ms, agency, closed=False):
+                sql = (
+                    "SELECT arrival, record, (SELECT agency FROM authors WHERE number = author), type, review_ms"  # noqa: S608
+                    f" FROM {source} ORDER BY iif(review_ms >= 0, review_ms, ? - review_ms), record LIMIT ?"
+                )
+                term_ms = terms.of(str(values[-1]), str(values[0])).months * MONTH_MS  # see `Terms.due_ms`
+                for arrival, record, owner, type_name, review_ms in db.execute(sql, (*values, term_ms, limit)):
+                    due_ms = terms.due_ms(review_ms, owner, type_name)
+                    closed = terms.closes_ms(due_ms, owner, type_name) <= now_ms
+                    due_records.append(Due(arrival, EntryId(record), owner, type_name, due_ms, closed))
+        return sorted(due_records, key=lambda due: (due.due_ms, due.record))[:limit]
 
     def count_due(self, now_ms: int, agency: str = "", *, closed: bool = False) -> int:
         """Count the records of an agency ("" for all) that are due for review, or with `closed`, closed as overdue.
@@ -421,17 +434,11 @@ class Search(BoardTables):
             return seizures.doubles()
 
     def possibly_alike(
-        self,
-        query: Query,
-        most: int,
-        *,
-        now_ms: int,
-        authors: frozenset[bytes] | None = None,
-        hidden: Collection[bytes] = (),
-    ) -> tuple[list[SeizureFacts], bool]:
-        """Return the facts of the latest seizures that may be alike to another. `Index.possibly_alike` has details."""
+        self, query: Query, *, now_ms: int, authors: frozenset[bytes] | None = None, hidden: Collection[bytes] = ()
+    ) -> list[SeizureFacts]:
+        """Return the facts of the counted seizures that may be alike to another."""
         with self._select_seizures(query, now_ms, authors, hidden, skips_closed=True) as seizures:
-            return seizures.possibly_alike(most)
+            return seizures.possibly_alike()
 
     def seizure_facts(
         self, query: Query, limit: int, *, now_ms: int, authors: frozenset[bytes] | None = None

@@ -70,7 +70,8 @@ class AlarmRow(TypedDict):
 
 class CheckpointStatus(TypedDict):
     nodes: list[NodeCheckpoints]
-    alarms: list[AlarmRow]
+    alarms: list[AlarmRow]  # the newest, and all about a node's last checkpoint
+    alarms_total: NotRequired[int]
 
 
 class CheckpointsRequest(NodeRequest[list[NodeCheckpoints]]):

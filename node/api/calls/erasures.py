@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import NotRequired, TypedDict
 
-from node.api.arguments import LIMIT_MAX, AnyText, RequiredText
+from node.api.arguments import AnyText, RequiredText
 from node.api.calls.records import ErasureOrderRow
 from node.api.calls.rows import Author, Fields, RecordRow, SealedCoverage
 from node.api.request import NodeRequest
@@ -126,4 +126,4 @@ class ReturningRequest(NodeRequest[ReturningAnswer]):
     ids: Sequence[bytes] = ()
     keys: Sequence[bytes] = ()
     sizes: Sequence[int] = ()  # one for each of `keys`
-    limit: int = LIMIT_MAX  # of "rows"
+    limit: int | None = None  # of "rows"; "total" still counts all

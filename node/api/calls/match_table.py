@@ -3,7 +3,7 @@
 from typing import Annotated, Final, NotRequired, TypedDict
 
 from keys.errors import UsageError
-from node.api.arguments import COUNTED_MAX, RequiredText
+from node.api.arguments import RequiredText
 from node.api.calls.rows import SealedCoverage
 from node.api.calls.states import SealedRecordRow
 from node.api.request import NodeRequest
@@ -24,9 +24,9 @@ class SortedMatch(TypedDict):
 class MatchTableAnswer(SealedCoverage):
     matches: list[SortedMatch]  # the first `limit`
     total: int
-    is_cut: bool  # only the `matches_max` matches that arrived last were sorted and counted
+    is_cut: bool  # False; an earlier release sorted and counted only the matches that arrived last
     counts: dict[str, dict[str, int]]  # by "type", "month", "substance", "region" and "unit": matches for each value
-    has_all_counts: bool  # if not, "counts" covers only the `counts_max` matches that arrived last
+    has_all_counts: bool  # True, likewise
     has_steps: bool  # `find` may show more: a listed record has steps, or a step matches whose record is not here
     rows: list[SealedRecordRow]  # with a purpose: the marked records whose content was sorted and counted
     searched: NotRequired[int]  # marked records that were searched; the node logs and removes this key
@@ -49,6 +49,6 @@ class MatchTableRequest(NodeRequest[MatchTableAnswer]):
     order: Annotated[str, _read_order] = "date"
     ascending: bool = False
     limit: int = 50
-    matches_max: int = COUNTED_MAX  # which is also the most that is allowed
-    counts_max: int | None = None  # makes "counts" cheaper; the order and "total" stay the same
+    matches_max: int | None = None  # ignored; an earlier release sends it
+    counts_max: int | None = None  # likewise
     heaviest: bool = False  # list only the heaviest seizures that statistics count, and count nothing

@@ -7,7 +7,6 @@ from node.api.arguments import AnyText
 from node.api.calls.rows import Author, EntryView, Fields, FieldValue, SealedCoverage, SummaryRow
 from node.api.request import NodeRequest
 
-NEWS_MAX: Final = 500  # records in one answer; the latest are kept
 IMPORTED_ROWS_MIN: Final = 4  # from this many on, a screen may show the rows of one imported file as one line
 ANSWER_STEPS: Final = ("reply", "refuse", "delay")  # the steps that count as an answer to a request for information
 
@@ -40,13 +39,17 @@ class NewsRow(SummaryRow):
 
 
 class NewsGroup(TypedDict):
-    """New records of one kind that a brief answer counts instead of listing them. None of them is marked."""
+    """Records of one kind that a brief answer counts instead of listing them.
+
+    A marked record counts only by its type and author.
+    """
 
     type: str
     author: Author
     cause: str  # "retracted", "expired" or ""
     import_file: str  # "" for records that were not imported, and for those on which somebody has written
     owed: bool  # the caller's unit must acknowledge or answer them
+    new: NotRequired[bool]  # the records themselves are new, and not only steps on them
     count: int
 
 
@@ -67,7 +70,7 @@ class NewsPage(SealedCoverage):
     start: int  # the arrival after which the news begins
     now_ms: int
     more: bool  # the list was cut
-    total: int  # the rows, the records in the groups, and older news
+    total: int  # how many records have news
     groups: NotRequired[list[NewsGroup]]  # only in a brief answer
     sealed: int  # how many entries other people have sealed since, for anybody
     closed: int  # the same count among the arrivals in the request's `closed`
@@ -86,8 +89,8 @@ class NewsRequest(NodeRequest[NewsAnswer]):
     since: AnyText | None = None  # a time as in a query, such as "24h"; it takes precedence over `after`
     by: bytes | None = None  # the caller's key
     limit: int | None = None  # rows that concern the caller are listed beyond it
-    brief: bool = False  # count the other latest records in "groups"
-    latest: int = NEWS_MAX  # with `brief`: how many records are listed or in groups; older ones are only in "total"
+    brief: bool = False  # count all other records in "groups"
+    latest: int | None = None  # ignored; an earlier release counted only so many records by kind
     also: Sequence[bytes] = ()  # with `brief`: list these records instead of counting them
     author: bytes | None = None  # with `brief`: leave out the new records of all other keys
     closed: Sequence[int] = ()  # arrivals of sealed entries that are to be counted

@@ -140,6 +140,7 @@ class ShowAnswer(EntryView, ReviewState):
     history: NotRequired[list[HistoryRow]]  # only if it was asked for
     amendments: NotRequired[list[str]]  # of an alert, a question or a procedure: see `RecordAnswer`
     meets: NotRequired[list[OverlappingOperation]]  # added by the client: the operations that overlap this one
+    meets_total: NotRequired[int]  # how many there are, since that list may be cut
 
 
 class ShowRequest(NodeRequest[ShowAnswer | None]):

@@ -40,7 +40,8 @@ class FindAnswer(SealedCoverage):
 
     format: int
     hits: list[SearchMatch]
-    total: NotRequired[int]  # only if it was asked for; it stops at COUNTED_MAX, or at `total_max`
+    total: NotRequired[int]  # only if it was asked for
+    more_partial: NotRequired[bool]  # the limit has cut off some partial matches
     cursor: int  # how many arrivals the index had
     not_heard: list[SilentNode]
     unreadable: int  # matches on damaged parts of the store
@@ -61,7 +62,8 @@ class FindRequest(NodeRequest[FindAnswer]):
     limit: MatchLimit = 50
     after: int | None = None  # only records that arrived or changed after this arrival
     total: bool = False  # also count the matches beyond the limit
-    total_max: int | None = None  # if it is at most LIMIT_MAX: stop that count here, which saves a second search
+    total_max: int | None = None  # ignored; an earlier release stopped that count here
+    of_records: Sequence[bytes] = ()  # if any are given: search for any of these ids instead of the query's words
     partly: bool = False  # fill the list with records that match only some of the words
     links: bool = False  # include each record's links
     # If any are named, a row may be brief, which costs half as much: it has only these fields, the whole id as "short",

@@ -56,7 +56,7 @@ class StatsAnswer(SealedCoverage):
     coming: NotRequired[IncomingEntries]
     # Only with `twins`:
     alike: NotRequired[list[list[str]]]  # pairs of short ids that look like one seizure
-    compared: NotRequired[int]  # how many reports were compared, if that was not all; else 0
+    compared: NotRequired[int]  # 0; an earlier release compared only so many of the reports
     repeated: NotRequired[list[str]]  # the ids of the reports in "same"
     uncounted: NotRequired[list[UncountedItems]]
     uncompared: NotRequired[int]  # sealed reports that were not compared with the plain one that is counted

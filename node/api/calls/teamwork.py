@@ -180,7 +180,7 @@ class CustodyAnswer(BoardAnswer):
 
 
 class CustodyRequest(NodeRequest[CustodyAnswer]):
-    """List the exhibits. If not all fit, those with a pending handover come first."""
+    """List the exhibits, newest first."""
 
     op = "custody"
     settled_max: int | None = None  # those with a pending or faulty handover first, and only so many of the others
@@ -214,6 +214,7 @@ class OperationRow(BoardRow):
     lead_unit: FieldValue
     participants: FieldValue
     meets: list[OverlappingOperation]  # other units' operations in the same place at the same time
+    meets_total: NotRequired[int]  # how many there are, since that list may be cut
 
 
 class OperationsAnswer(BoardAnswer):
@@ -283,6 +284,7 @@ class WaitingRequest(NodeRequest[WaitingAnswer]):
     given: Annotated[Sequence[str], _read_names] = ()  # also exhibits given to one of these names and not yet taken
     owed_max: int | None = None  # list about so many alerts and so many questions that wait for the unit
     own_max: int | None = None  # and about so many of each kind that it has sent or holds
+    also: Sequence[bytes] = ()  # list these alerts and questions beyond `owed_max` if they wait for the unit
 
 
 class ProgressRow(TypedDict):

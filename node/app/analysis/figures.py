@@ -19,10 +19,10 @@ from node.app.core.session import Session
 from node.app.records.stats import StatsResult, count_seizures, fetch_stats
 from node.client import Node
 from node.text.double_counting import credited_lines
+from protocol import list_limits
 
 _COMPARED_BY: Final = ("substance", "agency", "unit")
-_MONTHS_SHOWN: Final = 12
-_LARGEST_SHOWN: Final = 5
+_YEAR_MONTHS: Final = 12
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +106,7 @@ def _add_up(rows: Sequence[SeizedAmounts]) -> SeizedAmounts:
 
 
 def _load_months(session: Session, node: Node, days: Period, today: date) -> list[MonthBar]:
-    months = [Period.around("month", month_start(days.last, offset)) for offset in range(1 - _MONTHS_SHOWN, 1)]
+    months = [Period.around("month", month_start(days.last, offset)) for offset in range(1 - _YEAR_MONTHS, 1)]
     words = Period("dates", months[0].first, days.last).query
     amounts = _by_key(send(node, StatsRequest(words=words, by="month", **session.purpose()))["rows"])
     return [
@@ -123,12 +123,15 @@ def _load_largest(session: Session, node: Node, days: Period) -> list[StateRow]:
     """Return the seizures with the largest mass among those that the figures count."""
     words = f"type:seizure {days.query}"
     request = MatchTableRequest(
-        words=words, order="amount", limit=3 * _LARGEST_SHOWN, heaviest=True, **session.purpose()
+        words=words, order="amount", limit=3 * list_limits.PAGE_LARGEST, heaviest=True, **session.purpose()
     )
     ids = [match["id"] for match in send(node, request)["matches"] if match["key"] and not match["rank"]]
     rows: list[StateRow] = []
-    for some_ids in (ids[:_LARGEST_SHOWN], ids[_LARGEST_SHOWN:]):  # the others are read only if one must be replaced
-        if len(rows) < _LARGEST_SHOWN:
+    for some_ids in (
+        ids[: list_limits.PAGE_LARGEST],
+        ids[list_limits.PAGE_LARGEST :],
+    ):  # the others are read only if one must be replaced
+        if len(rows) < list_limits.PAGE_LARGEST:
             loaded = load_linked(session, node, some_ids)
             rows += [row for row in loaded if row["status"] == "ok" and "counted_as" not in row]
-    return sorted(rows, key=lambda row: ids.index(row["id"]))[:_LARGEST_SHOWN]
+    return sorted(rows, key=lambda row: ids.index(row["id"]))[: list_limits.PAGE_LARGEST]

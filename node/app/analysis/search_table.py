@@ -9,7 +9,6 @@ from typing import Final, cast
 from keys.errors import UsageError
 from ledger.search.language.gazetteer import region_name, region_of, substance_name, substance_of
 from ledger.search.query import split_query
-from node.api.arguments import COUNTED_MAX
 from node.api.calls.match_table import MatchTableAnswer, MatchTableRequest, SortedMatch
 from node.api.calls.rows import EntryView
 from node.api.calls.search import SearchMatch
@@ -19,16 +18,13 @@ from node.app.core.session import Session
 from node.app.reading.local_cleanup import note_subjects
 from node.app.records.find import SearchResult, search, search_alerts
 from node.client import Node
+from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _, language
 from node.text.labels import label, type_label
 from node.text.record_state import is_alert_in_force
+from protocol import list_limits
 
-PAGE_ROWS: Final = 25
-# Until the officer asks for all, the matches that arrived last stand for a broad search.
-SORTED_MAX: Final = 2000  # that are sorted and counted
-FILTERED_MAX: Final = 300  # from which the filters are made
-_CHOICES_MAX: Final = 15  # of one filter
-_LATEST_MONTHS: Final = 3
+_QUARTER_MONTHS: Final = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,11 +43,9 @@ class SearchTable:
     rows: Sequence[EntryView]
     page: int  # from 1
     total: int
-    is_cut: bool  # there are more matches than `total`; the order and the counts cover those that arrived last
     is_one_type: str  # the type of all matches; "" if they have several
     filters: Sequence[FilterChoice]  # that the search has
-    choices: Mapping[str, Sequence[FilterChoice]]  # by the filter's title
-    has_all_counts: bool = True  # if not, the choices and their counts cover only the matches that arrived last
+    choices: Mapping[str, CutList[FilterChoice]]  # by the filter's title
 
     @property
     def is_corrected_away(self) -> bool:
@@ -60,35 +54,30 @@ class SearchTable:
         return bool(matches) and all(match.get("only_in") == "earlier" for match in matches)
 
 
-def load_table(
-    session: Session, node: Node, query: str, *, order: str, ascending: bool, page: int, counts_all: bool
-) -> SearchTable:
+def load_table(session: Session, node: Node, query: str, *, order: str, ascending: bool, page: int) -> SearchTable:
     """Return one page of the matches. A page beyond the last gives the last. Raises UsageError as `search` does."""
     request = MatchTableRequest(
         words=query,
         order=order,
         ascending=ascending,
-        limit=page * PAGE_ROWS,
-        matches_max=COUNTED_MAX if counts_all else SORTED_MAX,
-        counts_max=None if counts_all else FILTERED_MAX,
+        limit=page * list_limits.PAGE_SEARCH_ROWS,
     )
     if session.why:  # each request is logged, so an empty table must take only one
-        search_result = search(session, node, query, limit=PAGE_ROWS, total=False)
+        search_result = search(session, node, query, limit=list_limits.PAGE_SEARCH_ROWS)
         answer = _sort_matches(session, node, request) if search_result.matches else None
     else:
         answer = _sort_matches(session, node, request)
         if answer is not None and (table := _load_without_search(session, node, query, answer)):
             return table
-        search_result = search(session, node, query, limit=PAGE_ROWS, total=False)
+        search_result = search(session, node, query, limit=list_limits.PAGE_SEARCH_ROWS, total=answer is None)
     if answer is None or not search_result.matches:
-        count, filters = len(search_result.matches), [*_list_filters(query)]
+        count, filters = search_result.listed.total, [*_list_filters(query)]
         return SearchTable(
             search_result,
             _list_alerts(search_result),
             search_result.matches,
             1,
             count,
-            count == PAGE_ROWS,
             "",
             filters,
             {},
@@ -112,7 +101,11 @@ def _load_without_search(session: Session, node: Node, query: str, answer: Match
     records, where corrected words were, and which alerts a search for their type shows first.
     """
     matches = _last_page(answer)
-    if answer["total"] <= PAGE_ROWS or answer["has_steps"] or any(match["rank"] > 1 for match in matches):
+    if (
+        answer["total"] <= list_limits.PAGE_SEARCH_ROWS
+        or answer["has_steps"]
+        or any(match["rank"] > 1 for match in matches)
+    ):
         return None
     found = search_alerts(session, node, query)
     if found.older_alerts and "type:" in query:
@@ -131,23 +124,21 @@ def _build_table(query: str, answer: MatchTableAnswer, found: SearchResult, rows
     return SearchTable(
         search=found,
         alerts=_list_alerts(found),
-        rows=[*rows, *steps] if page * PAGE_ROWS >= total else rows,
+        rows=[*rows, *steps] if page * list_limits.PAGE_SEARCH_ROWS >= total else rows,
         page=page,
         total=total + len(steps),
-        is_cut=answer["is_cut"],
         is_one_type=types.pop() if len(types) == 1 and not steps else "",
         filters=[*_list_filters(query)],
         choices=_list_choices(query, answer["counts"], sum(type_counts.values())),
-        has_all_counts=answer["has_all_counts"],
     )
 
 
 def _count_pages(answer: MatchTableAnswer) -> int:
-    return max(1, -(-len(answer["matches"]) // PAGE_ROWS))
+    return max(1, -(-len(answer["matches"]) // list_limits.PAGE_SEARCH_ROWS))
 
 
 def _last_page(answer: MatchTableAnswer) -> list[SortedMatch]:
-    return answer["matches"][(_count_pages(answer) - 1) * PAGE_ROWS :]
+    return answer["matches"][(_count_pages(answer) - 1) * list_limits.PAGE_SEARCH_ROWS :]
 
 
 def _list_alerts(found: SearchResult) -> list[EntryView]:
@@ -173,18 +164,22 @@ def _list_filters(query: str) -> Iterator[FilterChoice]:
         yield FilterChoice(f"{titles.get(name) or label(name)}: {text}", _replace_filters(query, {name: ""}))
 
 
-def _list_choices(query: str, counts: Mapping[str, dict[str, int]], total: int) -> dict[str, list[FilterChoice]]:
+def _list_choices(query: str, counts: Mapping[str, dict[str, int]], total: int) -> dict[str, CutList[FilterChoice]]:
     """Return the filters that would leave some of the matches, but not all."""
     choices = {}
     for name, title in _filter_titles().items():
-        values = _count_periods(counts[name]) if name == "month" else Counter(counts[name]).most_common(_CHOICES_MAX)
+        values = _count_periods(counts[name]) if name == "month" else sorted(counts[name].items(), key=_most_first)
         names = ("since", "until") if name == "month" else (name,)
         choices[title] = [
             FilterChoice(_describe_value(name, value), _replace_filters(query, dict.fromkeys(names, value)), count)
             for value, count in values
             if count < total and re.fullmatch(r"[\w.-]{1,60}", value)  # another agency may write any text there
         ]
-    return {title: options for title, options in choices.items() if options}
+    return {title: cut_list(options, list_limits.PAGE_FILTER_CHOICES) for title, options in choices.items() if options}
+
+
+def _most_first(value_and_count: tuple[str, int]) -> tuple[int, str]:
+    return -value_and_count[1], value_and_count[0]
 
 
 def _count_periods(months: Mapping[str, int]) -> list[tuple[str, int]]:
@@ -193,9 +188,7 @@ def _count_periods(months: Mapping[str, int]) -> list[tuple[str, int]]:
     for month, count in months.items():
         years[month[:4]] += count
     latest = sorted(months.items(), reverse=True)
-    return (
-        latest if len(years) == 1 else [*latest[:_LATEST_MONTHS], *sorted(years.items(), reverse=True)][:_CHOICES_MAX]
-    )
+    return latest if len(years) == 1 else [*latest[:_QUARTER_MONTHS], *sorted(years.items(), reverse=True)]
 
 
 def _filter_titles() -> dict[str, str]:

@@ -8,28 +8,22 @@ year of birth, unless the chart has several. Places are left out: a border post 
 from collections import deque
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
 from itertools import combinations
 from typing import Final
 
 from ledger.search.language.selectors import phones, plates
-from node.api.arguments import LIMIT_MAX
 from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
-from node.api.request import send
 from node.app.cases.linked import load_linked
 from node.app.core.session import Session
-from node.app.subjects.excerpt import EXCERPT_COUNTED_MAX, EXCERPT_RECORDS_MAX, Excerpt, has_more_than, leaves_out
+from node.app.reading.all_matches import find_all
 from node.app.subjects.identity import Likeness, Mention, Subject, mentions_in
 from node.client import Node
+from node.text.cut_list import CutList
 from node.text.field_lines import lines_of
 from node.text.record_state import event_and_writing_days, is_alert_in_force, is_current_match
+from protocol import list_limits
 
-POINTS_MAX: Final = 150
-FOLLOWED_MAX: Final = 100  # each costs one search
-_TIES_MAX: Final = 500
-_RECORDS_MAX: Final = 400
-_MATCHES_MAX: Final = 200  # of one search
 _FIELDS: Final = {"Person": "suspects", "Vehicle": "vehicles", "Phone": "phones"}
 KINDS: Final = tuple(_FIELDS)
 
@@ -69,7 +63,7 @@ class TieChart:
     joined: dict[Subject, Subject] = field(default_factory=dict)  # a name alone -> the one person whom it may mean
     alerts: set[str] = field(default_factory=set)  # the ids of those in force that the searches found
     is_full: bool = False  # some records were left out
-    excerpt: Excerpt | None = None  # only if the choice is brief, and more records match
+    excerpt: CutList[str] | None = None  # the ids of the loaded matches, if the choice is brief and more match
 
     def point_of(self, subject: Subject | None) -> Subject | None:
         point = self.joined.get(subject, subject) if subject else None
@@ -113,50 +107,44 @@ def _load_records(session: Session, node: Node, choice: ChartChoice) -> TieChart
     loader = _ChartLoader(choice.followed[:1])
     loader.add(load_linked(session, node, choice.records))
     searches: list[tuple[Subject | None, str]] = [(None, choice.query)] if choice.query else []
-    searches += [(subject, _query_for(subject)) for subject in choice.followed[:FOLLOWED_MAX]]
+    searches += [(subject, _query_for(subject)) for subject in choice.followed[: list_limits.CHART_FOLLOWED]]
     complete: list[Subject] = []
     used_ids: set[str] = set()
-    cut_totals: list[int] = []
+    all_ids: set[str] = set()
     for subject, words in searches:
-        matches, total = _find_matches(session, node, words, subject, is_brief=choice.is_brief)
+        matches, matching_ids = _find_matches(session, node, words, subject, is_brief=choice.is_brief)
         loader.add([match for match in matches if is_current_match(match)], subject)
         loader.alerts |= {match["id"] for match in matches if is_alert_in_force(match)}
         used_ids |= {match["id"] for match in matches}
-        if choice.is_brief and leaves_out(total, len(matches)):
-            cut_totals.append(total)
-        elif total > len(matches):
-            loader.is_full = True
+        all_ids |= matching_ids
+        if len(matching_ids) > len(matches):
+            loader.is_full |= not choice.is_brief
         elif subject and not loader.is_full:
             complete.append(subject)
         if loader.is_full:
             break
-    loader.is_full |= len(choice.followed) > FOLLOWED_MAX
+    loader.is_full |= len(choice.followed) > list_limits.CHART_FOLLOWED
     chart = loader.build(complete)
-    if cut_totals:  # several searches may share records, so their totals cannot be added
-        is_exact = len(searches) == 1 and cut_totals[0] < EXCERPT_COUNTED_MAX
-        chart.excerpt = Excerpt(len(used_ids), max(*cut_totals, len(used_ids)), is_exact)
+    if choice.is_brief and all_ids - used_ids:
+        chart.excerpt = CutList(sorted(used_ids), len(all_ids))
     return chart
 
 
 def _find_matches(
     session: Session, node: Node, words: str, subject: Subject | None, *, is_brief: bool
-) -> tuple[list[SearchMatch], int]:
-    """Return the latest matches of a search with all its alerts in force, and at least how many matches it has.
+) -> tuple[list[SearchMatch], set[str]]:
+    """Return the latest matches of a search with all its alerts in force, and the ids of all its matches.
 
     If they are many, the alerts come first, so that they still fit on the chart.
     """
     if not words.strip():
-        return [], 0
-    count = EXCERPT_RECORDS_MAX if is_brief else _MATCHES_MAX
-    request = partial(FindRequest, words=words, is_name=bool(subject and subject.kind == "Person"), **session.purpose())
-    answer = send(node, request(limit=count + 1, total=is_brief, total_max=EXCERPT_COUNTED_MAX))
-    matches = answer["hits"]
-    if not has_more_than(answer, EXCERPT_RECORDS_MAX):
-        return matches, len(matches)
-    is_cut = has_more_than(answer, count)
-    alerts = send(node, request(limit=LIMIT_MAX, unexpired_alerts=True))["hits"] if is_cut else matches
-    taken = {match["id"]: match for match in (*filter(is_alert_in_force, alerts), *matches[:count])}
-    return [*taken.values()], answer.get("total", len(taken) + is_cut)
+        return [], set()
+    count = list_limits.CHART_FIRST_MATCHES if is_brief else list_limits.CHART_MATCHES
+    request = FindRequest(words=words, is_name=bool(subject and subject.kind == "Person"), **session.purpose())
+    matches = find_all(node, request)["hits"]
+    alerts = filter(is_alert_in_force, matches) if len(matches) > list_limits.CHART_FIRST_MATCHES else ()
+    taken = {match["id"]: match for match in (*alerts, *matches[:count])}
+    return [*taken.values()], {match["id"] for match in matches}
 
 
 def shortest_path(ties: Iterable[ChartTie], start: Subject, end: Subject) -> list[Subject]:
@@ -199,11 +187,11 @@ class _ChartLoader:
             mentions = [*mentions_in(record["fields"])]
             if not (named := _named_in(record, mentions, sought)):
                 continue
-            pairs = {*map(frozenset, combinations(named, 2))} if len(named) <= POINTS_MAX else set()
+            pairs = {*map(frozenset, combinations(named, 2))} if len(named) <= list_limits.CHART_POINTS else set()
             if (
-                len(self._points) + sum(subject not in self._points for subject in named) > POINTS_MAX
-                or len(self._pairs) + len(pairs - self._pairs) > _TIES_MAX
-                or len(self._records) >= _RECORDS_MAX
+                len(self._points) + sum(subject not in self._points for subject in named) > list_limits.CHART_POINTS
+                or len(self._pairs) + len(pairs - self._pairs) > list_limits.CHART_TIES
+                or len(self._records) >= list_limits.CHART_RECORDS
             ):
                 self.is_full = True
                 continue

@@ -14,7 +14,7 @@ from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
 from node.api.request import send
 from node.api.row_duties import holder, units_owing
 from node.api.row_state import is_withdrawn
-from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
+from node.app.cases.exhibits import find_exhibits_of, load_exhibits
 from node.app.cases.linked import load_linked
 from node.app.cases.membership import member_ids
 from node.app.core.session import Session
@@ -29,7 +29,6 @@ from node.text.labels import amount_text, describe_item, step_label, value_text
 from node.text.record_state import sender_name
 from node.text.summaries import row_text
 
-MEMBERS_MAX: Final = 300  # records of one case that are shown
 _STORY_STEPS: Final = {"comment": "text", "reply": "answer", "refuse": "reason"}  # and the field with their text
 
 
@@ -50,22 +49,20 @@ class CaseFile:
     associates: Sequence[Associate]
     exhibits: Sequence[ExhibitRow]
     open_questions: Sequence[RfiRow]
-    tasks: Sequence[CaseTask]
+    tasks: Sequence[CaseTask]  # those that other units wait on come first
     gaps: Sequence[str]  # sentences on the members that are not shown
 
 
 def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
-    """Return the content of a readable case. The number of requests grows with its seizures and answered questions."""
+    """Return all that a readable case contains. Each answered question and each moved exhibit costs a request."""
     ids = member_ids(case)
-    records = load_linked(session, node, ids[:MEMBERS_MAX])
+    records = load_linked(session, node, ids)
     standing = [row for row in records if not (row["retracted"] or row.get("masked"))]
     seizures = [row for row in standing if row["type"] == "seizure"]
     # Somebody still holds an exhibit after the report of its seizure has been retracted.
-    exhibit_ids = {
-        row["id"]: find_exhibit_ids(session, node, row["id"])
-        for row in records
-        if row["type"] == "seizure" and not row.get("masked")
-    }
+    exhibit_ids = find_exhibits_of(
+        session, node, [row["id"] for row in records if row["type"] == "seizure" and not row.get("masked")]
+    )
     own_exhibit_ids = [row["id"] for row in standing if row["type"] == "evidence"]
     exhibits = load_exhibits(
         session, node, [*(id_ for own_ids in exhibit_ids.values() for id_ in own_ids), *own_exhibit_ids]
@@ -87,14 +84,14 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
     open_questions = [*filter(units_owing, questions)]
     counted = _count_once(seizures)
     tasks = [
-        *_seizure_tasks(counted, seizures, exhibit_ids),
-        *(task for row in exhibits for task in _exhibit_tasks(row, full_views.get(row["id"]))),
         *_message_tasks(open_questions, standing),
+        *(task for row in exhibits for task in _exhibit_tasks(row, full_views.get(row["id"]))),
+        *_seizure_tasks(counted, seizures, exhibit_ids),
     ]
     return CaseFile(
         case=case,
         records=records,
-        events=sorted(events, key=lambda event: event.at_ms),
+        events=sorted(events, key=lambda event: (event.at_ms, event.row["id"])),
         seized=_describe_totals(counted),
         associates=count_associates(standing),
         exhibits=exhibits,
@@ -121,7 +118,8 @@ def describe_keeping(row: ExhibitRow) -> str:
 
 def _load_questions(session: Session, node: Node, ids: Sequence[str]) -> list[RfiRow]:
     request = RfisRequest(only=[*map(bytes.fromhex, ids)], **session.purpose())
-    return [row for row in send(node, request)["rows"] if row["id"] in ids] if ids else []
+    wanted_ids = set(ids)
+    return [row for row in send(node, request)["rows"] if row["id"] in wanted_ids] if ids else []
 
 
 def _step_events(record: ShowAnswer) -> Iterator[RecordEvent]:
@@ -187,8 +185,8 @@ def _is_remark(step: EntryView) -> bool:
 def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[CaseTask]:
     """Yield the pending handovers, and the differences that neither the taker nor a later remark has explained."""
     steps = record["steps"] if record else []
-    last_comment = max((index for index, step in enumerate(steps) if _is_remark(step)), default=0)
-    commented_ids = {step["id"] for step in steps[:last_comment]}
+    last_comment_ms = max((step["time_ms"] for step in steps if _is_remark(step)), default=-1)
+    commented_ids = {step["id"] for step in steps if step["time_ms"] <= last_comment_ms}
     for move in exhibit["moves"]:
         give, take = move["give"], move["take"]
         differences = []
@@ -217,13 +215,5 @@ def _message_tasks(questions: Sequence[RfiRow], records: Sequence[StateRow]) -> 
 
 
 def _describe_gaps(member_count: int, records: Sequence[StateRow]) -> list[str]:
-    gaps = []
-    if missing := min(member_count, MEMBERS_MAX) - len(records):
-        gaps.append(
-            _("Records of this case that are erased, sealed for others or not on this node: {count}").format(
-                count=missing
-            )
-        )
-    if member_count > MEMBERS_MAX:
-        gaps.append(_("shown: {count} of {all}").format(count=MEMBERS_MAX, all=member_count))
-    return gaps
+    text = _("Records of this case that are erased, sealed for others or not on this node: {count}")
+    return [text.format(count=member_count - len(records))] if member_count > len(records) else []

@@ -5,27 +5,25 @@ from typing import Final
 
 from keys.errors import UsageError
 from node.api.calls.search import FindRequest
-from node.api.request import send
 from node.app.cases.listing import case_status, case_title, list_cases
-from node.app.core.interaction import Unranked, choose
+from node.app.core.interaction import Unranked, choose, offer_first
 from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
 from node.app.reading.reader import open_reading
 from node.app.subjects.events import describe_event
 from node.text.formatting import fit
 from node.text.i18n import _
 
-_OPTIONS_MAX: Final = 12
-_CASES_SEARCHED_MAX: Final = 200  # the latest
 _OPTION_CHARS_MAX: Final = 90
 
 
 def choose_case(session: Session, question: str) -> str:
     """Ask for one of the latest open cases, the own agency's first, and return its id. Raises UsageError if none is."""
     with open_reading(session) as node:
-        cases = list_cases(session, node, limit=_CASES_SEARCHED_MAX).cases
+        cases = list_cases(session, node).cases
     agency = session.key[1].agency
     open_cases = [case for case in cases if case_status(case["fields"]) == "open"]
-    options = sorted(open_cases, key=lambda case: case["author"]["agency"] != agency)[:_OPTIONS_MAX]
+    options = offer_first(sorted(open_cases, key=lambda case: case["author"]["agency"] != agency))
     if not options:
         raise UsageError("there is no open case; open one first, under Cases")
     labels = Unranked(fit(f"{case['short']} {case_title(case)}", _OPTION_CHARS_MAX) for case in options)
@@ -37,9 +35,9 @@ def choose_record(session: Session, words: str, *, with_cases: bool = False) -> 
     if re.fullmatch("(?=.*[a-f])[0-9a-f]{7,64}|[0-9]{7}", words):
         return words
     with open_reading(session) as node:
-        matches = send(node, FindRequest(words=words, limit=_OPTIONS_MAX, **session.purpose()))["hits"]
+        matches = find_all(node, FindRequest(words=words, **session.purpose()))["hits"]
     standing = (match for match in matches if not match.get("retracted"))
-    events = [describe_event(match) for match in standing if with_cases or match["type"] != "case"]
+    events = [*map(describe_event, offer_first([match for match in standing if with_cases or match["type"] != "case"]))]
     if not events:
         raise UsageError("{what}: not known here", what=words)
     texts = (f"{event.row['short']} {event.day} {event.title}: {event.text}" for event in events)

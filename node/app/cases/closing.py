@@ -21,7 +21,7 @@ def close_case(session: Session, id_: str, outcome: str) -> WriteResult:
     with open_reading(session) as node:
         case = load_entry(session, node, target.record.hex(), asks_purpose=False).entry
         tasks = load_case_file(session, node, case).tasks if case is not None else ()
-    for task in tasks:
+    for task in reversed(tasks):  # the most pressing stand next to the question
         notify(Notice(task.text, is_alarm=True))
     if tasks and not agreed(_("These items are still open. Close the case anyway?"), default=False):
         return declined()

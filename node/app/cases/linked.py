@@ -11,7 +11,8 @@ from node.client import Node
 
 
 def load_linked(session: Session, node: Node, ids: Iterable[str]) -> list[StateRow]:
-    """Return the readable records with these ids, in one request. An id that is malformed is skipped."""
-    records = [bytes.fromhex(id_) for id_ in ids if re.fullmatch("[0-9a-f]{64}", id_)][:LIMIT_MAX]
-    rows = send(node, StatesRequest(records=records, **session.purpose()))["rows"] if records else []
-    return [row for row in rows if row["state"] != "gone"]
+    """Return the readable records with these ids. An id that is malformed is skipped."""
+    records = [bytes.fromhex(id_) for id_ in dict.fromkeys(ids) if re.fullmatch("[0-9a-f]{64}", id_)]
+    batches = (records[start : start + LIMIT_MAX] for start in range(0, len(records), LIMIT_MAX))
+    answers = (send(node, StatesRequest(records=batch, **session.purpose())) for batch in batches)
+    return [row for answer in answers for row in answer["rows"] if row["state"] != "gone"]

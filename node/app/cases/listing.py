@@ -5,8 +5,8 @@ from dataclasses import dataclass
 
 from node.api.calls.rows import EntryView, Fields
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
-from node.api.request import send
 from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
 from node.client import Node
 from node.text.labels import value_text
 from node.text.summaries import row_text
@@ -28,8 +28,8 @@ def case_title(case: EntryView) -> str:
     return value_text(case["fields"].get("title") or "") or row_text(case) or case["short"]
 
 
-def list_cases(session: Session, node: Node, *, limit: int) -> CaseList:
-    """Return the latest cases that are not retracted. The open ones come first, and the newest first among equals."""
-    answer = send(node, FindRequest(words="type:case", limit=limit, total=True, **session.purpose()))
+def list_cases(session: Session, node: Node) -> CaseList:
+    """Return the cases that are not retracted. The open ones come first, and the newest first among equals."""
+    answer = find_all(node, FindRequest(words="type:case", **session.purpose()))
     cases = [match for match in answer["hits"] if match["kind"] == "record" and not match.get("retracted")]
     return CaseList(sorted(cases, key=lambda case: case_status(case["fields"]) != "open"), answer)

@@ -52,6 +52,6 @@ def _render_section(part: CaseSection) -> str:
         (f'<td class="s">{escaped(line.start)}</td>' if line.start else "")
         + f'<td>{escaped(line.text)}<div class="note">{escaped(line.details)}</div></td>'
         + f'<td class="s"><code>{line.short}</code></td>'
-        for line in part.lines
+        for line in part.lines.rows
     ]
     return section(part.title, '<table class="lines">' + "".join(f"<tr>{row}</tr>" for row in rows) + "</table>")

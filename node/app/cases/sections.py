@@ -6,6 +6,7 @@ from node.app.cases.case_file import CaseFile, describe_exhibit, describe_keepin
 from node.app.subjects.associates import Associate
 from node.app.subjects.events import RecordEvent
 from node.app.teamwork.inbox import describe_owing_units
+from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
 from node.text.record_state import state_word
 from node.text.summaries import row_text
@@ -20,25 +21,29 @@ class CaseLine(NamedTuple):
 
 class CaseSection(NamedTuple):
     title: str
-    lines: list[CaseLine]
+    lines: CutList[CaseLine]
 
 
-def list_sections(case_file: CaseFile, now_ms: int) -> list[CaseSection]:
-    """Return the parts of a case file that are not empty."""
+def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None, more: str = "") -> list[CaseSection]:
+    """Return the parts of a case file that are not empty, each with its first `rows_max` lines."""
     exhibits = [CaseLine("", describe_exhibit(row), describe_keeping(row), row["short"]) for row in case_file.exhibits]
     questions = [
         CaseLine("", row_text(row), describe_owing_units(row, now_ms), row["short"]) for row in case_file.open_questions
     ]
-    sections = [
-        CaseSection(_("Seized so far"), [CaseLine("", total) for total in case_file.seized]),
-        CaseSection(_("Case history"), [*map(_event_line, case_file.events)]),
-        CaseSection(_("People, vehicles and phones"), [*map(_associate_line, case_file.associates)]),
-        CaseSection(_("Exhibits"), exhibits),
-        CaseSection(_("Open questions"), questions),
-        CaseSection(_("Still open"), [CaseLine("", task.text, "", task.record_id[:7]) for task in case_file.tasks]),
-        CaseSection(_("Not shown"), [CaseLine("", gap) for gap in case_file.gaps]),
+    totals = [CaseLine("", total) for total in case_file.seized]
+    lists = [
+        (_("Case history"), [*map(_event_line, case_file.events)]),
+        (_("People, vehicles and phones"), [*map(_associate_line, case_file.associates)]),
+        (_("Exhibits"), exhibits),
+        (_("Open questions"), questions),
+        (_("Still open"), [CaseLine("", task.text, "", task.record_id[:7]) for task in case_file.tasks]),
+        (_("Not shown"), [CaseLine("", gap) for gap in case_file.gaps]),
     ]
-    return [section for section in sections if section.lines]
+    sections = [
+        CaseSection(_("Seized so far"), cut_list(totals, None)),
+        *(CaseSection(title, cut_list(lines, rows_max, more)) for title, lines in lists),
+    ]
+    return [section for section in sections if section.lines.total]
 
 
 def _event_line(event: RecordEvent) -> CaseLine:

@@ -14,14 +14,14 @@ from node.app.forms.normalize import fill_record
 from node.app.forms.parse_values import place_text
 from node.app.forms.questions import Answers, Question
 from node.app.forms.regions import find_regions
+from node.app.reading.all_matches import find_all
 from node.app.reading.reader import open_reading
 from node.text.i18n import _
 from node.text.labels import describe_item, summary_text
 from node.text.record_state import event_and_writing_days
+from protocol import list_limits
 from protocol.zone import ZONE
 
-_SEIZURES_MAX: Final = 7  # in a menu
-_SEARCHED_MAX: Final = 100
 _NUMBER_FIELDS: Final = {"intel": "report_no", "evidence": "exhibit_no"}
 
 
@@ -93,13 +93,15 @@ def _find_recent_seizures(session: Session) -> list[SearchMatch]:
     """Return the latest seizures of the officer's unit, except sealed and masked ones: the form may be unencrypted."""
     owner = session.key[1]
     owner_filter = f"unit:{owner.unit}" if owner.unit else f"agency:{owner.agency}"
-    matches_by_id = {  # `find` sorts by the time of writing, so imported old seizures would hide this month's
-        match["id"]: match
-        for query in (f"type:seizure {owner_filter} since:30d", f"type:seizure {owner_filter}")
-        for match in send(session, FindRequest(words=query, limit=_SEARCHED_MAX))["hits"]
-        if not (match.get("masked") or match.get("sealed") or match.get("retracted"))
-    }
-    return sorted(matches_by_id.values(), key=_seized_ms, reverse=True)[:_SEIZURES_MAX]
+    matches: list[SearchMatch] = []
+    for period in ("since:30d", "since:365d", ""):  # `find` does not sort by the time of the seizure
+        found = find_all(session, FindRequest(words=f"type:seizure {owner_filter} {period}"))["hits"]
+        matches = [
+            match for match in found if not (match.get("masked") or match.get("sealed") or match.get("retracted"))
+        ]
+        if len(matches) >= list_limits.OFFERED_SEIZURES:
+            break
+    return sorted(matches, key=_seized_ms, reverse=True)[: list_limits.OFFERED_SEIZURES]
 
 
 def _describe_seizure(match: SearchMatch) -> str:

@@ -19,12 +19,12 @@ from node.api.request import send
 from node.app.core.interaction import Unranked, choose
 from node.app.core.session import Session
 from node.text.i18n import _, language
+from protocol import list_limits
 from protocol.codec import Value
 
 _DEGREES: Final = r"(-?[0-9]{1,3}(?:[.,][0-9]{1,20})?)\s*°?"
 _PAIR: Final = re.compile(rf"{_DEGREES}\s*N?(?:\s*[,;]\s*|\s+){_DEGREES}\s*E?")
 _DECIMALS_MAX: Final = 9  # that the schema allows
-_LOCATIONS_MAX: Final = 8  # that are offered for one name
 
 
 class TownCentre(NamedTuple):
@@ -96,7 +96,7 @@ def _find_towns(text: str) -> dict[str, Value]:
 def _find_locations(session: Session, text: str) -> dict[str, Value]:
     """Return the points of the locations whose address has these words. Sealed ones stay out: the form may be plain."""
     words = words_of(fold(text))
-    request = FindRequest(words=f"type:location {' '.join(words)}", limit=_LOCATIONS_MAX)
+    request = FindRequest(words=f"type:location {' '.join(words)}", limit=list_limits.OFFERED_LOCATIONS)
     points: dict[str, Value] = {}
     for match in send(session, request)["hits"] if words else ():
         point = match["fields"].get("position")

@@ -12,10 +12,10 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import concepts, substance_codes, substance_name, substance_names, substance_of
 from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _, language
+from protocol import list_limits
 
 _SIMILARITY_MIN: Final = 0.8  # from this similarity on, a word may be a misspelt name
 _OFFERED_SIMILARITY_MIN: Final = 0.6  # a form offers these names too
-_OFFERED_MAX: Final = 4
 _NAME_CHARS_MAX: Final = 200
 _SLIP_CHARS_MIN: Final = 5  # shorter names that differ in one letter are different drugs, such as MDA and MDMA
 _CODE_CHARS_MAX: Final = 40  # the schema's limit
@@ -96,7 +96,7 @@ def substance_in_line(name: str, line: str, choose: Choose) -> str:
         return code
     likely_codes = [code] if code else [concept for concept in concepts(fold(name)) if concept in substance_codes()]
     likely_codes += _one_letter_away(name)
-    codes = list(dict.fromkeys([*likely_codes, *_similar(name, _OFFERED_SIMILARITY_MIN)]))[:_OFFERED_MAX]
+    codes = list(dict.fromkeys([*likely_codes, *_similar(name, _OFFERED_SIMILARITY_MIN)]))[: list_limits.OFFERED_DRUGS]
     return _ask_which(name, codes, new_code, choose, needs_answer=bool(likely_codes))
 
 
@@ -124,7 +124,9 @@ def _ask_which(name: str, codes: Sequence[str], new_code: str, choose: Choose, *
 def _similar(name: str, similarity_min: float) -> list[str]:
     """Return the codes of the drugs with a similar name, the most similar first."""
     spellings = _codes_by_spelling()
-    return [spellings[word] for word in get_close_matches(fold(name), spellings, _OFFERED_MAX, similarity_min)]
+    return [
+        spellings[word] for word in get_close_matches(fold(name), spellings, list_limits.OFFERED_DRUGS, similarity_min)
+    ]
 
 
 def _one_letter_away(name: str) -> list[str]:

@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
-from typing import Final
 
 from node.api.calls.members import UnitsRequest
 from node.api.request import send
@@ -14,8 +13,7 @@ from node.client import Node
 from node.text.formatting import fit
 from node.text.i18n import _
 from node.text.notices import Notice
-
-_OFFERED_MAX: Final = 20
+from protocol import list_limits
 
 
 class UnitNames:
@@ -34,7 +32,7 @@ class UnitNames:
     def meant(self, text: str) -> list[str]:
         """Return the units in a typed list. Ask if the list is empty, and about each part that is not certain."""
         while not split_phrases(text):
-            if 0 < len(self._other_units) <= _OFFERED_MAX:
+            if 0 < len(self._other_units) <= list_limits.OFFERED_UNITS:
                 notify(Notice(_("Units: {names}").format(names=", ".join(self._other_units))))
             text = text_of([], _("To which units?"))
         units = (
@@ -78,8 +76,8 @@ class UnitNames:
         """Ask which unit a phrase means. The person may type the units again instead."""
         matches = match_units(phrase, self.units, self.agencies)
         candidates = matches or self._other_units
-        if len(candidates) > _OFFERED_MAX:
-            candidates = sorted(get_close_matches(phrase.casefold(), candidates, _OFFERED_MAX, 0))
+        if len(candidates) > list_limits.OFFERED_UNITS:
+            candidates = sorted(get_close_matches(phrase.casefold(), candidates, list_limits.OFFERED_UNITS, 0))
         question = (
             _("{name} matches several units. Which one?")
             if matches

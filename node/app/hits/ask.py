@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Final
 
 from keys.errors import BusyError, UsageError
 from keys.translatable import translatable
@@ -25,14 +24,14 @@ from node.app.hits.summaries import (
     list_time_faults,
 )
 from node.client import Node
+from node.text.cut_list import CutList
 from node.text.formatting import when
 from node.text.i18n import _
 from node.text.notices import Notice
+from protocol import list_limits
 from protocol.entry import EntryId
 from protocol.hit import ONCE, Selector
 from protocol.limits import PHONE_BYTES_MAX
-
-_COMPARED_SHOWN_MAX: Final = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,14 +72,13 @@ def describe_compared(selectors: Sequence[Selector]) -> list[str]:
         "number": _("number: {value}"),
     }
     meanings = [list_compared(selector) or () for selector in selectors]
-    if len(meanings) > _COMPARED_SHOWN_MAX:
+    if len(meanings) > list_limits.COMPARED_TARGETS:
         meanings.sort(key=lambda group: not any(meaning.kind == "person" for meaning in group))
     lines = [
         f" {_('or')} ".join(templates[kind].format(value=value, year=year) for kind, value, year in group)
-        for group in meanings[:_COMPARED_SHOWN_MAX]
+        for group in meanings[: list_limits.COMPARED_TARGETS]
     ]
-    omitted_count = len(meanings) - len(lines)
-    return [*lines, _("and {count} more").format(count=omitted_count)] if omitted_count else lines
+    return [*lines, *CutList(lines, len(meanings)).lines()]
 
 
 def ask_agencies(

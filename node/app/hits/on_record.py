@@ -2,21 +2,17 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Final
 
 from ledger.hits.forms import TargetMeaning, forms_of, list_compared
 from ledger.records.field_values import names
-from node.api.arguments import LIMIT_MAX
 from node.api.calls.search import FindRequest, SearchMatch
-from node.api.request import as_value, send
+from node.api.request import as_value
+from node.app.reading.all_matches import find_all
 from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import is_alert_in_force
 from protocol.hit import Selector
-
-_SEARCHES_MAX: Final = 200  # as many as an officer can ask about in a day
-_MATCHES_MAX: Final = 20  # for each, besides alerts
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,13 +30,11 @@ class OnRecord:
 def find_on_record(node: Node, selectors: Sequence[Selector]) -> OnRecord:
     """Search for each selector as `find` does without a purpose, and leave out retracted records."""
     matches, has_alert, left_out_count = dict[str, SearchMatch](), False, 0
-    for selector in selectors[:_SEARCHES_MAX]:
+    for selector in selectors:
         for meaning in list_compared(selector) or ():
             query = _make_query(meaning)
-            answer = send(node, FindRequest(words=query, limit=_MATCHES_MAX))
+            answer = find_all(node, FindRequest(words=query))
             records, left_out_count = answer["hits"], answer.get("marked_left_out", 0)
-            if len(records) == _MATCHES_MAX:
-                records = [*send(node, FindRequest(words=f"type:alert {query}", limit=LIMIT_MAX))["hits"], *records]
             for match in records:
                 if not match.get("retracted") and (meaning.kind == "person" or not match.get("alike")):
                     matches.setdefault(match["id"], match)
@@ -49,10 +43,6 @@ def find_on_record(node: Node, selectors: Sequence[Selector]) -> OnRecord:
     if left_out_count:
         text = _("marked records left out of this answer: {count}").format(count=left_out_count)
         notices.append(Notice(text, command="hamkor find --why"))
-    if len(selectors) > _SEARCHES_MAX:
-        notices.append(
-            Notice(_("Only the first {count} were looked up in this node's records.").format(count=_SEARCHES_MAX))
-        )
     ordered = sorted(matches.values(), key=lambda match: not is_alert_in_force(match))
     return OnRecord(ordered, has_alert, notices)
 

@@ -3,7 +3,6 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
-from typing import Final
 
 from node.api.calls.checkpoints import EntryBacklog
 from node.api.calls.hits import DesksRequest
@@ -16,12 +15,11 @@ from node.api.calls.writing import SentRequest
 from node.api.request import send
 from node.app.core.session import Session
 from node.app.network.troubles import describe_troubles
+from node.app.reading.all_matches import find_all
 from node.client import Node
 from node.system.clock import wall_ms
 from node.text.transfers import SLOW_RATE
 from protocol.zone import written
-
-_ROSTER_ROWS_MAX: Final = 200  # the latest records of the roster
 
 
 class Reach(IntEnum):
@@ -132,7 +130,9 @@ def _reach_of(peer: PeerRow, status: StatusAnswer) -> NodeReach:
 
 
 def _load_roster(node: Node) -> list[Fields]:
-    matches = send(node, FindRequest(words="type:roster", limit=_ROSTER_ROWS_MAX))["hits"]
+    matches = find_all(node, FindRequest(words="type:roster", brief_fields=["unit", "officer", "role", "from", "to"]))[
+        "hits"
+    ]
     return [match["fields"] for match in matches if not match.get("retracted")]
 
 

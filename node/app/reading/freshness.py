@@ -4,7 +4,7 @@ A command or screen whose answer must be up to date ends with `warn_if_stale(ses
 """
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from keys.errors import UsageError
 from node.api.calls.heard import HeardRequest, QuietLink
@@ -15,11 +15,11 @@ from node.app.core.session import Session
 from node.client import Node
 from node.system.clock import wall_ms
 from node.text.audience import audience
+from node.text.formatting import abbreviate_list
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import clock_time
-
-_NAMES_MAX: Final = 4
+from protocol import list_limits
 
 
 class Freshness(NamedTuple):
@@ -65,5 +65,5 @@ def _fill_warning(template: str, nodes: Sequence[QuietLink | SilentNode]) -> str
     if last_ms is None:
         return _("NO CONNECTION yet: records, alerts and answers from others do not reach you.")
     names = sorted(node["name"] for node in nodes)
-    listing = ", ".join(names[:_NAMES_MAX]) + (", …" if len(names) > _NAMES_MAX else "")
+    listing = abbreviate_list(names, list_limits.NAMES)
     return template.format(names=listing, time=clock_time(last_ms, wall_ms()))

@@ -1,9 +1,7 @@
 """Notices about what an answer leaves out, so that nobody takes a short or empty list as the whole truth."""
 
 from collections.abc import Iterable, Sequence
-from typing import Final
 
-from node.api.arguments import COUNTED_MAX, LIMIT_MAX
 from node.api.calls.rows import Maskable, SealedCoverage, SilentNode
 from node.api.request import send
 from node.client import Node
@@ -12,8 +10,7 @@ from node.text.audience import audience
 from node.text.formatting import last_heard
 from node.text.i18n import _
 from node.text.notices import Notice
-
-_UNHEARD_LISTED_MAX: Final = 3  # more lines than this would push the answer off a terminal's screen
+from protocol import list_limits
 
 
 def unread_notices(answer: SealedCoverage, *, is_list: bool = False) -> list[Notice]:
@@ -47,25 +44,6 @@ def masked_notices(rows: Iterable[Maskable]) -> list[Notice]:
     return [Notice(text, _("add --why TEXT to see the content"))] if count else []
 
 
-def cut_sentence(shown: int, total: int | None, *, counted: bool = False) -> str:
-    """Return "shown: N of M", or "" if the list is complete. Unless `counted`, the node stopped at COUNTED_MAX."""
-    if total is None or total <= shown:
-        return ""
-    is_exact = counted or total < COUNTED_MAX
-    text = _("shown: {count} of {all}") if is_exact else _("shown: {count} of {all} or more")
-    return text.format(count=shown, all=total)
-
-
-def cut_notices(shown: int, total: int | None, *, counted: bool = False, more: str | None = None) -> list[Notice]:
-    """Say that a list was cut short. `more` is what to type to see the rest; by default that is --limit."""
-    sentence = cut_sentence(shown, total, counted=counted)
-    if total is None or not sentence:
-        return []
-    if more is None:
-        more = f"--limit {min(total, LIMIT_MAX)}" if shown < LIMIT_MAX else ""
-    return [Notice(sentence, _("more: {command}").format(command=more) if more else "")]
-
-
 def nothing_notice(node: Node, *, awaits_keys: bool = False) -> Notice:
     """Say that nothing was found, and whether that is in doubt because of the index, missing keys or a stopped node."""
     if awaits_keys or node.coverage.is_partial:
@@ -88,7 +66,7 @@ def unheard_nodes(node: Node) -> Sequence[SilentNode]:
 
 def unheard_notices(nodes: Sequence[SilentNode], *, is_brief: bool = False) -> list[Notice]:
     """Say which nodes are not heard from, and since when. With `is_brief`, many nodes share one line."""
-    if is_brief and len(nodes) > _UNHEARD_LISTED_MAX:
+    if is_brief and len(nodes) > list_limits.UNHEARD_NODES:
         names = ", ".join(sorted(node["name"] for node in nodes))
         return [Notice("  " + _("no connection to {names}").format(names=names), command="hamkor peers")]
     return [Notice("  " + last_heard(node)) for node in nodes]

@@ -22,10 +22,12 @@ def load_overlaps(node: Node, unit: str, officer_key: bytes | None = None) -> li
     ]
 
 
-def load_overlaps_of(node: Node, operation_id: str) -> list[OverlappingOperation]:
-    """Return the operations that overlap one operation; none if it has ended."""
-    rows = send(node, OperationsRequest())["rows"]
-    return [other for row in rows if row["id"] == operation_id for other in row["meets"]]
+def load_overlaps_of(node: Node, operation_id: str) -> tuple[list[OverlappingOperation], int]:
+    """Return the first operations that overlap one operation, and how many do; none if it has ended."""
+    for row in send(node, OperationsRequest())["rows"]:
+        if row["id"] == operation_id:
+            return row["meets"], row.get("meets_total", len(row["meets"]))
+    return [], 0
 
 
 def _units_of(row: OperationRow) -> set[str]:

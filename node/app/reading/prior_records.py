@@ -4,19 +4,22 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby, islice
-from typing import Final, NamedTuple
+from typing import Final
 
 from ledger.search.language.selectors import phone_key
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import RequestTarget, send
 from node.app.core.interaction import notify
 from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
 from node.app.reading.purpose import reader
 from node.app.reading.reader import ReadingNode, describe_partial_match, fetch_officer_sealed_facts
+from node.text.formatting import abbreviate_list
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.text.notices import Notice
 from node.text.record_state import event_and_writing_days, is_current_match, sender_name, state_word
+from protocol import list_limits
 from protocol.codec import Value
 
 _SUBJECT_FIELDS: Final = {  # what each field names
@@ -28,15 +31,8 @@ _SUBJECT_FIELDS: Final = {  # what each field names
     "names": "name",
 }
 _TYPES_LISTED_FIRST: Final = ("alert", "seizure")
-_MATCHES_MAX: Final = 50
-_GROUPS_MAX: Final = 3  # in one line; a group is the records that match the same words
-_UNITS_MAX: Final = 4  # named for one group
+_BATCH_MATCHES: Final = 50  # that are read first, since most subjects have fewer
 LOOKED_UP_MAX: Final = 100  # for one command
-
-
-class _PriorRecord(NamedTuple):
-    match: SearchMatch
-    is_group_cut: bool  # the limit may have cut off more records that match the same words
 
 
 def describe_prior_records(session: Session, about: str, value: str) -> str:
@@ -57,11 +53,11 @@ def describe_prior_records(session: Session, about: str, value: str) -> str:
     return verdict
 
 
-def _describe_verdict(value: str, records: Sequence[_PriorRecord]) -> str:
+def _describe_verdict(value: str, records: Sequence[SearchMatch]) -> str:
     summary = _summarize(records)
-    if any("fits" not in record.match for record in records):
+    if any("fits" not in record for record in records):
         return _("{what}: KNOWN: {told}").format(what=value, told=summary)
-    if any(not record.match["weak"] for record in records):
+    if any(not record["weak"] for record in records):
         return _("{what}: PARTIAL MATCH: {told}").format(what=value, told=summary)
     return "; ".join(filter(None, (_("{what}: not known here").format(what=value), summary)))
 
@@ -71,14 +67,17 @@ def known_as(session: Session, about: str, value: str, node: RequestTarget | Non
 
     Returns None if `value` is too short to look for.
     """
-    records = _look_up(session, about, value, node)
-    return None if records is None else _summarize([record for record in records if not record.match.get("weak")])
+    records = _look_up(session, about, value, node, needs_weak=False)
+    return None if records is None else _summarize([record for record in records if not record.get("weak")])
 
 
-def _look_up(session: Session, about: str, value: str, node: RequestTarget | None) -> list[_PriorRecord] | None:
+def _look_up(
+    session: Session, about: str, value: str, node: RequestTarget | None, *, needs_weak: bool = True
+) -> list[SearchMatch] | None:
     """Search as `find` does, but only for the records that count and that name it now.
 
-    Returns None if there is nothing to look for. `node` is a connection to use, if one is open.
+    Returns None if there is nothing to look for. `node` is a connection to use, if one is open. Without
+    `needs_weak`, the records that share only one word with it, which come last, may be missing.
     """
     if about == "name":
         words = re.sub('[":]', " ", value) if re.search(r"\w{3}", value) else ""
@@ -86,39 +85,36 @@ def _look_up(session: Session, about: str, value: str, node: RequestTarget | Non
         words = f"{about}:{phone_key(value) or value}" if about == "phone" else f"{about}:{value}"
     if not words:
         return None
-    request = FindRequest(words=words, limit=_MATCHES_MAX, partly=True, is_name=about == "name", **session.purpose())
+    request = FindRequest(words=words, limit=_BATCH_MATCHES, partly=True, is_name=about == "name", **session.purpose())
     matches = send(node or session, request)["hits"]
-    cut_group = matches[-1].get("fits", []) if len(matches) >= _MATCHES_MAX else None
-    current = [match for match in matches if is_current_match(match) and not match.get("retracted")]
-    return [_PriorRecord(match, match.get("fits", []) == cut_group) for match in current]
+    if len(matches) == _BATCH_MATCHES and (needs_weak or not matches[-1].get("weak")):
+        matches = find_all(node or session, request)["hits"]
+    return [match for match in matches if is_current_match(match) and not match.get("retracted")]
 
 
-def _summarize(records: Sequence[_PriorRecord]) -> str:
+def _summarize(records: Sequence[SearchMatch]) -> str:
     """Describe the full matches, and then the best groups of partial matches, in one line."""
-    groups = [(words, list(group)) for words, group in groupby(records, key=lambda record: record.match.get("fits"))]
+    groups = [(words, list(group)) for words, group in groupby(records, key=lambda record: record.get("fits"))]
     parts = [
-        (f"{describe_partial_match(group[0].match)}: " if words else "") + _describe_group(group)
-        for words, group in groups[:_GROUPS_MAX]
+        (f"{describe_partial_match(group[0])}: " if words else "") + _describe_group(group)
+        for words, group in groups[: list_limits.PRIOR_GROUPS]
     ]
-    return "; ".join([*parts, "…"] if len(groups) > _GROUPS_MAX else parts)
+    return "; ".join([*parts, "…"] if len(groups) > list_limits.PRIOR_GROUPS else parts)
 
 
-def _describe_group(records: Sequence[_PriorRecord]) -> str:
+def _describe_group(matches: Sequence[SearchMatch]) -> str:
     """Say how many records there are of each type, the day of the latest, and which units wrote them."""
-    at_least = "+" if records[0].is_group_cut else ""
-    matches = [record.match for record in records]
     events = {match.get("counted_as", match["id"]): match for match in matches}  # a joint seizure counts once
     days_by_type: dict[str, list[str]] = {}
     for match in sorted(events.values(), key=lambda match: (match["type"] not in _TYPES_LISTED_FIRST, match["type"])):
         type_name = f"{type_label(match['type'])} {state_word(match)}".strip()
         days_by_type.setdefault(type_name, []).append(event_and_writing_days(match)[0])
     counts = ", ".join(
-        _("{count} {type} {day}").format(count=f"{len(days)}{at_least}", type=type_name, day=max(days))
+        _("{count} {type} {day}").format(count=len(days), type=type_name, day=max(days))
         for type_name, days in days_by_type.items()
     )
     units = list(dict.fromkeys(map(sender_name, matches)))
-    ellipsis = ", …" if len(units) > _UNITS_MAX else ""
-    return f"{counts} ({', '.join(units[:_UNITS_MAX])}{ellipsis})"
+    return f"{counts} ({abbreviate_list(units, list_limits.NAMES)})"
 
 
 def named_in(fields: Mapping[str, Value]) -> list[tuple[str, str]]:
@@ -136,7 +132,7 @@ def named_in(fields: Mapping[str, Value]) -> list[tuple[str, str]]:
 def notify_prior_records(session: Session, records: Iterable[Mapping[str, Value]], left: int = LOOKED_UP_MAX) -> int:
     """Before records are signed, notify the person of each plate, phone or person in them that is on record.
 
-    At most `left` are looked up. Returns how many more may be.
+    At most `left` are looked up, and the person is told if that is not all. Returns how many more may be.
     """
     if session.json or not left:
         return left
@@ -148,4 +144,6 @@ def notify_prior_records(session: Session, records: Iterable[Mapping[str, Value]
     for text, summary in summaries:
         if summary:
             notify(Notice(_("{what} is also known: {told}").format(what=text, told=summary)))
+    if len(subjects) > left:
+        notify(Notice(_("Only the first {count} were looked up in this node's records.").format(count=LOOKED_UP_MAX)))
     return max(0, left - len(subjects))

@@ -9,8 +9,9 @@ from ledger.search.language.selectors import phones, plates
 from node.api.calls.records import RecordRequest
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
-from node.app.core.interaction import choose, notify
+from node.app.core.interaction import choose, notify, offer_first
 from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
 from node.app.reading.gaps import left_out_notices, unread_notices
 from node.app.reading.reader import open_reading
 from node.client import Node
@@ -21,7 +22,6 @@ from node.text.record_state import event_and_writing_days, state_word
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, type_names, type_schema
 
-_OPTIONS_MAX: Final = 9
 _OPTION_CHARS_MAX: Final = 68
 _ID_DIGITS: Final = 64
 _ID_PREFIX: Final = re.compile("[0-9a-f]+")
@@ -39,7 +39,7 @@ def resolve_plate_or_phone(session: Session, text: str) -> str:
     with open_reading(session) as node:
         if _ID_PREFIX.fullmatch(text.strip()) and send(node, RecordRequest(prefix=text.strip())) is not None:
             return text
-        answer = send(node, FindRequest(words=queries[0], limit=_OPTIONS_MAX, **session.purpose()))
+        answer = find_all(node, FindRequest(words=queries[0], **session.purpose()))
     matches = [match for match in answer["hits"] if not match.get("alike")]
     if not matches:
         for notice in (*unread_notices(answer), *left_out_notices(answer.get("marked_left_out", 0))):
@@ -49,7 +49,7 @@ def resolve_plate_or_phone(session: Session, text: str) -> str:
     if len(matches) == 1:
         return matches[0]["id"]
     question = _("{what}: which record?").format(what=text)
-    return matches[choose(question, [_describe_option(match) for match in matches])]["id"]
+    return matches[choose(question, [*map(_describe_option, offer_first(matches))])]["id"]
 
 
 def _describe_option(match: SearchMatch) -> str:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, cast
 from keys.errors import UsageError
 from keys.signing import SigningKey
 from ledger.compartments.ring import Ring
-from node.api.arguments import LIMIT_MAX
+from node.api.arguments import LIMIT_MAX, MATCHES_MAX
 from node.api.calls.sealed import UnreadForRequest
 from node.api.calls.search import SearchMatch
 from node.api.calls.states import StatesRequest
@@ -69,7 +69,7 @@ class _StreamDecryptor:
         """
         self._decrypt_older(arrivals)
         count_before = self._decrypt(arrivals)
-        answer = self._answer({**self._request, "op": "find", "after": count_before - 1, "limit": LIMIT_MAX})
+        answer = self._answer({**self._request, "op": "find", "after": count_before - 1, "limit": MATCHES_MAX})
         matches: list[SearchMatch] = [{**hit, "sealed": True} for hit in reversed(cast("FindAnswer", answer)["hits"])]
         self._watched.add_matches(matches)
         rows = cast("_Rows", [*matches, *self._find_changes()])

@@ -20,9 +20,11 @@ from node.api.request import send
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
+from node.text.cut_list import cut_list
 from node.text.i18n import _
 from node.text.labels import page_lines, value_text
 from node.text.notices import Notice, notice_of
+from protocol import list_limits
 from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.frame import Draft
@@ -30,7 +32,6 @@ from protocol.schema import happened
 
 _DAYS_AT_ONCE: Final = 31
 _POOL_SIZE_MAX: Final = 100_000  # reports of others, about 100 MB
-_PAIRS_LISTED_MAX: Final = 4  # pairs that are shown before one question is asked about all
 _LINKS_MAX: Final = 100  # the schema's limit
 NewRecord = tuple[Mapping[str, Value], Draft]
 
@@ -72,10 +73,11 @@ def ask_same(pairs: Sequence[tuple[str, str]]) -> list[str]:
 
 def _show_first(pairs: Sequence[tuple[str, str]]) -> None:
     """Show the first few pairs, and how many more there are."""
-    for pair in pairs[:_PAIRS_LISTED_MAX]:
+    listed = cut_list(pairs, list_limits.TWINS)
+    for pair in listed.rows:
         show_pair(pair)
-    if len(pairs) > _PAIRS_LISTED_MAX:
-        notify(Notice(_("and {count} more").format(count=len(pairs) - _PAIRS_LISTED_MAX)))
+    for notice in listed.notices():
+        notify(notice)
 
 
 class TwinCheck:

@@ -13,7 +13,6 @@ from keys.signing import SigningKey
 from keys.unlocked_key import OpenedKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import read_row_content
-from ledger.search.index import HISTORY_MAX
 from ledger.search.personal_words import find_personal_spans
 from node.api.calls.erasures import ErasureAnswer, ErasureRequest, VoidRequest
 from node.api.calls.imports import NoteImportsRequest
@@ -346,7 +345,7 @@ def _load_bodies(session: Session, signer: SigningKey, rows: Sequence[ErasureAns
         with open_reader(session.home) as ledger:
             index = up_to_date(session.home, ledger)
             for plain_id in (bytes.fromhex(row["id"]) for row in rows if row["kind"] != "sealed"):
-                thread_ids = [plain_id, *index.steps_of(plain_id, HISTORY_MAX)]
+                thread_ids = [plain_id, *index.steps_of(plain_id)]
                 bodies[plain_id.hex()] = [body for step_id in thread_ids if (body := _read_body(ledger, step_id))]
     except HamkorError as error:  # The store may be another account's, and that must not stop an erasure.
         notify(notice_of(error))

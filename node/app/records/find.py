@@ -8,17 +8,19 @@ from typing import Final
 from keys.errors import LocalError, UsageError
 from keys.files import replace_file
 from keys.translatable import translatable
-from node.api.arguments import LIMIT_MAX
+from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import SilentNode
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
 from node.api.request import send
 from node.app.core.officer_files import saved_searches
 from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
 from node.app.reading.gaps import nothing_notice
 from node.app.reading.local_cleanup import forget_subjects, note_subjects
 from node.app.reading.reader import add_awaited
 from node.client import Node
 from node.home import Home
+from node.text.cut_list import CutList, cut_by_option
 from node.text.formatting import last_heard
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -40,6 +42,11 @@ class SearchResult:
     alert_notices: Sequence[Notice]  # a listed alert may have been cancelled by a node that is not heard from
     skipped_notices: Sequence[Notice]  # records that are closed to searches or damaged
 
+    @property
+    def listed(self) -> CutList[SearchMatch]:
+        """The matches, and how many readable ones there are."""
+        return cut_by_option(self.matches, self.answer.get("total", 0) - self.answer["unreadable"], MATCHES_MAX)
+
 
 def search(
     session: Session,
@@ -48,7 +55,6 @@ def search(
     *,
     limit: int,
     total: bool = True,
-    total_max: int | None = None,
     partly: bool = True,
     with_older_alerts: bool = True,
     refuses_unknown: bool = True,
@@ -56,13 +62,13 @@ def search(
 ) -> SearchResult:
     """Return at most `limit` records that match `query`, newest first.
 
-    `total` also counts the matches beyond the limit, up to any `total_max`. `partly` adds partial matches.
+    `total` also counts the matches beyond the limit. `partly` adds partial matches.
     With `with_older_alerts`, a full list costs a second request. `links` adds the links of each match.
 
     Raises:
         UsageError: the query is malformed; or, with `refuses_unknown`, a mistyped selector is why nothing matches.
     """
-    request = FindRequest(words=query, limit=limit, total=total, total_max=total_max, partly=partly, links=links)
+    request = FindRequest(words=query, limit=limit, total=total, partly=partly, links=links)
     answer = send(node, request.with_purpose(session.purpose()))
     matches = [row for row in answer["hits"] if "fits" not in row]
     note_subjects(session, query, matches)
@@ -86,7 +92,7 @@ def search(
 
 def search_alerts(session: Session, node: Node, query: str) -> SearchResult:
     """Return the warnings that `search` would, and every matching alert in force as an older one, but no matches."""
-    answer = send(node, FindRequest(words=query, limit=LIMIT_MAX, unexpired_alerts=True, **session.purpose()))
+    answer = find_all(node, FindRequest(words=query, unexpired_alerts=True, **session.purpose()))
     add_awaited(session, node, answer)
     alerts = [*filter(is_alert_in_force, answer["hits"])]
     return SearchResult(
@@ -100,16 +106,11 @@ def search_alerts(session: Session, node: Node, query: str) -> SearchResult:
     )
 
 
-def count_matches(session: Session, node: Node, query: str) -> int:
-    """Return how many records match, up to COUNTED_MAX."""
-    return send(node, FindRequest(words=query, limit=1, total=True, **session.purpose()))["total"]
-
-
 def _find_older_alerts(session: Session, node: Node, query: str, matches: Sequence[SearchMatch]) -> list[SearchMatch]:
     """Return the matching alerts in force that `matches` lacks. A list without them would suggest there are none."""
     listed_ids = {match["id"] for match in matches}
-    request = FindRequest(words=f"type:alert {query}", limit=LIMIT_MAX, unexpired_alerts=True, **session.purpose())
-    alerts = send(node, request)["hits"]
+    request = FindRequest(words=f"type:alert {query}", unexpired_alerts=True, **session.purpose())
+    alerts = find_all(node, request)["hits"]
     return [alert for alert in alerts if alert["id"] not in listed_ids and is_alert_in_force(alert)]
 
 

@@ -5,11 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
+from heapq import nlargest
 from typing import TYPE_CHECKING, Final
 
+from ledger.records.field_values import time_ms
 from ledger.search.language.gazetteer import region_codes, region_name, region_of, substance_name, substance_of
 from ledger.search.query import parse_query, split_query, with_period
-from node.api.arguments import COUNTED_MAX
+from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import Fields
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
 from node.api.calls.seizures import CreditedRow, StatsAnswer, StatsRequest, StatsRow
@@ -22,10 +24,12 @@ from node.app.records.stats import fetch_stats
 from node.client import Node
 from node.reports.content import ReportConflict, ReportContent, ReportRecord, ReportRfi, ReportTotals
 from node.system.clock import wall_ms
+from node.text.cut_list import CutList
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _, language
 from node.text.labels import GIST, gist, label, type_label
 from node.text.record_state import message_text, state_word
+from protocol import list_limits
 from protocol.limits import NEVER_MS
 from protocol.schema import event_time_fields, happened
 
@@ -34,7 +38,6 @@ if TYPE_CHECKING:
     from node.api.calls.upkeep import ConflictRow
 
 COUNTED_BY: Final = ("region", "substance", "month", "agency")
-_REPORT_ROWS_MAX: Final = 1000
 _SUMMARY_CHARS_MAX: Final = 600
 
 
@@ -72,30 +75,32 @@ def gather_report(
         is_narrowed = lists_seizures and bool(words) and not counts_all_types
         find = partial(_find, node, scope, brief=lists_seizures, preview_rows=preview_rows)
         search = find(f"type:seizure {words}" if is_narrowed else words or "since:1970")
-        is_preview = len(search["hits"]) == preview_rows
+        is_preview = preview_rows is not None and len(search["hits"]) > preview_rows
         stats = fetch_stats(
             node, StatsRequest(words=words, by=COUNTED_BY[0], also_by=COUNTED_BY[1:], twins=True, **scope)
         )
         conflicts, rfis = _fetch_open_matters(node, scope) if full else ([], [])
         repeated_ids = set(stats.get("repeated", ()))  # an older node sends none of the keys that `twins` adds
         match_count = len(search["hits"] if full else _counted_matches(search["hits"], repeated_ids))
+        match_count += max(0, search.get("total", 0) - MATCHES_MAX)
         if lists_seizures and not _is_cut(search):
             search = _only_seizures(search)
         elif lists_seizures and not is_narrowed:  # other records may have crowded seizures out of the list
             search = find(f"type:seizure {words}")
         matches = search["hits"]
-        listed = matches if full else _counted_matches(matches, repeated_ids)
+        covered = matches if full else _counted_matches(matches, repeated_ids)
+        total = len(covered) + max(0, search.get("total", 0) - MATCHES_MAX)
+        listed = CutList(_select_latest(covered, preview_rows or list_limits.REPORT_ROWS), total)
         # The paper names the drugs of these second reports, so their marks apply to it, too.
         second_reports = tuple(row["report"] for row in stats.get("uncounted", ()))
-        quoted = listed + [match for match in matches if match["id"].startswith(second_reports)]
+        quoted = [*listed.rows] + [match for match in matches if match["id"].startswith(second_reports)]
         readers = {match["id"]: _readers_text(node, match["id"], titles) for match in quoted if match.get("sealed")}
     doubtful_pairs = [*stats["possibly"], *stats.get("alike", ())]
     doubtful_ids = tuple(short for pair in doubtful_pairs for short in pair)
-    disclosed: list[SearchMatch | ConflictRow | RfiRow] = [*quoted, *conflicts, *rfis]
+    disclosed: list[SearchMatch | ConflictRow | RfiRow] = [*covered, *quoted, *conflicts, *rfis]
     disclosed = [row for row in disclosed if not row.get("masked")]
     answers: list[FindAnswer | StatsAnswer] = [search, stats]
-    total = search.get("total", len(matches))
-    cut = _cut_sentence(len(matches), total)
+    cut = "" if is_preview else _cut_sentence(listed)
     officer = officer_of(session)
     return {
         "query": words,
@@ -107,7 +112,7 @@ def gather_report(
         "network": status["network"],
         "node": own_node["name"] if (own_node := status.get("node")) else "",
         "entries": status["entries"],
-        "records": [_record_row(match, titles, readers, doubtful_ids) for match in listed],
+        "records": [_record_row(match, titles, readers, doubtful_ids) for match in listed.rows],
         "records_total": total,
         "match_count": match_count,
         "cut": cut,
@@ -138,7 +143,7 @@ def gather_report(
         "masked": [match for match in matches if match.get("masked")],
         "marked": _strictest_mark([row["marked"] for row in disclosed if row["marked"]]),
         "with_sealed": sealed,
-        "sealed": any(row.get("sealed") for row in disclosed) or (sealed and bool(cut)),
+        "sealed": any(row.get("sealed") for row in disclosed) or (sealed and _is_cut(search)),
         "readers": _common_readers(set(readers.values()), is_cut=bool(cut)),
     }
 
@@ -154,7 +159,7 @@ def _find(node: Node, scope: _Scope, words: str, *, brief: bool, preview_rows: i
     fields = [*GIST, "region", "place", *(name for name, _part in event_time_fields())] if brief else []
     request = FindRequest(
         words=words,
-        limit=preview_rows or _REPORT_ROWS_MAX,
+        limit=preview_rows + 1 if preview_rows else MATCHES_MAX,
         total=preview_rows is None,
         counted_seizures=brief and preview_rows is not None,
         earlier=False,
@@ -200,11 +205,20 @@ def _counted_matches(matches: Iterable[SearchMatch], repeated_ids: set[str]) -> 
     ]
 
 
-def _cut_sentence(listed_count: int, total: int) -> str:
-    """Return a sentence that says that the list is incomplete, or "" if it is complete."""
-    text = _("The list shows the newest {shown} of {total} records. The figures include all of them.")
-    total_text = f"{total}+" if total >= COUNTED_MAX else str(total)
-    return text.format(shown=listed_count, total=total_text) if total > listed_count else ""
+def _select_latest(matches: Sequence[SearchMatch], count: int) -> list[SearchMatch]:
+    """Return the matches whose events are the latest, in their present order."""
+
+    def recency_of(match: SearchMatch) -> tuple[int, str]:
+        return time_ms(happened(match["fields"])) or match["time_ms"], match["id"]
+
+    latest = {match["id"] for match in nlargest(count, matches, key=recency_of)}
+    return [match for match in matches if match["id"] in latest]
+
+
+def _cut_sentence(listed: CutList[SearchMatch]) -> str:
+    """Return what to say of a list that is incomplete, or "" if it is complete."""
+    rest = _("These are the latest records. The figures include all of them, and an export lists them all.")
+    return f"{listed.sentence}. {rest}" if listed.is_cut else ""
 
 
 def _readers_text(node: Node, record_id: str, titles: Mapping[str, str]) -> str:

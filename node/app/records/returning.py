@@ -9,6 +9,7 @@ from node.api.calls.erasures import ReturningAnswer, ReturningRequest, Returning
 from node.api.request import as_value, send
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed
+from node.text.cut_list import CutList
 from node.text.formatting import masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, describe_tag_or_link, label, type_label
@@ -66,8 +67,7 @@ def describe_returning_values(answer: ReturningAnswer) -> Iterator[Notice]:
         text = _("{type} {id} would say again: {values}")
         values = masked_text(row) or "; ".join(_describe_values(row))
         yield Notice(text.format(type=type_label(row["type"]), id=row["short"], values=values), is_alarm=True)
-    if (count := answer["total"] - len(answer["rows"])) > 0:
-        yield Notice(_("and {count} more").format(count=count))
+    yield from CutList(answer["rows"], answer["total"]).notices()
     if answer["unexamined"] > 0:
         text = _("entries that cannot be read here: {count}. What they have replaced or ended may return too.")
         yield Notice(text.format(count=answer["unexamined"]))

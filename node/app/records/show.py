@@ -53,7 +53,7 @@ def load_entry(
     if entry["kind"] == "record" and entry["type"] == "operation":
         from node.app.reading.overlaps import load_overlaps_of  # imported late: few records are operations
 
-        entry["meets"] = load_overlaps_of(node, entry["id"])
+        entry["meets"], entry["meets_total"] = load_overlaps_of(node, entry["id"])
     notices = [*clock_notices(entry), *exposure_notices(entry), *review_notices(entry), *fault_notices(entry)]
     return ShowResult(entry, [*(Notice(text, is_alarm=True) for text in overlap_sentences(entry)), *notices])
 

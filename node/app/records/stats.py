@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Final
 
 from ledger.search.query import with_period
 from node.api.calls.seizures import StatsAnswer, StatsRequest
@@ -11,11 +10,11 @@ from node.app.core.session import Session
 from node.app.reading.gaps import unread_notices
 from node.client import Node
 from node.system.clock import wall_ms
+from node.text.cut_list import cut_list
 from node.text.double_counting import credited_lines, uncounted_notices
 from node.text.i18n import _
 from node.text.notices import Notice
-
-_PAIRS_LISTED_MAX: Final = 5
+from protocol import list_limits
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,9 +71,8 @@ def double_count_notices(answer: StatsAnswer) -> list[Notice]:
     notices += uncounted_notices(answer)
     pairs = [*answer["possibly"], *answer.get("alike", ())]
     text = _("possibly the same seizure, counted twice: {one} and {other}")
-    notices += [Notice(text.format(one=first, other=second)) for first, second in pairs[:_PAIRS_LISTED_MAX]]
-    if len(pairs) > _PAIRS_LISTED_MAX:
-        notices.append(Notice(_("and {count} more").format(count=len(pairs) - _PAIRS_LISTED_MAX)))
+    listed = cut_list(pairs, list_limits.DOUBLE_REPORTS, "--json")
+    notices += [*(Notice(text.format(one=first, other=second)) for first, second in listed.rows), *listed.notices()]
     if count := answer.get("compared", 0):
         text = _("Only the latest {count} seizures were checked for duplicate reports.")
         notices.append(Notice(text.format(count=count)))

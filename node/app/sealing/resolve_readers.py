@@ -1,7 +1,6 @@
 """Asks the person whom they mean when `parse_readers.py` does not know the name of a reader."""
 
 from difflib import get_close_matches
-from typing import Final
 
 from keys.errors import UsageError
 from node.app.core.interaction import Unranked, choose, notify
@@ -12,8 +11,7 @@ from node.app.sealing.parse_readers import Directory
 from node.client import Node
 from node.text.i18n import _
 from node.text.notices import notice_of
-
-_UNITS_OFFERED_MAX: Final = 12
+from protocol import list_limits
 
 
 def clarify_names(session: Session, node: Node, directory: Directory, typed: str) -> list[str]:
@@ -39,7 +37,7 @@ def _clarify_name(session: Session, titles: UnitNames, directory: Directory, phr
         return f"agency {matching_agencies[0]}"
     agencies = matching_agencies or sorted(titles.agencies)
     units = sorted(
-        titles.match_exactly(phrase) or get_close_matches(phrase.casefold(), titles.units, _UNITS_OFFERED_MAX, 0)
+        titles.match_exactly(phrase) or get_close_matches(phrase.casefold(), titles.units, list_limits.MENU_ROWS, 0)
     )
     names = [*(f"agency {code}" for code in agencies), *units]
     question = _("Who do you mean by {name}?").format(name=f"«{phrase}»")

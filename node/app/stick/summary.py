@@ -9,8 +9,8 @@ from node.system.clock import wall_ms
 from node.system.suggested_commands import for_this_node
 from node.text.formatting import abbreviate_list, moment
 from node.text.i18n import _, translate
+from protocol import list_limits
 
-_NAMES_MAX: Final = 6
 _EXPORT_FOR_0_1: Final = "hamkor export FILE --released"
 
 
@@ -20,7 +20,7 @@ def describe_imported(report: ExchangeReport) -> str:
     if report.heard_ms:
         time = moment(max(report.heard_ms.values()), wall_ms())
         text += "; " + _("from {nodes}, as of {time}").format(
-            nodes=abbreviate_list(sorted(report.heard_ms), _NAMES_MAX), time=time
+            nodes=abbreviate_list(sorted(report.heard_ms), list_limits.STICK_NODES), time=time
         )
     return text
 
@@ -35,7 +35,9 @@ def describe_written(report: ExchangeReport) -> str:
     """Describe the new file: what it holds, for which nodes, and its size."""
     amount, size_kib = _amount_text(report.load.entries, report.load.files), report.size_bytes >> 10
     if amount:
-        text = _("{amount}; for {nodes}").format(amount=amount, nodes=abbreviate_list(report.lacking, _NAMES_MAX))
+        text = _("{amount}; for {nodes}").format(
+            amount=amount, nodes=abbreviate_list(report.lacking, list_limits.STICK_NODES)
+        )
     else:
         text = _("only a summary of what this node has")
     size = _("{count} KB").format(count=size_kib) if size_kib < 10_240 else _("{count} MB").format(count=size_kib >> 10)
@@ -49,10 +51,14 @@ def exchange_notes(report: ExchangeReport) -> Iterator[str]:
         yield text.format(count=report.load.files_elsewhere)
     if report.older:
         text = _("{nodes}: an older version runs there and cannot read this file. Give them a bundle: {command}")
-        yield text.format(nodes=abbreviate_list(report.older, _NAMES_MAX), command=for_this_node(_EXPORT_FOR_0_1))
+        yield text.format(
+            nodes=abbreviate_list(report.older, list_limits.STICK_NODES), command=for_this_node(_EXPORT_FOR_0_1)
+        )
     if report.unheard:
         text = _("{nodes}: not heard from yet. An older version cannot read this file and needs a bundle: {command}")
-        yield text.format(nodes=abbreviate_list(report.unheard, _NAMES_MAX), command=for_this_node(_EXPORT_FOR_0_1))
+        yield text.format(
+            nodes=abbreviate_list(report.unheard, list_limits.STICK_NODES), command=for_this_node(_EXPORT_FOR_0_1)
+        )
 
 
 def exchange_warnings(report: ExchangeReport) -> Iterator[str]:

@@ -1,15 +1,12 @@
 """Finds the alerts in force about a plate, phone or person."""
 
 import re
-from typing import Final
 
 from node.api.calls.search import FindRequest, SearchMatch
-from node.api.request import send
 from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
 from node.client import Node
 from node.text.record_state import is_alert_in_force
-
-_ALERTS_MAX: Final = 50  # the latest that name one subject
 
 
 def find_alerts_about(session: Session, node: Node, about: str, text: str) -> list[SearchMatch]:
@@ -20,6 +17,6 @@ def find_alerts_about(session: Session, node: Node, about: str, text: str) -> li
     words = re.sub(r'[\d":@,.]', " ", text).strip() if about == "name" else f"{about}:{text}"
     if not words:
         return []
-    request = FindRequest(words=f"type:alert {words}", limit=_ALERTS_MAX, unexpired_alerts=True, **session.purpose())
-    matches = send(node, request)["hits"]
+    request = FindRequest(words=f"type:alert {words}", unexpired_alerts=True, **session.purpose())
+    matches = find_all(node, request)["hits"]
     return [match for match in matches if is_alert_in_force(match) and not match.get("alike")]

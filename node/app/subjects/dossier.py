@@ -1,21 +1,21 @@
 """Gathers what is on record about one plate, phone or person: alerts, facts, events and associates."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property
 from itertools import chain
 from typing import Final, NamedTuple
 
 from ledger.search.language import name_words
 from ledger.search.language.folding import fold, words_of
+from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import EntryView
-from node.api.calls.search import FindRequest, SearchMatch
-from node.api.request import send
+from node.api.calls.search import SearchMatch
 from node.app.core.session import Session
+from node.app.reading.all_matches import require_all
 from node.app.records.find import SearchResult, search
 from node.app.subjects.associates import Associate, count_associates, describe_subject
 from node.app.subjects.events import RecordEvent, describe_event, event_time_ms
-from node.app.subjects.excerpt import EXCERPT_COUNTED_MAX, EXCERPT_RECORDS_MAX, Excerpt, has_more_than, leaves_out
 from node.app.subjects.identity import Likeness, Mention, Subject, mentions_in, read_subject
 from node.client import Node
 from node.text.field_lines import lines_of
@@ -23,8 +23,6 @@ from node.text.i18n import _
 from node.text.labels import code_label
 from node.text.record_state import event_and_writing_days, is_alert_in_force, sender_name
 
-RECORDS_MAX: Final = 100  # the latest that name a subject
-_OWN_RECORDS_MAX: Final = 5  # that are added to an excerpt
 _OWN_FIELDS: Final = ("plate", "msisdn", "names", "aliases")  # a record that has the subject there describes it
 _FACT_FIELDS: Final = {
     "Vehicle": ("owner", "make", "model", "colour", "vin", "country"),
@@ -68,7 +66,6 @@ class SubjectEvent:
 class Dossier:
     subject: Subject
     search: SearchResult  # says what could not be searched
-    is_cut: bool  # more records match than it is built from
     description: str  # such as "white Chevrolet Cobalt"
     alerts: Sequence[SubjectEvent]  # those in force
     events: Sequence[SubjectEvent]  # the latest first
@@ -77,34 +74,19 @@ class Dossier:
     facts: Mapping[str, Sequence[StatedValue]]  # by field; the latest value first
     associates: Sequence[Associate]
     namesakes: Sequence[Subject]  # people of this name who have another year of birth, or any if it has none
-    excerpt: Excerpt | None = None  # only if a brief one was asked for, and is cut
 
 
-def load_dossier(session: Session, node: Node, words: str, *, is_brief: bool = False) -> Dossier | None:
+def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
     """Return the dossier that a search asks for, or None if its words are no plate, phone or recorded person.
 
-    With `is_brief`, it is built from an excerpt of the records, unless that would say nothing of the subject.
+    It is built from all matching records. Raises UsageError if there are more than a search returns.
     """
     subject = read_subject(words)
     if subject is None:
         return None
-    if is_brief:
-        search_result = search(
-            session,
-            node,
-            subject.query,
-            limit=EXCERPT_RECORDS_MAX + 1,
-            total_max=EXCERPT_COUNTED_MAX,
-            partly=False,
-            links=True,
-        )
-        if not has_more_than(search_result.answer, EXCERPT_RECORDS_MAX):
-            return _build_dossier(words, subject, search_result, search_result.matches)
-        if (dossier := _load_excerpt(session, node, words, subject, search_result)) is not None:
-            return dossier
-    search_result = search(session, node, subject.query, limit=RECORDS_MAX + 1, total=False, partly=False, links=True)
-    matches = _take_with_alerts(search_result, RECORDS_MAX)
-    return _build_dossier(words, subject, search_result, matches, is_cut=len(search_result.matches) > RECORDS_MAX)
+    search_result = search(session, node, subject.query, limit=MATCHES_MAX, partly=False, links=True)
+    require_all(search_result.answer)
+    return _build_dossier(words, subject, search_result)
 
 
 def names_person(words: str, records: Iterable[EntryView]) -> bool:
@@ -114,43 +96,15 @@ def names_person(words: str, records: Iterable[EntryView]) -> bool:
     return subject is not None and _is_recorded_name(words, subject, mentions)
 
 
-def _load_excerpt(
-    session: Session, node: Node, words: str, subject: Subject, search_result: SearchResult
-) -> Dossier | None:
-    """Return the dossier of the latest matches, or None if none of them names the subject in a field.
-
-    The subject's own records hold its facts and photos, and are often the oldest. If none is here, they are added.
-    """
-    matches = _take_with_alerts(search_result, EXCERPT_RECORDS_MAX)
-    mentions = {match["id"]: [*mentions_in(match["fields"])] for match in matches}
-    if not _select_own_records(subject, [match for match in matches if not match.get("retracted")], mentions):
-        query = f'{subject.query} type:"{subject.kind.lower()}"'  # after a closing quote, no prefix is searched
-        request = FindRequest(words=query, limit=_OWN_RECORDS_MAX, links=True, **session.purpose())
-        matches += [match for match in send(node, request)["hits"] if match["id"] not in mentions]
-    total = search_result.answer["total"]
-    dossier = _build_dossier(words, subject, search_result, matches, is_cut=leaves_out(total, len(matches)))
-    if dossier is None or not dossier.is_cut:
-        return dossier
-    excerpt = Excerpt(len(matches), max(total, len(matches)), is_total_exact=total < EXCERPT_COUNTED_MAX)
-    return replace(dossier, excerpt=excerpt) if dossier.named_in else None
-
-
-def _take_with_alerts(search_result: SearchResult, count: int) -> list[SearchMatch]:
-    """Return the first `count` matches, and all other alerts in force."""
-    older = [*search_result.matches[count:], *search_result.older_alerts]
-    return [*search_result.matches[:count], *filter(is_alert_in_force, older)]
-
-
-def _build_dossier(
-    words: str, subject: Subject, search_result: SearchResult, matches: Sequence[SearchMatch], *, is_cut: bool = False
-) -> Dossier | None:
+def _build_dossier(words: str, subject: Subject, search_result: SearchResult) -> Dossier | None:
+    matches = search_result.matches
     mentions = {match["id"]: [*mentions_in(match["fields"])] for match in matches}  # names are slow to read
     if subject.kind == "Person" and not _is_recorded_name(words, subject, mentions):
         return None
     judged = [SubjectEvent(match, _judge(subject, match, mentions[match["id"]])) for match in matches]
     likeness = {judgement.row["id"]: judgement.likeness for judgement in judged}
     events = [judgement for judgement in judged if judgement.likeness != Likeness.OTHER]
-    events.sort(key=lambda judgement: event_time_ms(judgement.row), reverse=True)
+    events.sort(key=lambda judgement: (event_time_ms(judgement.row), judgement.row["id"]), reverse=True)
     in_force = {match["id"] for match in matches if is_alert_in_force(match)}
     standing = [match for match in matches if match["status"] == "ok" and not match.get("retracted")]
     named_in = [match for match in standing if likeness[match["id"]] >= Likeness.NAME_ONLY]
@@ -160,7 +114,6 @@ def _build_dossier(
     return Dossier(
         subject=subject,
         search=search_result,
-        is_cut=is_cut,
         description=next(_describe(subject, own_records), ""),
         alerts=[judgement for judgement in events if judgement.row["id"] in in_force],
         events=events,

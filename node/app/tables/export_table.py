@@ -5,7 +5,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
 from pathlib import Path
-from typing import Final
 
 from keys.errors import LocalError
 from keys.files import written_file
@@ -14,7 +13,7 @@ from ledger.records.handling import document_mark
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from ledger.search.marked_records import record_marks
-from ledger.search.matches import SELECTED_MAX, select_records, select_seizures
+from ledger.search.matches import select_records, select_seizures
 from ledger.search.query import Query, parse_query, with_period
 from node.api.calls.states import StateRow
 from node.app.core.files import check_target
@@ -31,8 +30,6 @@ from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.entry import EntryId
-
-ROWS_MAX: Final = SELECTED_MAX
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,9 +121,6 @@ def export_records(
     marked_left_out += sealed_part.listing["marked_left_out"] if sealed else 0
     notices = _describe_omissions(table, sealed_part, sealed_left_out, marked_left_out, gone_counts["unreviewed"])
     warnings = damage_notices(ledger.damage, file)
-    if not counted and len(selection.records) >= ROWS_MAX:
-        text = _("only the newest {count} records were exported; to export older ones, search with until:")
-        warnings.insert(0, Notice(text.format(count=ROWS_MAX)))
     counts = (table.records, table.without_position, sealed_left_out)
     return TableExport(*counts, notices, tuple(warnings), is_store_damaged=bool(ledger.damage))
 

@@ -17,7 +17,6 @@ from node.api.calls.teamwork import (
 from node.api.request import send
 from node.api.row_duties import is_held_by, pending_gives_to, units_owing
 from node.app.core.session import Session
-from node.app.reading.gaps import cut_sentence
 from node.app.teamwork.alerts import is_in_force
 from node.app.teamwork.inbox import InboxRow, inbox_row, period_start_ms
 from node.app.teamwork.waiting import (
@@ -31,6 +30,7 @@ from node.app.teamwork.waiting import (
     unlisted_work,
 )
 from node.client import Node
+from node.text.cut_list import CutList, cut_list
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,7 +85,7 @@ def load_shift_summary(
 ) -> ShiftSummary:
     """Return the state of the officer's unit, and what changed in the shift that began at `since`, such as "12h".
 
-    Without `limits`, it has as many rows as the node lists.
+    Without `limits`, it has all rows.
     """
     purpose, unit = session.purpose(), own_unit(session, status)
     receivers = receiver_names(session, unit)
@@ -95,9 +95,10 @@ def load_shift_summary(
     waiting = load_waiting(node, request)
     operations = send(node, OperationsRequest(all=False, **purpose))
     exhibits = [row for row in waiting["rows"] if "moves" in row]
+    uncounted_count = count_uncounted_work(waiting)  # only a node of an earlier release cuts these two lists
     cuts = [
-        cut_sentence(len(waiting["rows"]), len(waiting["rows"]) + count_uncounted_work(waiting), counted=True),
-        cut_sentence(len(operations["rows"]), operations.get("total"), counted=True),
+        cut_list(waiting["rows"], None, unlisted=uncounted_count).sentence if uncounted_count else "",
+        CutList(operations["rows"], operations.get("total", 0)).sentence,
     ]
     return ShiftSummary(
         unit=unit,
@@ -111,7 +112,7 @@ def load_shift_summary(
             if (gives := pending_gives_to(row, receivers)) and not is_held_by(row, unit)
         ],
         changed=[row for row in news["rows"] if row["ours"] or row["for_us"] or row["new"]],
-        groups=[group for group in news.get("groups", ()) if not group["owed"]],
+        groups=[group for group in news.get("groups", ()) if group.get("new", True) or group["author"]["unit"] == unit],
         unlisted=count_older_news(news),
         unlisted_work=unlisted_work(waiting),
         cuts=[sentence for sentence in cuts if sentence],
@@ -120,8 +121,8 @@ def load_shift_summary(
     )
 
 
-def standing_alerts(session: Session, node: Node, unit: str, limit: int | None) -> tuple[list[AlertRow], int]:
-    """Return the newest alerts in force that are not among a unit's open ones, and how many more there are.
+def standing_alerts(session: Session, node: Node, unit: str, limit: int | None) -> CutList[AlertRow]:
+    """Return the newest alerts in force that are not among a unit's open ones.
 
     The unit has acknowledged them, whatever other addressees have done; or it sent them, and all have. Without a
     purpose, marked ones are listed although they may have expired.
@@ -129,7 +130,7 @@ def standing_alerts(session: Session, node: Node, unit: str, limit: int | None) 
     answer = send(node, AlertsRequest(settled_max=0, standing_for=unit, open_max=limit, **session.purpose()))
     alerts = [alert for alert in answer["rows"] if is_in_force(alert) and _is_settled_for(alert, unit)]
     alerts.sort(key=lambda alert: bool(alert.get("masked")))
-    return alerts[:limit], len(alerts) - len(alerts[:limit]) + answer.get("open_unlisted", 0)
+    return cut_list(alerts, limit, "hamkor alert list --all", unlisted=answer.get("open_unlisted", 0))
 
 
 def _is_settled_for(alert: AlertRow, unit: str) -> bool:

@@ -10,7 +10,7 @@ from typing import Final, cast
 
 from keys.errors import UsageError
 from ledger.search.language.moments import span
-from node.api.arguments import LIMIT_MAX
+from node.api.arguments import MATCHES_MAX
 from node.api.calls.news import ANSWER_STEPS, LostStepsRow, NewsAnswer, NewsGroup, NewsRequest, NewsRow, NewsStep
 from node.api.calls.rows import FieldValue, SummaryRow
 from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
@@ -40,9 +40,11 @@ from node.app.core.officer_files import (
     unopened_at_last_look,
 )
 from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
 from node.app.reading.overlaps import load_overlaps
 from node.app.reading.reader import ReadingNode
 from node.app.teamwork.waiting import (
+    Brevity,
     ScreenLimits,
     brevity_of,
     count_older_news,
@@ -57,10 +59,8 @@ from node.client import Node
 from node.text.formatting import time_left
 from node.text.i18n import _
 from node.text.record_state import clock_time, has_ended, sender_name
-from protocol.limits import NEVER_MS
+from protocol.limits import NEVER_MS, SEQ_MAX
 
-_SEARCHES_MAX: Final = 20
-_ARRIVALS_MAX: Final = 4000  # in one request
 _OWN_SUFFIX: Final = " own"  # marks a node's second cursor, for the entries that only the officer's key opens
 _QUIET_STEPS: Final = frozenset({"ack", "receipt", "read"})  # they are news only if they have a text
 
@@ -147,20 +147,22 @@ def load_inbox(
     *,
     since: str | None = None,
     limits: ScreenLimits | None = None,
+    news_max: int = SEQ_MAX,
 ) -> OfficerInbox:
     """Load the inbox, with the news from the time `since` on, or else since the officer last looked.
 
-    Without `limits`, it has as many rows as the node lists.
+    Without `limits`, it has all rows, except for the news beyond `news_max` that does not concern the officer.
     """
     officer, unit = officer_of(session), own_unit(session, status)
     officer_key = public_key_of(officer)
-    inbox, news_rows, search_names = _load_news(session, node, status, since, limits)
+    inbox, news_rows, search_names = _load_news(session, node, status, since, brevity_of(limits, news_max))
     request = WaitingRequest(
         unit=unit,
         by=officer_key,
         given=receiver_names(session, unit),
         owed_max=limits.owed if limits else None,
         own_max=limits.own if limits else None,
+        also=[bytes.fromhex(row["id"]) for row in news_rows if row["for_us"] and (row["steps"] or not row.get("owed"))],
         **session.purpose(),
     )
     cursor = last_look(session, cursor_name(status))[0]
@@ -168,7 +170,7 @@ def load_inbox(
         inbox.happens = _load_injects(node, cursor, since)
         news_rows = [row for row in news_rows if row["type"] != "inject"]
         inbox.groups = [group for group in inbox.groups if group["type"] != "inject"]
-    unsorted = {row["id"]: inbox_row(row, steps=[*filter(_is_worth_reading, row["steps"] or ())]) for row in news_rows}
+    unsorted = {row["id"]: inbox_row(row, steps=[*filter(is_worth_reading, row["steps"] or ())]) for row in news_rows}
     _add_waiting(inbox, node, request, unsorted)
     inbox.overlaps = load_overlaps(node, unit, officer_key)
     inbox.own_entries = node.own_entries or set()
@@ -194,7 +196,7 @@ def mark_read(session: Session, status: StatusAnswer, inbox: OfficerInbox, *, up
         return
     name = cursor_name(status)
     cursor = inbox.answer["cursor"] if up_to is None else min(up_to, inbox.answer["cursor"])
-    keep_unopened(session, name, set(sorted(inbox.unopened)[-_ARRIVALS_MAX:]))
+    keep_unopened(session, name, inbox.unopened)
     looked(session, name, cursor, inbox.now_ms)
     if not inbox.closed and inbox.own_entries.isdisjoint(bytes.fromhex(row["id"]) for row in inbox.duties()):
         looked(session, name + _OWN_SUFFIX, cursor, inbox.now_ms)
@@ -263,7 +265,7 @@ def _deadline_ms(unit: AlertUnit | RfiUnit) -> int:
 
 
 def _load_news(
-    session: Session, node: ReadingNode, status: StatusAnswer, since: str | None, limits: ScreenLimits | None
+    session: Session, node: ReadingNode, status: StatusAnswer, since: str | None, brevity: Brevity
 ) -> tuple[OfficerInbox, list[NewsRow], dict[str, str]]:
     """Return an inbox that has no rows yet, the rows of the news, and the saved search that each matches.
 
@@ -279,13 +281,12 @@ def _load_news(
     keyless = unopened if facts is None else set(facts.get("keyless", ()))
     for_officer = facts.get("arrivals", []) if facts and officer else []
     newly_keyed = unopened - keyless
-    unread = [arrival for arrival in for_officer if arrival > own_cursor or arrival in newly_keyed][-_ARRIVALS_MAX:]
+    unread = [arrival for arrival in for_officer if arrival > own_cursor or arrival in newly_keyed]
 
     def rows_after(arrival: int) -> list[NewsRow]:
-        return send(node, NewsRequest(after=arrival, by=officer_key, **purpose))["rows"]
+        return send(node, NewsRequest(after=arrival, by=officer_key, limit=SEQ_MAX, **purpose))["rows"]
 
     def ask(also: Sequence[bytes] = ()) -> NewsAnswer:
-        brevity = brevity_of(limits)
         request = NewsRequest(after=cursor, since=since, closed=unread, by=officer_key, also=also, **brevity, **purpose)
         return send(node, request)
 
@@ -373,7 +374,7 @@ def _add_news(inbox: OfficerInbox, row: InboxRow, search_names: Mapping[str, str
         inbox.others.append(row)
 
 
-def _is_worth_reading(step: NewsStep) -> bool:
+def is_worth_reading(step: NewsStep) -> bool:
     """Return whether a step is more than a bare acknowledgement or receipt."""
     return step["type"] not in _QUIET_STEPS or bool(step["fields"].get("text"))
 
@@ -382,7 +383,7 @@ def _load_injects(node: Node, cursor: int, since: str | None) -> list[SearchMatc
     """Return what the instructor of an exercise has told this team after `cursor` or `since`, oldest first."""
     words = f"type:inject since:{since}" if since else "type:inject"
     after = -1 if since else cursor
-    matches = send(node, FindRequest(words=words, limit=LIMIT_MAX, after=after))["hits"]
+    matches = find_all(node, FindRequest(words=words, after=after))["hits"]
     # Injects are sealed for each team, and a search finds sealed records again whatever `after` says.
     return [match for match in reversed(matches) if match["arrival"] > after and "player" in match["fields"]]
 
@@ -394,8 +395,8 @@ def _match_saved_searches(session: Session, node: Node, after: int) -> tuple[dic
     """
     search_names: dict[str, str] = {}
     cursors = []
-    for name, words in list(saved_searches(session.home).items())[:_SEARCHES_MAX]:
-        answer = send(node, FindRequest(words=words, limit=200, after=after))
+    for name, words in saved_searches(session.home).items():
+        answer = send(node, FindRequest(words=words, limit=MATCHES_MAX, after=after, brief_fields=["title"]))
         search_names |= {match["id"]: f"@{name}" for match in answer["hits"]}
         cursors.append(answer["cursor"])
     return search_names, min(cursors, default=None)

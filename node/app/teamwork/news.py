@@ -1,13 +1,15 @@
 """News for an officer that is not in their inbox: changes to their rights, and what their own unit wrote."""
 
+from collections.abc import Collection
+
 from node.api.calls.members import WhoRequest
-from node.api.calls.news import NewsGroup, NewsRequest, NewsRow
+from node.api.calls.news import NewsGroup, NewsRequest, NewsRow, NewsStep
 from node.api.calls.sealed import UnreadForRequest
 from node.api.calls.status import StatusAnswer
 from node.api.request import send
 from node.app.core.officer_files import last_look, officer_of, public_key_of
 from node.app.core.session import Session
-from node.app.teamwork.inbox import OfficerInbox, cursor_name
+from node.app.teamwork.inbox import OfficerInbox, cursor_name, is_worth_reading
 from node.app.teamwork.waiting import own_unit
 from node.client import Node
 from node.text.access import describe_crossed_change, describe_list_change
@@ -54,13 +56,25 @@ def reader_list_notices(session: Session, node: Node, status: StatusAnswer, inbo
 
 
 def own_unit_news(
-    session: Session, node: Node, status: StatusAnswer, since: str, limit: int
+    session: Session, node: Node, status: StatusAnswer, since: str, limit: int, shown_ids: Collection[str]
 ) -> tuple[list[NewsRow], list[NewsGroup]]:
     """Return what the officer wrote from the time `since` on, and the unit's older records that were changed.
 
-    New records beyond the first `limit` are only counted, in groups. Those of colleagues are in the inbox.
+    Left out are `shown_ids`, and the records on which others have written, which are in the inbox. New records beyond
+    the first `limit` are only counted, in groups.
     """
     unit, officer = own_unit(session, status), officer_of(session)
-    author = public_key_of(officer) or b""
-    answer = send(node, NewsRequest(since=since, brief=True, limit=limit, author=author, **session.purpose()))
-    return [row for row in answer["rows"] if unit and row["author"]["unit"] == unit], answer.get("groups", [])
+    author, also = public_key_of(officer) or b"", [*map(bytes.fromhex, shown_ids)]
+    answer = send(
+        node, NewsRequest(since=since, brief=True, limit=limit, author=author, also=also, **session.purpose())
+    )
+
+    def is_in_inbox(row: NewsRow) -> bool:
+        entries: list[NewsRow | NewsStep] = [
+            *filter(is_worth_reading, row["steps"] or ()),
+            *([row] if row["new"] else []),
+        ]
+        return row["id"] in shown_ids or any(entry["author"]["key"] != author.hex() for entry in entries)
+
+    rows = [row for row in answer["rows"] if unit and row["author"]["unit"] == unit and not is_in_inbox(row)]
+    return rows, answer.get("groups", [])

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TypedDict, cast
 
 from keys.errors import UsageError
-from node.api.calls.news import NEWS_MAX, NewsAnswer
+from node.api.calls.news import NewsAnswer
 from node.api.calls.status import StatusAnswer
 from node.api.calls.teamwork import (
     AlertsRequest,
@@ -24,6 +24,7 @@ from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.client import Node
 from node.system.clock import wall_ms
+from protocol.limits import SEQ_MAX
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +34,6 @@ class ScreenLimits:
     news: int  # that does not concern the officer
     owed: int  # alerts, and questions, that wait for the unit
     own: int  # alerts, questions and exhibits that the unit has sent or holds
-    latest: int = NEWS_MAX  # news whose kinds the screen names; older news is only counted
 
 
 class Brevity(TypedDict, total=False):
@@ -41,11 +41,10 @@ class Brevity(TypedDict, total=False):
 
     brief: bool
     limit: int
-    latest: int
 
 
-def brevity_of(limits: ScreenLimits | None) -> Brevity:
-    return {} if limits is None else {"brief": True, "limit": limits.news, "latest": limits.latest}
+def brevity_of(limits: ScreenLimits | None, news_max: int = SEQ_MAX) -> Brevity:
+    return {"limit": news_max} if limits is None else {"brief": True, "limit": limits.news}
 
 
 def own_unit(session: Session, status: StatusAnswer) -> str:
@@ -98,7 +97,7 @@ def count_unlisted_duties(unlisted: UnlistedWork) -> int:
 
 
 def count_uncounted_work(answer: WaitingAnswer) -> int:
-    """Return how many records an answer leaves out without saying of which kind they are."""
+    """Return how many records an earlier release's answer leaves out without saying of which kind they are."""
     counted = sum(cast("dict[str, int]", unlisted_work(answer)).values())
     return max(0, answer.get("total", 0) - len(answer["rows"]) - counted)
 

@@ -16,6 +16,7 @@ from node.api.calls.search import SearchMatch
 from node.cli.terminal.output import bold, format_type, hanging_lines, red, say_lines, terminal_width
 from node.system.clock import wall_ms
 from node.text.changes import describe_step, describe_take_differences
+from node.text.cut_list import cut_list
 from node.text.field_lines import fields_of
 from node.text.formatting import fit, format_author_unit, when
 from node.text.i18n import _
@@ -104,6 +105,7 @@ def hit_line(hit: SearchMatch, query: str = "") -> None:
     say_lines(line for detail in detail_lines(fields, query, text) for line in hanging_lines("    ", detail, 6))
     for step in hit.get("remarks") or ():
         say_lines(step_lines(step, hit, now_ms, 4))
-    if count := hit.get("remarks_more"):
-        command = f"hamkor show {hit['short']}"
-        say_lines(["    " + _("and {count} more: {command}").format(count=count, command=command)])
+    remarks = cut_list(
+        hit.get("remarks") or (), None, f"hamkor show {hit['short']}", unlisted=hit.get("remarks_more") or 0
+    )
+    say_lines(remarks.lines("    "))

@@ -20,9 +20,9 @@ from node.cli.toplevel.help import group_names
 from node.cli.toplevel.parser import build_parser
 from node.client import Node
 from node.text.i18n import _
+from protocol import list_limits
 from protocol.schema import type_names, type_schema
 
-_IDS_MAX: Final = 20
 SCRIPTS: Final = {
     "bash": """\
 _hamkor() {
@@ -126,7 +126,7 @@ def _match_commands(unfinished: str) -> list[str]:
 
 
 def _list_recent_ids(node: Node) -> Iterator[str]:
-    answer = send(node, FindRequest(words="since:1971", limit=_IDS_MAX))
+    answer = send(node, FindRequest(words="since:1971", limit=list_limits.COMPLETED_IDS))
     yield from (match["short"] for match in answer["hits"])
 
 

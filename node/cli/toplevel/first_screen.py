@@ -2,7 +2,6 @@
 
 import os
 import re
-import sys
 from itertools import takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -52,7 +51,7 @@ def show_first_screen(session: Session) -> int:
 
     session.memory.asks_to_open = False
     rows_max = min(screen_height(), _LINES_MAX) // 2  # a row has at least two lines
-    limits = ScreenLimits(news=rows_max, owed=rows_max, own=rows_max) if sys.stdout.isatty() else None
+    limits = ScreenLimits(news=rows_max, owed=rows_max, own=rows_max)
     with open_reading(session) as node:
         stale_warning, silent_links = check_freshness(session, node)
         unsent = unsent_sentence(node)

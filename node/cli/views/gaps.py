@@ -4,13 +4,12 @@ import sys
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from node.api.arguments import LIMIT_MAX
 from node.api.calls.rows import Maskable, SealedCoverage, SilentNode
 from node.app.reading import gaps
-from node.cli.terminal.output import note, print_json
+from node.cli.terminal.output import print_json
 from node.cli.terminal.prompter import print_notices
 from node.client import Node
-from node.text.i18n import _
+from node.text.cut_list import CutList
 from node.text.notices import Notice
 
 if TYPE_CHECKING:
@@ -30,18 +29,8 @@ def print_masked_notice(rows: Iterable[Maskable]) -> None:
     print_notices(gaps.masked_notices(rows))
 
 
-def print_truncation_notice(shown: int, total: int | None, *, counted: bool = False, more: str | None = None) -> None:
-    print_notices(gaps.cut_notices(shown, total, counted=counted, more=more))
-
-
-def print_limit_notice(count: int, limit: int) -> None:
-    """Say how to see more, if the list reached its limit."""
-    if count >= limit:
-        note(
-            _("showing the newest {count}; for more: --limit {more}").format(
-                count=count, more=min(limit * 5, LIMIT_MAX)
-            )
-        )
+def print_cut_notice(listed: CutList[object]) -> None:
+    print_notices(listed.notices())
 
 
 def print_nothing_found(node: Node, missing: Sequence[SilentNode] | None = None, *, as_json: bool = False) -> None:

@@ -1,18 +1,17 @@
 """Lays out targets and their answers for the commands `hit`, `hits` and `news`."""
 
 from collections.abc import Sequence
-from typing import Final
 
 from node.api.calls.hits import HitApprovalRow, HitTargetRow
 from node.api.calls.search import SearchMatch
 from node.app.hits.summaries import AgencyAnswer, agency_answers, target_text
 from node.cli.terminal.output import bold, hanging_lines, red
+from node.text.cut_list import CutList
 from node.text.i18n import _
 from node.text.labels import summary_text, type_label
 from node.text.notices import Notice
 from node.text.record_state import event_and_writing_days, is_alert_in_force, state_word
-
-_RECORDS_SHOWN_MAX: Final = 5
+from protocol import list_limits
 
 
 def target_lines(row: HitTargetRow, now_ms: int) -> list[str]:
@@ -37,14 +36,13 @@ def answer_lines(row: HitTargetRow, answers: Sequence[AgencyAnswer], *, indent: 
 
 def on_record_lines(matches: Sequence[SearchMatch]) -> list[str]:
     """Return the lines for the records that name a target: every alert in force, and the first few others."""
-    first_matches = matches[: max(_RECORDS_SHOWN_MAX, sum(map(is_alert_in_force, matches)))]
+    first_matches = matches[: max(list_limits.ON_RECORD_ROWS, sum(map(is_alert_in_force, matches)))]
     lines = [f"  {_('On record')}:"] if matches else []
     for match in first_matches:
         parts = (state_word(match), type_label(match["type"]), event_and_writing_days(match)[0], summary_text(match))
         style = red if is_alert_in_force(match) else str
         lines += hanging_lines(f"    {match['short']}  ", " ".join(filter(None, parts)), 6, style)
-    more = Notice(_("and {count} more").format(count=len(matches) - len(first_matches)), command="hamkor find")
-    return [*lines, "    " + more.with_advice()] if len(first_matches) < len(matches) else lines
+    return [*lines, *CutList(first_matches, len(matches), "hamkor find").lines("    ")]
 
 
 def waiting_lines(group: HitApprovalRow) -> list[str]:

@@ -17,6 +17,7 @@ from node.cli.terminal.output import bold, hanging_lines, red, say, say_lines, t
 from node.cli.terminal.row_lines import report_text, row_lines, step_lines, warning_lines
 from node.text import summaries
 from node.text.changes import caveat_text
+from node.text.cut_list import CutList
 from node.text.formatting import fit, masked_text, moment, when
 from node.text.i18n import _
 from node.text.labels import format_amount_for_reader, step_sentence, type_label
@@ -33,11 +34,12 @@ _ImportedFile: TypeAlias = tuple[str, str, str]  # the unit that imported it, it
 class _Section(NamedTuple):
     title: str
     blocks: list[list[str]]  # the lines of each row
-    unlisted: Sequence[tuple[int, str]] = ()  # how many further rows there are, and the command that lists them
+    unlisted: int = 0  # how many further rows there are
+    more: str = ""  # the command that lists them
 
     @property
     def row_count(self) -> int:
-        return len(self.blocks) + sum(count for count, _command in self.unlisted)
+        return len(self.blocks) + self.unlisted
 
 
 def news_lines(row: InboxRow, now_ms: int, *, clock: bool = False, named: bool = True) -> list[str]:
@@ -163,6 +165,7 @@ def first_blocks(
 def _find_imported_file(row: InboxRow) -> _ImportedFile | None:
     """Return the file with whose other rows a row may be merged, or None."""
     can_merge = all(step["type"] == "retract" for step in row["steps"] or ()) and sys.stdout.isatty()
+    can_merge = can_merge and not row["marked"]  # the node does not count marked records by their files
     return (
         (sender_name(row), str(row["import_file"]), state_word(row)) if can_merge and row.get("import_file") else None
     )
@@ -180,7 +183,7 @@ def pressing_sections(inbox: OfficerInbox, *, awaited_max: int | None = None) ->
     Of the questions that other units must answer, only `awaited_max` are listed. A last row counts what is left out.
     """
     return [
-        (section.title, section.blocks + [block for more in section.unlisted for block in more_block(*more)])
+        (section.title, with_remainder(CutList(section.blocks, section.row_count, section.more)))
         for section in _build_sections(inbox, awaited_max)
     ]
 
@@ -190,28 +193,32 @@ def _build_sections(inbox: OfficerInbox, awaited_max: int | None = None) -> list
     omitted_ids = set[str]()
     if awaited_max is not None:
         omitted_ids.update([row["id"] for row in inbox.awaited if row["type"] == "rfi"][awaited_max:])
+    awaited_counts = {
+        _ALL_ALERTS: unlisted["awaited_alerts"],
+        _ALL_QUESTIONS: unlisted["awaited_questions"] + len(omitted_ids),
+    }
     sections = [
         _Section(_("exercise event"), [inject_lines(row, now_ms) for row in inbox.happens]),
         _Section(
             _("alerts to you"),
             [news_lines(row, now_ms, named=False) for row in inbox.alerts],
-            [(unlisted["owed_alerts"], _ALL_ALERTS)],
+            unlisted["owed_alerts"],
+            _ALL_ALERTS,
         ),
         _Section(_("operations overlap"), [operation_lines(row, now_ms, 2) for row in inbox.overlaps]),
         _Section(_("answers"), [news_lines(row, now_ms, named=False) for row in inbox.answers]),
         _Section(
             _("questions to you"),
             [news_lines(row, now_ms, named=False) for row in inbox.questions],
-            [(unlisted["owed_questions"], _ALL_QUESTIONS)],
+            unlisted["owed_questions"],
+            _ALL_QUESTIONS,
         ),
         _Section(_("exhibits to take"), [exhibit_lines(row, now_ms) for row in inbox.exhibits]),
         _Section(
             _("you are waiting for"),
             [awaited_lines(row, now_ms) for row in inbox.awaited if row["id"] not in omitted_ids],
-            [
-                (unlisted["awaited_alerts"], _ALL_ALERTS),
-                (unlisted["awaited_questions"] + len(omitted_ids), _ALL_QUESTIONS),
-            ],
+            sum(awaited_counts.values()),
+            ", ".join(command for command, count in awaited_counts.items() if count),
         ),
         _Section(_("sealed for you"), [news_lines(row, now_ms) for row in inbox.others if row.get("sealed")]),
         _Section(_("counted twice"), [_format_same_seizures(inbox.same)] if inbox.same else []),
@@ -222,9 +229,9 @@ def _build_sections(inbox: OfficerInbox, awaited_max: int | None = None) -> list
     return [section for section in sections if section.row_count]
 
 
-def more_block(count: int, command: str) -> list[list[str]]:
-    """Return a last row that says which command lists `count` further rows, or no row if there are none."""
-    return [["  " + _("and {count} more: {command}").format(count=count, command=command)]] if count else []
+def with_remainder(blocks: CutList[list[str]]) -> list[list[str]]:
+    """Return the lines of each row, and if the list is cut, a last row that says so."""
+    return [*blocks.rows, *([line] for line in blocks.lines("  "))]
 
 
 def _format_same_seizures(pairs: Sequence[Sequence[SeizureBrief]]) -> list[str]:

@@ -1,18 +1,17 @@
 """Prints what a command has signed, and whether it was sent."""
 
 import sys
-from typing import Final
 
 from node.app.core.interaction import notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.delivery import delivery_notice
-from node.cli.terminal.output import print_json, say
+from node.cli.terminal.output import print_json, say, say_lines
 from node.cli.terminal.prompter import print_notices
 from node.client import Node
+from node.text.cut_list import cut_list
 from node.text.i18n import _
-
-_IDS_SHOWN_MAX: Final = 20
+from protocol import list_limits
 
 
 def print_written(session: Session, written: WriteResult) -> int:
@@ -31,10 +30,10 @@ def print_ids(session: Session, written: WriteResult) -> None:
     template, record = "{id}", written.steps_on.hex()[:7] if written.steps_on else ""
     if sys.stdout.isatty():
         template = _("Written on record {record}, as step {id}") if record else _("Written; its id is {id}")
-    for entry_id in written.ids[:_IDS_SHOWN_MAX]:
+    ids = cut_list(written.ids, list_limits.DETAIL_ROWS, "hamkor log")
+    for entry_id in ids.rows:
         say(template.format(id=entry_id.hex()[:10], record=record))
-    if len(written.ids) > _IDS_SHOWN_MAX:
-        say(_("and {count} more").format(count=len(written.ids) - _IDS_SHOWN_MAX))
+    say_lines(ids.lines())
 
 
 def print_delivery(session: Session, written: WriteResult, node: Node | None = None) -> None:

@@ -5,7 +5,7 @@ from typing import Any, Final, Protocol
 import trio
 
 from keys.errors import BusyError
-from node.api.arguments import LIMIT_MAX, Request
+from node.api.arguments import LIMIT_MAX, MATCHES_MAX, Request
 from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
 from node.api.calls.search import FindAnswer, SearchMatch, WatchRequest
 from node.api.request import as_value
@@ -59,7 +59,7 @@ class MatchStream:
     async def _send_news(self) -> bool:
         """Send the matches and changes since the last call. Return whether the index has advanced since then."""
         basis, arrived = self._read_basis(), self._node.desk.ledger.arrival()
-        self._search |= {"after": self._cursor - 1, "sealed_after": self._sealed_cursor - 1, "limit": LIMIT_MAX}
+        self._search |= {"after": self._cursor - 1, "sealed_after": self._sealed_cursor - 1, "limit": MATCHES_MAX}
         answer: FindAnswer = (await self._ask(self._search))[0]
         sealed_cursor = answer.get("sealed_cursor", self._sealed_cursor)
         if sealed_cursor < self._sealed_cursor:

@@ -15,16 +15,16 @@ from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.records.view import short_id
 from ledger.search.index import Hit, Index, MatchKind, PlacedMatch, Total
-from ledger.search.likeness import CHECKED_MAX, OTHER_EVENT, SAME_EVENT, find_alike_pairs
+from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, find_alike_pairs
 from ledger.search.marked_records import record_marks
 from ledger.search.matches import DocumentReader, find_mixed_earlier_names, find_mixed_names, without_mixed_names
 from ledger.search.query import Query
 from protocol.body import parse_step
 from protocol.codec import Value
 from protocol.entry import EntryId
+from protocol.limits import SEQ_MAX
 
-_RECORDS_PER_REQUEST_MAX: Final = 50_000  # that makes a request of 2 MB
-_NAMES_CHECKED_MAX: Final = 1000
+_BATCH_RECORDS: Final = 50_000  # that makes a request of 2 MB
 Marks = Callable[[Collection[EntryId]], Mapping[EntryId, str]]
 Pair = tuple[bytes, bytes]
 Authors = frozenset[bytes] | None
@@ -63,30 +63,20 @@ class Searched:
                 return visible[:limit]
             fetch_limit *= 2
 
-    def match_kinds(self, query: Query, limit: int, authors: Authors, after: int = -1) -> dict[int, MatchKind]:
-        """Return the matches of `find` as `Index.match_kinds` does, for counting them.
-
-        Names are checked only in the first _NAMES_CHECKED_MAX matches, since some must be read for that.
-        """
-        search, may_hide = self._search, self._may_hide(query)
-        named_max = _NAMES_CHECKED_MAX if query.name_words else 0
-        fetch_limit = limit + named_max
-        while True:
-            kinds = search.match_kinds(query, fetch_limit, now_ms=self._now_ms(), authors=authors, after=after)
-            is_complete = len(kinds) < fetch_limit
-            if may_hide or named_max:
-                ids = search.ids_of(kinds if may_hide else islice(kinds, named_max))
-                hidden = self._find_hidden(query, [*ids.values()])
-                allowed_ids = [id_ for id_ in ids.values() if id_ not in hidden]
-                checked_ids = allowed_ids[:named_max]
-                earlier_ids = {id_ for number, id_ in ids.items() if kinds[number].is_earlier}.intersection(checked_ids)
-                left_out = find_mixed_names(self._ledger, search, query, checked_ids) | hidden
-                left_out |= find_mixed_earlier_names(self._ledger, search, query, earlier_ids)
-                for number in [number for number, id_ in ids.items() if id_ in left_out]:
-                    del kinds[number]
-            if len(kinds) >= limit or is_complete:
-                return kinds if len(kinds) <= limit else dict(islice(kinds.items(), limit))
-            fetch_limit *= 2
+    def match_kinds(self, query: Query, authors: Authors, after: int = -1) -> dict[int, MatchKind]:
+        """Return all matches of `find` as `Index.match_kinds` does, for counting them."""
+        search = self._search
+        kinds = search.match_kinds(query, SEQ_MAX, now_ms=self._now_ms(), authors=authors, after=after)
+        unchecked = iter([*kinds] if query.name_words or self._may_hide(query) else ())
+        while ids := search.ids_of(islice(unchecked, _BATCH_RECORDS)):
+            hidden = self._find_hidden(query, [*ids.values()])
+            allowed_ids = [id_ for id_ in ids.values() if id_ not in hidden]
+            earlier_ids = {id_ for number, id_ in ids.items() if kinds[number].is_earlier} - hidden
+            left_out = find_mixed_names(self._ledger, search, query, allowed_ids) | hidden
+            left_out |= find_mixed_earlier_names(self._ledger, search, query, earlier_ids)
+            for number in (number for number, id_ in ids.items() if id_ in left_out):
+                del kinds[number]
+        return kinds
 
     def _may_hide(self, query: Query) -> bool:
         """Return whether `_find_hidden` can find anything for this query."""
@@ -135,8 +125,7 @@ class Searched:
         comparison: dict[str, Value] = {}
         counted: set[EntryId] = set()
         if twins:
-            alike, is_cut = self.alike(query, authors, hidden)
-            comparison = {"alike": self._shorten_pairs(alike), "compared": CHECKED_MAX if is_cut else 0}
+            comparison = {"alike": self._shorten_pairs(self.alike(query, authors, hidden)), "compared": 0}
             comparison["repeated"] = [record.hex() for record in sorted(repeated)]
             pairs = [(record, doubles.counted_as[record]) for record in sorted(doubles.to_compare)]
             comparison["uncounted"], counted = self._find_uncounted_items(pairs, query)
@@ -203,13 +192,13 @@ class Searched:
                 )
         return rows, {report.record for report in reports.values() if document_mark(report)}
 
-    def alike(self, query: Query, authors: Authors, hidden: Collection[bytes] = ()) -> tuple[list[Pair], bool]:
-        """Return the unlinked pairs of counted seizures that look like one, and whether older ones went uncompared."""
+    def alike(self, query: Query, authors: Authors, hidden: Collection[bytes] = ()) -> list[Pair]:
+        """Return the unlinked pairs of counted seizures that look like one."""
         search, now_ms = self._search, self._now_ms()
-        reports, is_cut = search.possibly_alike(query, CHECKED_MAX, now_ms=now_ms, authors=authors, hidden=hidden)
+        reports = search.possibly_alike(query, now_ms=now_ms, authors=authors, hidden=hidden)
         records = [report.record for report in reports]
         answered = [*search.said_same(SAME_EVENT, records), *self._find_denied_pairs(records)]
-        return find_alike_pairs(reports, answered), is_cut
+        return find_alike_pairs(reports, answered)
 
     def _find_denied_pairs(self, records: Collection[bytes]) -> set[Pair]:
         """Return the pairs among these reports that the agency of either one says are two different seizures."""
@@ -226,10 +215,7 @@ class Searched:
         """In a view of the past, return those of `records` that are marked now. Otherwise return none."""
         if self._marks is None:
             return frozenset()
-        parts = [
-            records[start : start + _RECORDS_PER_REQUEST_MAX]
-            for start in range(0, len(records), _RECORDS_PER_REQUEST_MAX)
-        ]
+        parts = [records[start : start + _BATCH_RECORDS] for start in range(0, len(records), _BATCH_RECORDS)]
         return frozenset(record for part in parts for record in self._marks(part))
 
 

@@ -7,7 +7,6 @@ from typing import Final, cast
 from keys.errors import FormatError
 from ledger.records.view import short_id
 from ledger.search.language.moments import span
-from node.api.arguments import COUNTED_MAX
 from node.api.calls.readings import (
     ConsultationsAnswer,
     ConsultationsRequest,
@@ -46,7 +45,7 @@ def consultations(sources: Sources, request: ConsultationsRequest) -> Consultati
             return record in reading.records
         return officers is None or reading.user == about or reading.officer in officers
 
-    ids = sources.index.consultations(record, officers, about, since_ms, until_ms, COUNTED_MAX)
+    ids = sources.index.consultations(record, officers, about, since_ms, until_ms, SEQ_MAX)
     entries = filter(None, map(sources.ledger.entry, ids[: request.limit]))
     rows = [row for entry in entries if (row := _logged_reading(sources, entry)) is not None]
     pending = [

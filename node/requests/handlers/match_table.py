@@ -8,34 +8,30 @@ from operator import itemgetter
 from ledger.search.index import MatchOrder, MatchTally
 from ledger.search.marked_records import record_marks
 from ledger.search.query import parse_query, wanted_authors
-from node.api.arguments import COUNTED_MAX
 from node.api.calls.match_table import MatchTableAnswer, MatchTableRequest, SortedMatch
 from node.requests.views.sources import Sources
+from protocol.limits import SEQ_MAX
 
 
 def match_table(sources: Sources, request: MatchTableRequest) -> MatchTableAnswer:
     query = replace(parse_query(request.words, sources.clock()), marked=bool(request.why))
     authors = wanted_authors(query, sources.ledger.authority)
-    limit, is_cut = min(max(0, request.limit), COUNTED_MAX), False
+    limit = min(max(0, request.limit), SEQ_MAX)
     if request.heaviest:
         heaviest = sources.searched.heaviest(query, limit, authors)
         marked = sources.index.counted(query, now_ms=sources.clock(), authors=authors) if query.marked else []
         tally = MatchTally(heaviest, len(heaviest), {}, marked)
     else:
-        matches_max = min(max(1, request.matches_max), COUNTED_MAX)
-        kinds = sources.searched.match_kinds(query, matches_max + 1, authors)
-        if is_cut := len(kinds) > matches_max:
-            kinds.popitem()
-        counts_max = None if request.counts_max is None else min(max(0, request.counts_max), COUNTED_MAX)
-        tally = sources.index.tally(kinds, query, MatchOrder(request.order, request.ascending, limit, counts_max))
+        kinds = sources.searched.match_kinds(query, authors)
+        tally = sources.index.tally(kinds, query, MatchOrder(request.order, request.ascending, limit))
     matches = (SortedMatch(id=id_.hex(), rank=rank, key=key, at_ms=at_ms) for id_, rank, key, at_ms in tally.first)
     marks = record_marks(sources.ledger, sources.index, tally.marked)
     return {
         "matches": first_matches(matches, request),
         "total": tally.total,
-        "is_cut": is_cut,
+        "is_cut": False,
         "counts": tally.counts,
-        "has_all_counts": tally.has_all_counts,
+        "has_all_counts": True,
         "has_steps": tally.has_steps,
         "rows": [{"id": record.hex(), "marked": marks[record]} for record in tally.marked],
         "searched": sources.searched.looked_into(query),

@@ -4,7 +4,6 @@ from keys.signing import PublicKey
 from ledger.authority.evaluate import Standing
 from ledger.entries.causal_past import read
 from ledger.entries.versions import lacking
-from node.api.arguments import LIMIT_MAX
 from node.api.calls.members import AgenciesRequest, CannotRequest, KeyStanding, OutdatedNode, WhoRequest
 from node.requests.views.key_lookup import standings_named
 from node.requests.views.rows import author_row, standing_row
@@ -20,12 +19,12 @@ def who(sources: Sources, request: WhoRequest) -> list[list[KeyStanding]]:
     ledger, folded = sources.ledger, request.name.casefold()
     chains = [
         [standing_row(ledger, link) for link in ledger.authority.chain(standing.key)]
-        for standing in standings_named(ledger.authority, request.name)[:LIMIT_MAX]
+        for standing in standings_named(ledger.authority, request.name)
     ]
     certificates = {act.subject: act for entry in ledger.acts if isinstance(act := read(entry), Certify)}
     for key, act in sorted(certificates.items()):
         is_match = key.hex().startswith(folded) or folded in act.name.casefold()
-        if is_match and ledger.authority.of(key) is None and len(chains) < LIMIT_MAX:
+        if is_match and ledger.authority.of(key) is None:
             row = standing_row(ledger, Standing(key, "uncertified", act.name, act.agency, act.unit, act.roles))
             chains.append([{**row, "name": act.name, "agency": act.agency, "unit": act.unit}])
     return chains

@@ -9,6 +9,8 @@ import json
 import logging
 from collections.abc import Collection
 from contextlib import suppress
+from heapq import nsmallest
+from operator import attrgetter
 from typing import Final
 
 from keys.errors import StorageError
@@ -19,14 +21,14 @@ from node.api.calls.writing import SentAnswer
 from node.home import Home
 from node.requests.views.rows import entry_row
 from node.requests.views.sources import Sources
+from protocol import list_limits
 from protocol.entry import Entry
 from protocol.frame import Run
 from protocol.limits import SEQ_MAX
 
 log = logging.getLogger("hamkor")
 _UNCOUNTED: Final = frozenset({"keys", "readers"})  # kinds that only accompany what a person wrote
-_NAMED_MAX: Final = 8
-_READ_MAX: Final = 200  # entries of one log whose kinds are looked at
+_BATCH_ENTRIES: Final = 1000
 
 
 class UnsentEntries:
@@ -87,11 +89,13 @@ class UnsentEntries:
             for key in self.unconfirmed():
                 for node in sources.index.attesting(key) - {sources.me}:
                     self.confirm(key, sources.index.attested_size(node, key, SEQ_MAX))
-        count, unsent = 0, list[Entry]()
+        count, oldest = 0, list[Entry]()
         for key, span in self.unconfirmed().items():
-            rows = self._ledger.log_entries(key, span.start, min(len(span), _READ_MAX))
-            count += len(span) - sum(row.entry.kind in _UNCOUNTED for row in rows)
-            unsent += [row.entry for row in rows if row.entry.kind not in _UNCOUNTED]
+            for first in span[::_BATCH_ENTRIES]:
+                rows = self._ledger.log_entries(key, first, min(span.stop - first, _BATCH_ENTRIES))
+                written = [row.entry for row in rows if row.entry.kind not in _UNCOUNTED]
+                count += len(written)
+                oldest = nsmallest(list_limits.UNSENT_ENTRIES, [*oldest, *written], key=attrgetter("time_ms"))
         authority = self._ledger.authority
         answer: SentAnswer = {
             "unsent": count,
@@ -104,7 +108,6 @@ class UnsentEntries:
             "unit": authority.unit_of(sources.me) if sources.me is not None else "",
         }
         if named:
-            oldest = sorted(unsent, key=lambda entry: entry.time_ms)[:_NAMED_MAX]
             views = (entry_row(self._ledger, entry) for entry in oldest)
             answer["first"] = [{"short": view["short"], "kind": view["kind"], "type": view["type"]} for view in views]
         return answer

@@ -11,7 +11,6 @@ from ledger.records.document import FIELD
 from ledger.records.field_values import names
 from ledger.records.handling import document_mark, handling_level
 from ledger.records.view import short_id
-from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
 from ledger.search.merges import proposal_merges
 from ledger.search.operations import operation, step_operations
@@ -42,7 +41,7 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
     if entry is None:
         return None
     stored = sources.index.document(ledger, entry.id) if entry.kind == "record" else None
-    step_entries = map(ledger.entry, sources.index.all_steps_of(entry.id, HISTORY_MAX))
+    step_entries = map(ledger.entry, sources.index.all_steps_of(entry.id))
     steps = [entry_row(ledger, step) for step in step_entries if step is not None]
     answer: records.ShowAnswer
     if stored is None:
@@ -151,7 +150,8 @@ def _list_last_steps(sources: Sources, document: Document) -> dict[str, int]:
 
 
 def _amendments_of(sources: Sources, type_name: str, document: Document) -> list[str]:
-    return amendment_ids(type_name, document, step_operations(sources.ledger, sources.index.steps_of(document.record)))
+    steps = step_operations(sources.ledger, sources.index.workflow_steps_of(document.record))
+    return amendment_ids(type_name, document, steps)
 
 
 def _open_proposal(changes: Sequence[SlotValue], merged: dict[str, Value]) -> records.OpenProposal:
@@ -196,7 +196,7 @@ def history(sources: Sources, request: records.HistoryRequest) -> records.Histor
 def _history_of(sources: Sources, entry: Entry) -> list[records.HistoryRow]:
     """Return the operations on a record in order, followed by the steps on it that do not count."""
     ledger = sources.ledger
-    step_ids = sources.index.all_steps_of(entry.id, HISTORY_MAX)
+    step_ids = sources.index.all_steps_of(entry.id)
     steps = step_operations(ledger, step_ids)
     rows = history_rows(ledger, operation(ledger, entry), steps)
     if (status := ledger.status(entry)) != "ok":

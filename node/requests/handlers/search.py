@@ -11,16 +11,15 @@ from keys.errors import DamagedError
 from ledger.records.view import short_id, summary
 from ledger.search.alert_chain import earlier_alerts
 from ledger.search.best_fit import find_partial_matches
-from ledger.search.matches import find_mixed_names
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
-from node.api.arguments import COUNTED_MAX, LIMIT_MAX
 from node.requests.handlers.brief_matches import BriefMatches
 from node.requests.handlers.record import marked_views
 from node.requests.views.alert_chain import later_alerts_of, list_rival_updates, validity_of
 from node.requests.views.caveats import add_caveats, add_replaced
 from node.requests.views.named_step import describe_named_step
 from node.requests.views.rows import author_row, document_state, entry_row, header_row
+from protocol import list_limits
 from protocol.limits import SEQ_MAX
 
 if TYPE_CHECKING:
@@ -42,7 +41,7 @@ if TYPE_CHECKING:
     _Preloaded = tuple[Entry, RecordState]
 
 _REMARK_STEPS: Final = frozenset({"reply", "refuse", "delay", "comment", "ack"})
-_REMARKS_MAX: Final = 3
+_BATCH_RECORDS: Final = 1000  # whose states are in memory at once
 _RECORD_ID: Final = re.compile("[0-9a-f]{64}")
 
 
@@ -51,26 +50,24 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     query, authors = _parse_words(sources, request)
     query = replace(query, earlier=request.earlier, is_name=request.is_name, unexpired_alerts=request.unexpired_alerts)
     query = replace(query, counted_seizures=request.counted_seizures)
+    if request.of_records:
+        query = replace(query, exact=" OR ".join(f'"{record.hex()}"' for record in request.of_records), coarse="")
     cursor = sources.index.cursor()  # read this first, so that an entry that arrives meanwhile is repeated, not missed
     after = request.after if request.after is not None and -1 <= request.after <= SEQ_MAX else -1
     search = partial(sources.searched.find, authors=authors, after=after)
     current_states = sources.current_states(marked=query.marked)
     preloader = _Preloader(sources, current_states)
-    if request.total and request.total_max and request.limit < request.total_max <= LIMIT_MAX:
-        candidates = search(replace(query, is_name=False), request.total_max)
-        hits, mixed_count = _take_matches(sources, query, candidates, request.limit, preloader)
-        total = len(candidates) - (mixed_count if len(candidates) < request.total_max else 0)
-    else:
-        hits = search(query, request.limit, read=preloader.read_documents if request.limit <= LIMIT_MAX else None)
-        is_cut = request.total and len(hits) == request.limit < COUNTED_MAX
-        total = len(sources.searched.match_kinds(query, COUNTED_MAX, authors, after)) if is_cut else len(hits)
+    hits = search(query, request.limit, read=preloader.read_documents)
+    is_full = request.total and len(hits) == request.limit
+    total = len(sources.searched.match_kinds(query, authors, after)) if is_full else len(hits)
     if after >= 0:
         hits += _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})
     partial_fits: dict[EntryId, PartialMatch] = {}
-    if request.partly and len(hits) < request.limit:
-        for fit in find_partial_matches(request.words, query, hits, request.limit - len(hits), search):
-            hits.append(fit.hit)
-            partial_fits[fit.hit.id] = fit
+    room = request.limit - len(hits)
+    fits = find_partial_matches(request.words, query, hits, room + 1, search) if request.partly and room > 0 else []
+    for fit in fits[:room]:
+        hits.append(fit.hit)
+        partial_fits[fit.hit.id] = fit
     brief_rows = BriefMatches(sources, request.brief_fields) if request.brief_fields else None
     rows: list[SearchMatch] = []
     unreadable = 0
@@ -99,26 +96,9 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     }
     if request.total:
         answer["total"] = total
+    if fits and len(fits) > room:
+        answer["more_partial"] = True
     return answer
-
-
-def _take_matches(
-    sources: Sources, query: Query, candidates: list[Hit], limit: int, preloader: _Preloader
-) -> tuple[list[Hit], int]:
-    """Return the first `limit` candidates that pass `Query.is_name`, and how many were seen to fail it.
-
-    That check reads each record, so the later candidates are spared it.
-    """
-    if not query.is_name:
-        return candidates[:limit], 0
-    hits: list[Hit] = []
-    checked_count = 0
-    while batch := candidates[checked_count : checked_count + limit - len(hits)]:
-        ids = [hit.id for hit in batch]
-        mixed = find_mixed_names(sources.ledger, sources.index, query, ids, preloader.read_documents)
-        hits += [hit for hit in batch if hit.id not in mixed]
-        checked_count += len(batch)
-    return hits, checked_count - len(hits)
 
 
 def _newly_ended_alerts(
@@ -132,7 +112,7 @@ def _newly_ended_alerts(
         return []
     new_ids = [alert.record for alert in sources.index.listed("alert", after=after) if alert.record not in listed_ids]
     ending_ids = {alert.record for alert in sources.boards.documents(new_ids) if earlier_alerts(alert)}
-    hits = sources.searched.find(replace(query, types=("alert",)), LIMIT_MAX, authors, -1) if ending_ids else []
+    hits = sources.searched.find(replace(query, types=("alert",)), SEQ_MAX, authors, -1) if ending_ids else []
     ended_ids = {
         alert.record
         for alert in sources.boards.documents([hit.id for hit in hits if hit.id not in listed_ids])
@@ -161,7 +141,7 @@ class _Preloader:
     def read_documents(self, records: Iterable[bytes]) -> Iterator[Document]:
         """Yield the documents that `Index.documents` would, and keep the first ones for `with_records`."""
         ids = [*records]
-        self._kept |= self._read(ids[: max(0, LIMIT_MAX - len(self._kept))])
+        self._kept |= self._read(ids[: max(0, _BATCH_RECORDS - len(self._kept))])
         for record in ids:
             if record in self._kept and (document := self._kept[record][1].document) is not None:
                 yield document
@@ -170,8 +150,8 @@ class _Preloader:
 
     def with_records(self, hits: list[Hit]) -> Iterator[tuple[Hit, _Preloaded | None]]:
         """Yield each hit with its record's entry and state."""
-        for start in range(0, len(hits), LIMIT_MAX):
-            batch = hits[start : start + LIMIT_MAX]
+        for start in range(0, len(hits), _BATCH_RECORDS):
+            batch = hits[start : start + _BATCH_RECORDS]
             states = self._kept | self._read([hit.id for hit in batch if hit.id not in self._kept])
             yield from ((hit, states.get(hit.id)) for hit in batch)
 
@@ -249,7 +229,10 @@ def _locate_words(hit: Hit, document: Document) -> str:
 def _add_remarks(sources: Sources, row: SearchMatch, step_ids: Iterable[EntryId]) -> None:
     """Add to a row the latest replies and comments among these steps, and how many more there are."""
     remarks = [op for op in step_operations(sources.ledger, step_ids) if op.step in _REMARK_STEPS and op.fields]
-    latest = [sources.ledger.entry(op.id) for op in sorted(remarks, key=lambda op: op.time_ms)[-_REMARKS_MAX:]]
+    latest = [
+        sources.ledger.entry(op.id)
+        for op in sorted(remarks, key=lambda op: (op.time_ms, op.id))[-list_limits.REMARKS :]
+    ]
     views = [entry_row(sources.ledger, entry) for entry in latest if entry is not None]
     if views:
         row["remarks"] = views
@@ -263,12 +246,12 @@ def stats(sources: Sources, request: StatsRequest) -> StatsAnswer:
 
 
 def conflicts(sources: Sources, request: ConflictsRequest) -> list[ConflictRow]:
-    unsettled = sources.index.listed(unsettled=True, limit=SEQ_MAX)
+    unsettled = sources.index.listed(unsettled=True)
     rivals = list_rival_updates(sources.ledger, sources.index, sources.clock())
     types = {**dict.fromkeys(rivals, "alert"), **{listed.record: listed.type for listed in unsettled}}
     matching = [record for record in types if record.hex().startswith(request.prefix or "")]
     rows: list[ConflictRow] = []
-    for record in matching[:LIMIT_MAX]:
+    for record in matching:
         stored = sources.index.document(sources.ledger, record)
         if stored is None:
             continue

@@ -6,7 +6,6 @@ from ledger.records.handling import document_mark
 from ledger.records.view import short_id
 from ledger.search.likeness import OTHER_EVENT, day_start_ms
 from ledger.search.query import Query
-from node.api.arguments import LIMIT_MAX
 from node.api.calls.seizures import (
     SeizureBrief,
     SeizureBriefsRequest,
@@ -33,7 +32,7 @@ def facts(sources: Sources, request: SeizureFactsRequest) -> SeizureFactsAnswer:
         if (standing.agency, authority.unit_of(key)) != (request.agency, request.unit)
     )
     rows: list[list[Any]] = []
-    for day in request.days[:LIMIT_MAX]:
+    for day in request.days:
         if abs(day) < _DAY_MAX and len(rows) <= _FACTS_MAX:
             query = Query(since_ms=day_start_ms(day), until_ms=day_start_ms(day + 1), marked=False)
             limit = _FACTS_MAX + 1 - len(rows)
@@ -44,7 +43,7 @@ def facts(sources: Sources, request: SeizureFactsRequest) -> SeizureFactsAnswer:
 
 
 def briefs(sources: Sources, request: SeizureBriefsRequest) -> list[SeizureBrief | None]:
-    return [_load_brief(sources, record) for record in request.records[:LIMIT_MAX]]
+    return [_load_brief(sources, record) for record in request.records]
 
 
 def questions(sources: Sources, request: SeizureQuestionsRequest) -> SeizureQuestionsAnswer:
@@ -56,10 +55,8 @@ def questions(sources: Sources, request: SeizureQuestionsRequest) -> SeizureQues
         for pair, linked_by in sorted(index.said_same().items())
         if agency not in linked_by and agency not in denials.get(pair, ())
     ]
-    is_cut = False
     if request.alike:
-        similar_pairs, is_cut = sources.searched.alike(Query(marked=False), None)
-        open_pairs += similar_pairs
+        open_pairs += sources.searched.alike(Query(marked=False), None)
     pairs: list[list[SeizureBrief]] = []
     for pair in open_pairs:
         own_id, other_id = pair if agency_of(sources, pair[0]) == agency else pair[::-1]
@@ -67,10 +64,8 @@ def questions(sources: Sources, request: SeizureQuestionsRequest) -> SeizureQues
             continue
         own_brief, other_brief = _load_brief(sources, own_id), _load_brief(sources, other_id)
         if own_brief is not None and other_brief is not None:
-            if len(pairs) == LIMIT_MAX:
-                return {"pairs": pairs, "more": True}
             pairs.append([own_brief, other_brief])
-    return {"pairs": pairs, "more": is_cut}
+    return {"pairs": pairs, "more": False}
 
 
 def _load_brief(sources: Sources, record: bytes) -> SeizureBrief | None:

@@ -15,8 +15,9 @@ from node.api.calls.teamwork import (
     WaitingRow,
 )
 from node.api.row_duties import is_held_by, pending_gives_to, units_owing
-from node.requests.views.boards import ROWS_MAX, clamp_rows
+from node.requests.views.boards import clamp_rows
 from node.requests.views.sources import Sources
+from protocol.limits import SEQ_MAX
 
 
 def waiting(sources: Sources, request: WaitingRequest) -> WaitingAnswer:
@@ -29,7 +30,7 @@ def waiting(sources: Sources, request: WaitingRequest) -> WaitingAnswer:
     held_exhibits = _add_exhibits(sources, request, incoming, outgoing)
     unlisted_count = owed_alerts + awaited_alerts + owed_questions + awaited_questions + held_exhibits
     answer: WaitingAnswer = {
-        "rows": incoming[:ROWS_MAX] + outgoing[:ROWS_MAX],
+        "rows": incoming + outgoing,
         "total": len(incoming) + len(outgoing) + unlisted_count,
         "now_ms": now_ms,
     }
@@ -51,8 +52,9 @@ def _add_messages(
     unit, boards, index, authority = request.unit, sources.boards, sources.index, sources.ledger.authority
     voices, now_ms, has_purpose = index.voices(sources.ledger), sources.clock(), bool(request.why)
     own_keys = {key for key in authority.standings if key == request.by or (unit and authority.unit_of(key) == unit)}
-    to_answer = index.owed(type_name, unit, now_ms, clamp_rows(request.owed_max), has_purpose=has_purpose)
-    awaited = index.awaited(type_name, unit, own_keys, now_ms, clamp_rows(request.own_max), has_purpose=has_purpose)
+    owed_max, own_max = boards.open_max(type_name, request.owed_max), boards.open_max(type_name, request.own_max)
+    to_answer = index.owed(type_name, unit, now_ms, owed_max, has_purpose=has_purpose)
+    awaited = index.awaited(type_name, unit, own_keys, now_ms, own_max, has_purpose=has_purpose)
     build_row = boards.alert_row if type_name == "alert" else boards.request_row
     for document in boards.documents([record.id for record in sorted({*to_answer.records, *awaited.records})]):
         row = build_row(document, voices, now_ms)
@@ -61,7 +63,14 @@ def _add_messages(
             incoming.append(row)
         elif owing and document.author in own_keys:
             outgoing.append(row)
-    return to_answer.unlisted, awaited.unlisted
+    unlisted_count = to_answer.unlisted
+    if unlisted_count and request.also:
+        wanted_ids = set(request.also) - {record.id for record in to_answer.records}
+        all_owed = index.owed(type_name, unit, now_ms, SEQ_MAX, has_purpose=has_purpose).records
+        for document in boards.documents([record.id for record in all_owed if record.id in wanted_ids]):
+            incoming.append(build_row(document, voices, now_ms))
+            unlisted_count -= 1
+    return unlisted_count, awaited.unlisted
 
 
 def _add_exhibits(
@@ -87,6 +96,6 @@ def _add_exhibits(
 
 def progress(sources: Sources, request: ProgressRequest) -> ProgressAnswer:
     voices, now_ms = sources.index.voices(sources.ledger), sources.clock()
-    documents = sources.boards.documents(request.records[:ROWS_MAX])
+    documents = sources.boards.documents(request.records)
     rows = (sources.boards.alert_row(document, voices, now_ms) for document in documents)
     return {"rows": [{"id": row["id"], "time_ms": row["time_ms"], "units": row["units"]} for row in rows]}

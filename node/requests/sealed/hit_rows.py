@@ -26,14 +26,13 @@ from node.api.calls.hits import (
 )
 from node.requests.sealed.hit_records import SourceRecords
 from node.requests.views.rows import author_row
+from protocol import list_limits
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.spoken_words import from_words, to_words
 
 MODES: Final = {"once": "once", "keep": "keep", "mute": "silent"}
 MASK: Final = "•••"
-_DEFAULT_LIMIT: Final = 500
-_EXAMPLES_MAX: Final = 3
 
 
 def hits_view(
@@ -64,7 +63,7 @@ def hits_view(
         targets, left_out = view.filter_by_words(targets, words)
     targets.sort(key=_last_activity_ms)
     limit = request.get("limit")
-    latest = targets[max(0, len(targets) - (limit if type(limit) is int else _DEFAULT_LIMIT)) :]
+    latest = targets[max(0, len(targets) - limit) :] if type(limit) is int else targets
     answer: HitsAnswer = {
         "rows": [view.target_row(standing) for standing in latest],
         "total": len(targets),
@@ -257,7 +256,7 @@ def _approval_rows(clerk: DeskWorker, view: _TargetView, now_ms: int) -> list[Hi
     for target in clerk.partition_targets(now_ms)[1]:
         groups[papers.name_of(target.author), target.id if target.is_silent else b""].append(target)
     for (name, silent), targets in groups.items():
-        examples = targets[:_EXAMPLES_MAX]
+        examples = targets[: list_limits.HIT_EXAMPLES]
         texts = [text for target in examples for text in view.texts(target)]
         rows.append(
             {
@@ -267,11 +266,15 @@ def _approval_rows(clerk: DeskWorker, view: _TargetView, now_ms: int) -> list[Hi
                 "silent": bool(silent),
                 "ids": [target.id for target in targets],
                 "count": sum(len(target.body.selectors) for target in targets),
-                "selectors": texts[: None if silent else _EXAMPLES_MAX],
+                "selectors": texts[: None if silent else list_limits.HIT_EXAMPLES],
                 "marked_records": [
                     (example.body.record or b"").hex() for example in examples if view.records.mark(example)
                 ],
-                "why": "; ".join(list(dict.fromkeys(target.body.why for target in targets if target.body.why))[:3]),
+                "why": "; ".join(
+                    list(dict.fromkeys(target.body.why for target in targets if target.body.why))[
+                        : list_limits.HIT_EXAMPLES
+                    ]
+                ),
             }
         )
     open_questions = [question for question in clerk.answerer.waiting() if now_ms < question.body.until_ms]

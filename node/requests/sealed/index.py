@@ -23,7 +23,7 @@ from ledger.hits.companions import find_entries_erased_together
 from ledger.records.document import Document, fold_steps
 from ledger.records.view import author_view, document_view, entry_view, short_id
 from ledger.records.withdrawals import find_withdrawn
-from ledger.search.index import HISTORY_MAX, Hit, Index
+from ledger.search.index import Hit, Index
 from ledger.search.marked_records import record_marks
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
@@ -73,15 +73,9 @@ class _Index(MemoryIndex):
         rows = super().came(self._last_position_before(after), SEQ_MAX, except_author)
         return self._renumber_by_arrival(rows, after)[:most]
 
-    def came_for(self, after: int, author: bytes, most: int) -> list[tuple[int, EntryId, EntryId]]:
-        """Return what `Index.came_for` does, with the arrival numbers of the real ledger."""
-        return self._renumber_by_arrival(super().came_for(self._last_position_before(after), author, SEQ_MAX), after)[
-            :most
-        ]
-
-    def count_came(self, after: int, but: bytes) -> int:
-        """Count as `Index.count_came` does. Older entries that were decrypted late may be counted too."""
-        return super().count_came(self._last_position_before(after), but)
+    def came_latest(self, after: int, _records_max: int, but: bytes) -> list[tuple[int, EntryId, EntryId]]:
+        """Return `came` for all records, with the arrival numbers of the real ledger. They are in memory anyway."""
+        return self.came(after, SEQ_MAX, but)
 
     def _last_position_before(self, arrival: int) -> int:
         """Return the last position in this index up to which no entry arrived after `arrival`; -1 if there is none."""
@@ -267,7 +261,7 @@ class DecryptedIndex:
 
     def _erased_with(self, record: EntryId) -> Value:
         """Return the entries that are erased with a record or target: its steps, its targets and their questions."""
-        steps = filter(None, map(self.ledger.opened, self._index.steps_of(record, HISTORY_MAX)))
+        steps = filter(None, map(self.ledger.opened, self._index.steps_of(record)))
         hit_entries = find_entries_erased_together(self.ledger.authority, self.records.items.values(), record)
         return [
             {"id": entry_id.hex(), "agency": author_view(self.ledger.authority, key)["agency"]}
@@ -280,7 +274,7 @@ class DecryptedIndex:
 
     def _sealed_additions(self, record: EntryId) -> Value:
         """Return the sealed steps on a plain record, their tags, links and files, and sealed links to it."""
-        ids = self._index.steps_of(record, HISTORY_MAX)
+        ids = self._index.steps_of(record)
         operations = step_operations(self.ledger, ids)
         blank = fold_steps("", operations)
         withdrawn_ids = set(find_withdrawn(blank, operations))

@@ -2,7 +2,6 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Set
-from typing import Final
 
 from keys.signing import PublicKey
 from ledger.compartments.catalogue import Catalogue
@@ -15,10 +14,9 @@ from node.api.calls.sealed import CrossedListChange, ListChange
 from node.api.calls.status import ReaderLackingKeys, SoleReader
 from node.requests.views.reader_names import list_text, reader_text
 from node.requests.views.rows import author_row
+from protocol import list_limits
 from protocol.compartment import Addition, Definition
 from protocol.entry import EntryId
-
-_IDS_MAX: Final = 1000  # listed for one person
 
 
 def awaited_view(holders: Holders, entries: Iterable[Envelope], key: PublicKey) -> KeysAwaited | None:
@@ -74,7 +72,7 @@ def sole_readers_view(holders: Holders, entries: Iterable[Envelope], agency: Pub
         {
             **author_row(members.authority, key),
             "count": len(ids),
-            "ids": [entry_id.hex() for entry_id in ids[:_IDS_MAX]],
+            "ids": [entry_id.hex() for entry_id in ids[: list_limits.UNREADABLE_IDS]],
         }
         for key, ids in sorted(ids_by_reader.items())
     ]

@@ -24,6 +24,7 @@ from node.requests.views.alert_chain import decisive_alerts_first
 from node.requests.views.boards import note_overlap, plan_of
 from protocol.codec import Value
 from protocol.ids import EntryId
+from protocol.limits import SEQ_MAX
 
 if TYPE_CHECKING:  # a command loads only the request classes that it needs
     from node.api.calls.erasures import ErasureAnswer, SealedStepRow
@@ -282,6 +283,8 @@ def _merge_hits(request: Request, plain: FindAnswer, sealed: SealedResult) -> Fi
     limit = request.get("limit")
     matches = _merge_matches(plain["hits"], _flag_sealed(decrypted["hits"]) if decrypted else [])
     answer["hits"] = matches[: limit if isinstance(limit, int) else FindRequest.limit]
+    if any("fits" in match for match in matches[len(answer["hits"]) :]) or (decrypted and "more_partial" in decrypted):
+        answer["more_partial"] = True
     answer["sealed"] = answer["sealed_unread"] > 0
     if "sealed_after" in request and decrypted:
         answer["sealed_cursor"] = decrypted["cursor"]
@@ -335,9 +338,7 @@ def _merge_match_table(request: Request, plain: MatchTableAnswer, sealed: Sealed
     if decrypted:
         matches = {match["id"]: match for match in (*decrypted["matches"], *plain["matches"])}
         answer["matches"] = first_matches(matches.values(), MatchTableRequest.parse(request))
-        answer["is_cut"] = plain["is_cut"] or decrypted["is_cut"]
         answer["counts"] = add_counts(plain["counts"], decrypted["counts"])
-        answer["has_all_counts"] = plain["has_all_counts"] and decrypted["has_all_counts"]
         answer["has_steps"] = plain["has_steps"] or decrypted["has_steps"]
         answer["rows"] = [*plain["rows"], *_flag_sealed(decrypted["rows"])]
     return answer
@@ -403,16 +404,17 @@ def _merge_board(request: Request, plain: _RowsAnswer, sealed: SealedResult) -> 
     return answer
 
 
-def _merge_reviews(_request: Request, plain: ReviewAnswer, sealed: SealedResult) -> ReviewAnswer:
+def _merge_reviews(request: Request, plain: ReviewAnswer, sealed: SealedResult) -> ReviewAnswer:
     answer = _with_counts(plain, sealed, "count")
     decrypted: ReviewAnswer | None = sealed.get("answer")
     rows = _merge_by_time(plain["rows"], _flag_sealed(decrypted["rows"]) if decrypted else [])
-    answer["rows"] = sorted(rows, key=lambda row: row["due_ms"])
+    limit = request.get("limit")
+    answer["rows"] = sorted(rows, key=lambda row: (row["due_ms"], row["id"]))[: limit if type(limit) is int else None]
     return answer
 
 
 def _ask_news(request: Request, plain: NewsAnswer) -> _Question:
-    return {"op": "news", "after": plain.get("start", -1), "by": request.get("by")}
+    return {"op": "news", "after": plain.get("start", -1), "by": request.get("by"), "limit": SEQ_MAX}
 
 
 def _merge_news(_request: Request, plain: NewsAnswer, sealed: SealedResult) -> NewsAnswer:

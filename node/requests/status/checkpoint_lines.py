@@ -7,15 +7,15 @@ from node.api.calls.checkpoints import CheckpointAnswer, CheckpointRow, CountMis
 from node.api.calls.rows import Author
 from node.api.calls.status import DisagreeingNode, StatusAnswer
 from node.system.clock import wall_ms
+from node.text.cut_list import CutList
 from node.text.formatting import span, when
 from node.text.i18n import _, noted
 from node.text.notices import Notice
+from protocol import list_limits
 from protocol.version import CHECKPOINT_S
 
 HELD_BACK_MS: Final = 60_000  # for this long, missing entries count as still in transit
 BEHIND_MS: Final = 600_000  # no node counts as late sooner than this
-_ALARMS_SHOWN: Final = 5
-_LOGS_SHOWN: Final = 3
 _VERDICTS: Final = {
     "agrees": noted("agrees"),
     "differs": noted("DIFFERS"),
@@ -58,14 +58,15 @@ def agreement(answer: StatusAnswer) -> _Lines:
 def mismatches(answer: StatusAnswer) -> _Lines:
     """Yield the alarms that nodes have raised, and what is wrong with each node's checkpoints."""
     alarms = answer["checkpoints"]["alarms"] if answer["checkpoints"] else []
-    for alarm in alarms[:_ALARMS_SHOWN]:
+    total = answer["checkpoints"].get("alarms_total", len(alarms)) if answer["checkpoints"] else 0
+    listed = CutList(alarms[: list_limits.STATUS_ROWS], total, "--json")
+    for alarm in listed.rows:
         accused = alarm["about"]["name"] if alarm["about"] is not None else "?"
         text = _("{by} disputes checkpoint {id} of {node}, {time}").format(
             by=alarm["by"]["name"], id=alarm["checkpoint"][:12], node=accused, time=when(alarm["time_ms"])
         )
         yield _("ALARM"), _about_checkpoint(text, alarm["checkpoint"])
-    if len(alarms) > _ALARMS_SHOWN:
-        yield _("ALARM"), Notice(_("and {count} more").format(count=len(alarms) - _ALARMS_SHOWN), command="--json")
+    yield from ((_("ALARM"), notice) for notice in listed.notices())
     for node in _other_nodes(answer):
         yield from _node_warnings(answer, node)
 
@@ -177,7 +178,7 @@ def _node_warnings(answer: StatusAnswer, node: NodeCheckpoints) -> _Lines:
     held_back = node["held_back"]
     waited_ms = wall_ms() - (held_back["since_ms"] or 0)
     if _is_held_back(node) and not answer.get("coming"):
-        owners = ", ".join(map(_name_or_digits, held_back["logs"][:_LOGS_SHOWN]))
+        owners = ", ".join(map(_name_or_digits, held_back["logs"][: list_limits.NAMES]))
         text = _("{entries} entries that {node} attests have been missing for {span}, from the logs of {logs}").format(
             entries=held_back["entries"], node=name, span=span(waited_ms), logs=owners
         )
@@ -187,8 +188,8 @@ def _node_warnings(answer: StatusAnswer, node: NodeCheckpoints) -> _Lines:
 def _disagreement_lines(text: str, node: Author, difference: CountMismatch | DisagreeingNode) -> _Lines:
     """Yield an alarm that names the logs that differ, if they are known, and then a line with the next step."""
     if difference["logs"]:
-        owners = ", ".join(map(_name_or_digits, difference["logs"][:_LOGS_SHOWN]))
-        owners += ", …" if difference["differing"] > _LOGS_SHOWN else ""
+        owners = ", ".join(map(_name_or_digits, difference["logs"][: list_limits.NAMES]))
+        owners += ", …" if difference["differing"] > list_limits.NAMES else ""
         text += "; " + _("the logs that differ: {logs}").format(logs=owners)
     yield _("ALARM"), Notice(text)
     yield "", next_step(node, released=difference["released"])

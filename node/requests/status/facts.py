@@ -14,18 +14,18 @@ from node.requests.status.capped_lines import capped_before, capped_in_use, long
 from node.requests.status.checkpoint_lines import agreement, disagreeing_nodes, is_alarmed, late_nodes, mismatches
 from node.text.access import describe_crossed_change, describe_sole_reader
 from node.text.clock_warnings import clock_rows, is_clock_wrong
-from node.text.formatting import last_heard, when
+from node.text.cut_list import cut_list
+from node.text.formatting import abbreviate_list, last_heard, when
 from node.text.i18n import _, noted
 from node.text.notices import Notice, notice_of
 from node.text.teams import team_rows
+from protocol import list_limits
 from protocol.version import UNKNOWN
 
 LineKind = Literal["trouble", "lag", "note", "detail"]
 _Lines = Iterator[tuple[str, str | Notice]]  # a label, and a sentence
 _Explanation = Callable[[StatusAnswer], Iterable[tuple[str, str | Notice]]]
 
-_IDS_SHOWN: Final = 5
-_ROWS_SHOWN: Final = 5
 _PART_NAMES: Final = {
     "disk": noted("disk"),
     "store": noted("store"),
@@ -103,7 +103,7 @@ def _unless_outdated(explain: _Explanation) -> _Explanation:
 
 
 def _short_ids(ids: list[str]) -> str:
-    return ", ".join(entry_id[:12] for entry_id in ids[:_IDS_SHOWN])
+    return abbreviate_list([entry_id[:12] for entry_id in ids], list_limits.STATUS_ROWS)
 
 
 def _explain_full_disk(answer: StatusAnswer) -> _Lines:
@@ -196,11 +196,9 @@ def _explain_unopened_targets(answer: StatusAnswer) -> _Lines:
 
 
 def _explain_sole_readers(answer: StatusAnswer) -> _Lines:
-    readers = answer["sole_readers"]
-    for reader in readers[:_ROWS_SHOWN]:
-        yield _("one key"), describe_sole_reader(reader)
-    if len(readers) > _ROWS_SHOWN:
-        yield _("one key"), Notice(_("and more"), _("--json lists them"))
+    readers = cut_list(answer["sole_readers"], list_limits.STATUS_ROWS, "--json")
+    yield from ((_("one key"), describe_sole_reader(reader)) for reader in readers.rows)
+    yield from ((_("one key"), notice) for notice in readers.notices())
 
 
 def _explain_crossed_lists(answer: StatusAnswer) -> _Lines:
@@ -215,11 +213,9 @@ def _explain_unlinked(answer: StatusAnswer) -> _Lines:
 
 
 def _explain_silent_nodes(answer: StatusAnswer) -> _Lines:
-    nodes = answer["not_heard"]
-    for node in nodes[:_ROWS_SHOWN]:
-        yield _("no contact"), last_heard(node)
-    if len(nodes) > _ROWS_SHOWN:
-        yield _("no contact"), _("and {count} more").format(count=len(nodes) - _ROWS_SHOWN)
+    nodes = cut_list(answer["not_heard"], list_limits.STATUS_ROWS, "hamkor peers")
+    yield from ((_("no contact"), last_heard(node)) for node in nodes.rows)
+    yield from ((_("no contact"), notice) for notice in nodes.notices())
 
 
 def _explain_size(answer: StatusAnswer) -> _Lines:

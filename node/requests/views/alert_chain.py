@@ -14,7 +14,6 @@ from ledger.records.handling import document_mark
 from ledger.records.state import LaterAlert, RecordState
 from ledger.records.view import short_id
 from ledger.search.alert_chain import (
-    LISTED_MAX,
     cause_of_chain_end,
     earlier_alerts,
     find_rival_updates,
@@ -30,6 +29,7 @@ from ledger.search.index import Index
 from node.api.calls.records import ChainMember
 from node.api.calls.rows import RelatedAlert, Validity
 from node.requests.views.rows import author_row
+from protocol import list_limits
 from protocol.codec import Value
 from protocol.ids import EntryId
 
@@ -120,7 +120,7 @@ def decisive_alerts_first(rows: Iterable[RelatedAlert]) -> list[RelatedAlert]:
     """Return the first few of these later alerts without duplicates: the binding ones first, and then the newest."""
     by_id = {row["id"]: row.copy() for row in rows}
     ordered = sorted(by_id.values(), key=lambda row: rank(row["binding"], row["order_ms"], bytes.fromhex(row["id"])))
-    return ordered[:LISTED_MAX]
+    return ordered[: list_limits.LATER_ALERTS]
 
 
 def with_all_targets(alert: Document) -> dict[str, Value]:

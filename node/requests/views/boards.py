@@ -27,6 +27,7 @@ from ledger.search.operations import step_operations
 from node.requests.views.alert_chain import validity, with_all_targets
 from node.requests.views.rows import author_row
 from node.system.clock import wall_ms
+from protocol import list_limits
 from protocol.limits import NEVER_MS, SEQ_MAX
 
 if TYPE_CHECKING:
@@ -43,11 +44,9 @@ if TYPE_CHECKING:
     from protocol.codec import Value
     from protocol.entry import EntryId
 
-ROWS_MAX: Final = 1000  # in one answer; its "total" says how many there are
 RECEIPTED: Final = ("alert", "rfi", "sop")  # the types for which a unit's node signs a receipt on arrival
 URGENT_AGE_MS: Final = 7 * 86_400_000  # logs with such a record of at most this age go first, by link or USB drive
 _BATCH_SIZE: Final = 256  # documents that are in memory at once
-_OVERLAPS_MAX: Final = 64  # that are listed for one operation
 _UPDATING_STEPS: Final = frozenset({"move", "service", "score"})
 _UPDATED_FIELDS: Final = frozenset({"holder_unit", "condition", "next_service", "score"})  # by those steps
 _NAMING_FIELDS: Final = ("holder_unit", "unit", "agency")  # of assets, rosters and situation reports
@@ -122,12 +121,12 @@ class Boards:
     def list_alerts(self, request: teamwork.AlertsRequest) -> teamwork.AlertsAnswer:
         now_ms, voices = wall_ms(), self._projection.voices(self._ledger)
         if request.standing_for is not None:
-            standing = self._projection.standing(request.standing_for, now_ms, clamp_rows(request.open_max))
+            standing = self._projection.standing(request.standing_for, now_ms, self.open_max("alert", request.open_max))
             ids = [record.id for record in standing.records]
             listing = _Listing(ids, len(ids) + standing.unlisted, standing.unlisted)
         else:
             listing = self._list_open_first("alert", request, now_ms)
-        rows = [self.alert_row(document, voices, now_ms) for document in self.documents(listing.ids[:ROWS_MAX])]
+        rows = [self.alert_row(document, voices, now_ms) for document in self.documents(listing.ids)]
         return {"rows": rows, **self._describe(listing)}
 
     def alert_row(self, document: Document, voices: Voices, now_ms: int) -> teamwork.AlertRow:
@@ -160,7 +159,7 @@ class Boards:
     def list_procedures(self) -> teamwork.ProceduresAnswer:
         ids = self.ids("sop")
         officers = [key for key, standing in self._ledger.authority.standings.items() if standing.rank == "officer"]
-        rows = [self._procedure_row(document, officers) for document in self.documents(ids[:ROWS_MAX])]
+        rows = [self._procedure_row(document, officers) for document in self.documents(ids)]
         return {"rows": rows, "total": len(ids), "not_heard": self._absent()}
 
     def _procedure_row(self, document: Document, officers: Sequence[PublicKey]) -> teamwork.ProcedureRow:
@@ -190,13 +189,11 @@ class Boards:
         else:
             listing = self._list_open_first("evidence", request, wall_ms())
             ids = listing.ids
-            if request.settled_max is None and listing.total > ROWS_MAX:
-                ids = list(dict.fromkeys([*self.ids("evidence", "pending"), *ids]))
-            elif request.held_by is not None and listing.total > len(ids):
+            if request.held_by is not None and listing.total > len(ids):
                 shortlist = self._projection.held(request.held_by, clamp_rows(request.open_max))
                 ids = list(dict.fromkeys([*ids, *(record.id for record in shortlist.records)]))
         receivers = self.receivers()
-        rows = [self.exhibit_row(document, receivers, request.by) for document in self.documents(ids[:ROWS_MAX])]
+        rows = [self.exhibit_row(document, receivers, request.by) for document in self.documents(ids)]
         return {"rows": rows, **self._describe(listing)}
 
     def receivers(self) -> Receivers:
@@ -266,15 +263,13 @@ class Boards:
         ids = self.ids("operation") if request.all else self._projection.open_records("operation", now_ms)
         rows = [self._operation_row(document) for document in self.documents(ids)]
         _note_overlaps(rows)
-        if len(rows) > ROWS_MAX:
-            rows.sort(key=lambda row: not row["meets"])
         silent_nodes = self._absent()
         if any(row["meets"] for row in rows):
             verdict = "conflict"
         else:
             verdict = "unknown" if silent_nodes else "none"  # they may have planned one that has not arrived
         return {
-            "rows": rows[:ROWS_MAX],
+            "rows": rows,
             "total": len(rows),
             "not_heard": silent_nodes,
             "answer": verdict,
@@ -291,6 +286,7 @@ class Boards:
             "lead_unit": plain(fields.get("lead_unit")),
             "participants": plain(fields.get("participants")),
             "meets": [],
+            "meets_total": 0,
         }
 
     def list_records(self, request: teamwork.RecordsRequest) -> teamwork.RecordsAnswer:
@@ -322,20 +318,13 @@ class Boards:
             "stated_by": {name: author for name, author in authors.items() if not is_own_name(fields[name], author)},
         }
 
-    def ids(self, type_name: str, status: str = "") -> list[EntryId]:
-        """Return the ids of all records of a type that are not retracted, newest first.
-
-        With `status`, return only those that have it in the index, the earliest deadline first.
-        """
-        records = self._projection.listed(type_name, limit=SEQ_MAX)
-        if status:
-            records = [listed for listed in records if status in listed.status.split()]
-            records.sort(key=lambda listed: NEVER_MS if listed.due_ms is None else listed.due_ms)
-        return [listed.record for listed in records]
+    def ids(self, type_name: str) -> list[EntryId]:
+        """Return the ids of all records of a type that are not retracted, newest first."""
+        return [listed.record for listed in self._projection.listed(type_name)]
 
     def _list_newest(self, type_name: str) -> _Listing:
-        ids = [listed.record for listed in self._projection.listed(type_name, limit=ROWS_MAX)]
-        return _Listing(ids, max(len(ids), self._projection.count_listed(type_name)))
+        ids = self.ids(type_name)
+        return _Listing(ids, len(ids))
 
     def _list_open_first(
         self,
@@ -343,20 +332,26 @@ class Boards:
         request: teamwork.RfisRequest | teamwork.AlertsRequest | teamwork.CustodyRequest,
         now_ms: int,
     ) -> _Listing:
-        """Return the newest records of a type; of more than `settled_max`, the open ones and a few others."""
+        """Return all records of a type; of more than `settled_max`, the open ones and a few others."""
         total = self._projection.count_listed(type_name)
         if request.settled_max is None or total <= request.settled_max:
             return self._list_newest(type_name)
         urgent, settled_ids = self._projection.board(
             type_name,
             now_ms,
-            clamp_rows(request.open_max),
+            self.open_max(type_name, request.open_max),
             clamp_rows(request.settled_max),
             has_purpose=bool(request.why),
         )
-        records = [*dict.fromkeys(urgent.records)]
-        urgent_ids = [record.id for record in sorted(records[:ROWS_MAX], key=lambda record: record.age)]
-        return _Listing([*dict.fromkeys([*urgent_ids, *settled_ids])], total, urgent.unlisted + len(records[ROWS_MAX:]))
+        urgent_ids = [record.id for record in sorted(urgent.records, key=lambda record: record.age)]
+        return _Listing([*dict.fromkeys([*urgent_ids, *settled_ids])], total, urgent.unlisted)
+
+    def open_max(self, type_name: str, limit: int | None) -> int:
+        """Return how many open records of a type get a row.
+
+        The index cannot count the alerts in force if a sealed entry may have ended some, so then all of them do.
+        """
+        return clamp_rows(None if type_name == "alert" and self._projection.sealed(0, 1) else limit)
 
     def _describe(self, listing: _Listing) -> teamwork.BoardAnswer:
         """Return what a board's answer says besides its rows."""
@@ -365,7 +360,7 @@ class Boards:
 
     def _select(self, type_name: str, ids: Sequence[bytes]) -> list[EntryId]:
         """Return those of these ids whose records have this type and are not retracted, without listing all others."""
-        stored = self._projection.documents(self._ledger, ids[:ROWS_MAX])
+        stored = self._projection.documents(self._ledger, ids)
         return [
             document.record for name, _entry, document in stored if name == type_name and document.retracted is None
         ]
@@ -377,7 +372,7 @@ class Boards:
             yield from [document for _type, _entry, document in batch]
 
     def _load_steps(self, document: Document) -> list[Operation]:
-        return step_operations(self._ledger, self._projection.steps_of(document.record))
+        return step_operations(self._ledger, self._projection.workflow_steps_of(document.record))
 
     def _common_keys(self, type_name: str, document: Document) -> teamwork.BoardRow:
         """Return the part of a record's row that is the same on every board."""
@@ -415,7 +410,7 @@ class Boards:
 
 def clamp_rows(limit: int | None) -> int:
     """Return how many rows a request gets for its limit, which may be missing or out of range."""
-    return ROWS_MAX if limit is None else min(max(0, limit), ROWS_MAX)
+    return SEQ_MAX if limit is None else min(max(0, limit), SEQ_MAX)
 
 
 def amendment_ids(type_name: str, document: Document, steps: Sequence[Operation]) -> list[str]:
@@ -449,7 +444,8 @@ def _note_overlaps(rows: list[teamwork.OperationRow]) -> None:
 def note_overlap(first: teamwork.OperationRow, second: teamwork.OperationRow) -> None:
     """Add each of two overlapping operations to the other's "meets"."""
     for row, other in ((first, second), (second, first)):
-        if len(row["meets"]) < _OVERLAPS_MAX:
+        row["meets_total"] = row.get("meets_total", 0) + 1
+        if len(row["meets"]) < list_limits.OVERLAPS:
             overlap: OverlappingOperation = {
                 "id": other["id"],
                 "short": other["short"],
@@ -470,11 +466,11 @@ def receipts_due(ledger: Ledger, projection: Index, me: PublicKey, after: int) -
         return [], after
     due: list[tuple[int, EntryId]] = []
     for type_name in RECEIPTED:
-        for listed in projection.listed(type_name, after=after, limit=SEQ_MAX):
+        for listed in projection.listed(type_name, after=after):
             stored = projection.document(ledger, listed.record)
             if stored is None or unit not in names(stored[1].fields().get("to")):
                 continue
-            steps = step_operations(ledger, projection.steps_of(listed.record))
+            steps = step_operations(ledger, projection.workflow_steps_of(listed.record))
             if not any(step.author == me and step.step == "receipt" for step in steps):
                 due.append((listed.arrival, listed.record))
     return [record for _, record in sorted(due)], last_indexed

@@ -3,37 +3,26 @@
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Final, NamedTuple
+from functools import partial
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.records.causes import cause_of_end
 from ledger.search.index import Index
-from ledger.search.marked_records import late_marks
-from ledger.search.open_work import NewRecord
-from node.api.calls.news import IMPORTED_ROWS_MIN, NEWS_MAX, NewsGroup, NewsRequest
+from ledger.search.marked_records import has_late_marks
+from ledger.search.open_work import NewRecord, NewsKind
+from node.api.calls.news import IMPORTED_ROWS_MIN, NewsGroup, NewsRequest
+from node.requests.views.boards import clamp_rows
 from node.requests.views.rows import author_row
+from protocol import list_limits
 from protocol.entry import EntryId
-
-_STEPS_PER_RECORD: Final = 8  # bounds the steps that are looked at for one answer
 
 
 @dataclass(frozen=True, slots=True)
 class BriefNews:
     listed: dict[EntryId, int]  # the records that get a row, each with its own arrival
     to_answer: set[EntryId]  # those of them that the reader's unit must acknowledge or answer
-    groups: list[NewsGroup]  # the latest first
-    is_cut: bool  # there is older news, which is neither listed nor in a group
-
-
-class _Kind(NamedTuple):
-    """What the records of a `NewsGroup` have in common."""
-
-    type: str
-    author: PublicKey
-    cause: str
-    import_file: str
-    is_owed: bool
+    groups: list[NewsGroup]  # the largest first
 
 
 def select_news(
@@ -46,47 +35,51 @@ def select_news(
     now_ms: int,
     is_other_person: Callable[[PublicKey], bool],
 ) -> BriefNews:
-    """Divide up the latest records with news after `start`, and list older ones that concern the reader.
-
-    A record is counted only if it is new, and if the index knows all that a screen would say of it in a count.
-    """
-    reader, latest_max = request.by or b"", min(max(1, request.latest), NEWS_MAX)
-    steps_max = latest_max * _STEPS_PER_RECORD
-    new_records = {record.id: record for record in index.new_records(start, reader, unit, now_ms, latest_max)}
-    steps = index.new_steps(start, reader, steps_max)
+    """List the latest news after `start` and all that concerns the reader, and count every other record by kind."""
+    reader = request.by or b""
+    places = list_limits.NEWS_ROWS if request.limit is None else clamp_rows(request.limit)
+    latest = _load_latest(partial(index.new_records, start, reader, unit, now_ms), places)
+    steps = index.new_steps(start, reader)
     persons = {author for author in {step.author for step in steps} if is_other_person(author)}
-    last_arrivals = {record.id: record.arrival for record in new_records.values()}
-    arrivals, remarked_ids = last_arrivals.copy(), set[EntryId]()
-    for step in steps:
-        if step.author in persons:
-            arrivals[step.record] = step.record_arrival
-            last_arrivals[step.record] = max(step.arrival, last_arrivals.get(step.record, 0))
-            if step.type != "retract":
-                remarked_ids.add(step.record)
-    latest_ids = sorted(last_arrivals, key=last_arrivals.__getitem__, reverse=True)[:latest_max]
+    steps = sorted(step for step in steps if step.author in persons)
+    arrivals = {record.id: record.arrival for record in latest} | {step.record: step.record_arrival for step in steps}
+    last_arrivals = arrivals | {step.record: step.arrival for step in steps}
+    remarked_ids = {step.record for step in steps if step.type != "retract"}
 
-    concerning = (
-        index.concerning(start, reader, unit, now_ms, NEWS_MAX * _STEPS_PER_RECORD) if request.author is None else {}
-    )
-    listed = dict([*concerning.items()][:NEWS_MAX])
-    must_list = {*listed, *request.also, *late_marks(ledger, index, latest_ids)}
-    quota, counts = _Quota(NEWS_MAX if request.limit is None else request.limit), Counter[_Kind]()
-    for record_id in latest_ids:
-        record = new_records.get(record_id)
-        if record is not None and request.author not in (None, record.author):
+    listed = index.new_to_read(start, reader, {*request.also})
+    if request.author is None:
+        listed |= index.concerning(start, reader, unit, now_ms)
+    # Only its text tells whether an acknowledgement is news. With `author`, the caller picks among the older records.
+    older_steps = (step for step in steps if step.record_arrival <= start)
+    must_list = {*listed, *request.also, *(step.record for step in older_steps if step.type == "ack" or request.author)}
+    quota, kinds = _Quota(places), {record.id: record.kind for record in latest}
+    for record in sorted(last_arrivals, key=last_arrivals.__getitem__, reverse=True):
+        kind = kinds.get(record)
+        if kind is not None and request.author not in (None, kind.author):
             continue
-        if record is not None and not record.must_be_read and record_id not in must_list:
-            kind = _kind_of(record, has_remarks=record_id in remarked_ids)
-            if not quota.admits(kind):
-                counts[kind] += 1
-                continue
-        listed[record_id] = arrivals[record_id]
+        if record in must_list or quota.admits(kind, is_alone=record in remarked_ids):
+            listed[record] = arrivals[record]
+
+    stepped = {step.record_arrival: step.record in remarked_ids for step in steps}
+    counts = index.count_news(start, reader, unit, now_ms, stepped=stepped, listed=listed.values())
+    if has_late_marks(ledger, index):
+        counts = Counter(_without_content(kind) for kind in counts.elements())
     return BriefNews(
         listed,
-        {record_id for record_id in listed if record_id in new_records and new_records[record_id].is_owed},
-        [_build_group(ledger, kind, count) for kind, count in counts.items()],
-        is_cut=len(latest_ids) == latest_max or len(steps) == steps_max,
+        {record for record in listed if record in kinds and kinds[record].is_owed},
+        [_build_group(ledger, kind, count) for kind, count in counts.items() if request.author in (None, kind.author)],
     )
+
+
+def _load_latest(load: Callable[[int], list[NewRecord]], places: int) -> list[NewRecord]:
+    """Return enough of the latest new records to fill the places of a list, in which an imported file takes one."""
+    count = max(places, list_limits.NEWS_ROWS)
+    while True:
+        records = load(count)
+        rows = {record.kind if record.kind.import_file else record.id for record in records if not record.kind.is_owed}
+        if len(records) < count or len(rows) >= places:
+            return records
+        count *= 8
 
 
 class _Quota:
@@ -95,34 +88,34 @@ class _Quota:
     def __init__(self, places: int) -> None:
         self._places = places
         self._taken = Counter[str]()  # by the type of a duty, and under "" by all other rows
-        self._imported = Counter[_Kind]()
+        self._imported = Counter[NewsKind | None]()
 
-    def admits(self, kind: _Kind) -> bool:
-        """Return whether the next record, which is of this kind, is listed."""
-        if kind.import_file and kind in self._imported:
-            self._imported[kind] += 1
-            return self._imported[kind] <= IMPORTED_ROWS_MIN
-        section = kind.type if kind.is_owed else ""
+    def admits(self, kind: NewsKind | None, *, is_alone: bool) -> bool:
+        """Return whether the next record is listed. An older one has no `kind`; `is_alone` parts it from its file."""
+        file = kind if kind and kind.import_file and not is_alone else None
+        if file is not None and file in self._imported:
+            self._imported[file] += 1
+            return self._imported[file] <= IMPORTED_ROWS_MIN
+        section = kind.type if kind and kind.is_owed else ""
         if self._taken[section] >= self._places:
             return False
         self._taken[section] += 1
-        self._imported[kind] = 1
+        self._imported[file] = 1
         return True
 
 
-def _kind_of(record: NewRecord, *, has_remarks: bool) -> _Kind:
-    """Return a record's kind. One on which somebody has written is news by itself, and not as a row of its file."""
-    cause = cause_of_end(is_retracted=record.is_retracted, relation="", has_expired=record.has_expired)
-    import_file = "" if has_remarks or record.is_owed else record.import_file
-    return _Kind(record.type, record.author, cause, import_file, bool(record.is_owed))
+def _without_content(kind: NewsKind) -> NewsKind:
+    """Return the kind that a record would have if it were marked."""
+    return kind._replace(is_retracted=False, has_expired=False, import_file="")
 
 
-def _build_group(ledger: Ledger, kind: _Kind, count: int) -> NewsGroup:
+def _build_group(ledger: Ledger, kind: NewsKind, count: int) -> NewsGroup:
     return {
         "type": kind.type,
         "author": author_row(ledger.authority, kind.author),
-        "cause": kind.cause,
+        "cause": cause_of_end(is_retracted=kind.is_retracted, relation="", has_expired=kind.has_expired),
         "import_file": kind.import_file,
         "owed": kind.is_owed,
+        "new": kind.is_new,
         "count": count,
     }

@@ -39,7 +39,7 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
             rows_by_id[step_id]["caveat"] = "withdrawn"
     if not rows or (type_name != "evidence" and type_name not in CONTENT_FIELDS):
         return
-    steps = step_operations(ledger, index.steps_of(document.record))
+    steps = step_operations(ledger, index.workflow_steps_of(document.record))
     if type_name == "evidence":
         receivers = Receivers(ledger, index.voices(ledger), fold)
         handovers = custody(steps, receivers)

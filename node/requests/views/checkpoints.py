@@ -6,7 +6,6 @@ Verdicts come from the index (`ledger/search/sqlite/comparison.py`), and everyth
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from itertools import islice
-from typing import Final
 
 from keys.errors import FormatError, StorageError, UsageError
 from keys.moved import keep_moved_members
@@ -21,7 +20,7 @@ from ledger.entries.rows import held_id, log_of, read_row_content, seqs_back
 from ledger.entries.versions import versions
 from ledger.entries.what_counts import may_count
 from ledger.records.view import short_id
-from ledger.search.index import HISTORY_MAX, Index, JudgedCheckpoint
+from ledger.search.index import Index, JudgedCheckpoint
 from ledger.storage import Reader
 from ledger.storage.layout import PLACE, LogState, decode_log
 from node.api.calls.checkpoints import (
@@ -42,14 +41,12 @@ from node.api.calls.checkpoints import (
 from node.requests.views.checkpoint_writer import ALARM
 from node.requests.views.rows import author_row
 from node.system.clock import wall_ms
+from protocol import list_limits
 from protocol.body import Alarm, parse_alarm
 from protocol.checkpoint import State, note_key, parse_checkpoint, render_note
 from protocol.codec import unpack_row
 from protocol.entry import Entry, EntryId
-
-ALARMS_MAX: Final = 100  # in one answer
-LOGS_MAX: Final = 20  # that are listed for each node as held back or as differing
-_FAULTY_MAX: Final = 10  # differing or malformed checkpoints that are listed for each node
+from protocol.limits import SEQ_MAX
 
 Held = Callable[[PublicKey], Mapping[PublicKey, int] | None]
 _Logs = Mapping[PublicKey, LogState]
@@ -77,7 +74,13 @@ class CheckpointRequests:
                 self._node_row(view, standing.key, logs, node_versions[standing.key].checkpoint_s)
                 for standing in self._certified_nodes()
             ]
-        return {"nodes": rows, "alarms": self.alarms()}
+        alarms, last_ids = self._read_alarms(), {row["checkpoint"]["id"] for row in rows if row["checkpoint"]}
+        listed = [
+            (entry, alarm)
+            for number, (entry, alarm) in enumerate(alarms)
+            if number < list_limits.CHECKPOINT_ALARMS or alarm.checkpoint.hex() in last_ids
+        ]
+        return {"nodes": rows, "alarms": self._alarm_rows(listed), "alarms_total": len(alarms)}
 
     def lacks(self, held: Mapping[PublicKey, Mapping[PublicKey, int]]) -> dict[PublicKey, EntryBacklog]:
         """Return, for each node, the entries that count here and that it is not known to have, except checkpoints.
@@ -109,8 +112,10 @@ class CheckpointRequests:
             "me": node == self._me,
             "checkpoint": _checkpoint_row(last) if last is not None else None,
             "checkpoint_s": checkpoint_s,
-            "differing": [judged.id.hex() for judged in index.judged("differs", node, _FAULTY_MAX)],
-            "malformed": [judged.id.hex() for judged in index.judged("malformed", node, _FAULTY_MAX)],
+            "differing": [judged.id.hex() for judged in index.judged("differs", node, list_limits.FAULTY_CHECKPOINTS)],
+            "malformed": [
+                judged.id.hex() for judged in index.judged("malformed", node, list_limits.FAULTY_CHECKPOINTS)
+            ],
             "held_back": self._held_back(node, state, logs),
             "behind": _backlog(view, _log_sizes(state), logs),
             "differs_since_ms": index.differs_since_ms(node),
@@ -125,7 +130,7 @@ class CheckpointRequests:
         if not keys:
             return None
         return {
-            "logs": [author_row(self._ledger.authority, key) for key in keys[:LOGS_MAX]],
+            "logs": [author_row(self._ledger.authority, key) for key in keys[: list_limits.CHECKPOINT_LOGS]],
             "differing": len(keys),
             "released": counts_as_released(self._ledger, {key: state.get(key, (0, None))[0] for key in keys}),
         }
@@ -145,22 +150,30 @@ class CheckpointRequests:
         return {
             "entries": sum(row["entries"] for row in rows),
             "since_ms": min((row["since_ms"] for row in rows), default=None),
-            "logs": rows[:LOGS_MAX],
+            "logs": rows[: list_limits.CHECKPOINT_LOGS],
         }
 
     def alarms(self) -> list[AlarmRow]:
         """Return the newest alarms that count: who raised each, and about whose checkpoint."""
+        return self._alarm_rows(self._read_alarms()[: list_limits.CHECKPOINT_ALARMS])
+
+    def _read_alarms(self) -> list[tuple[Entry, Alarm]]:
+        """Return all alarms that count, the newest first."""
         ledger = self._ledger
         alarms: list[tuple[Entry, Alarm]] = []
         with ledger.storage.read() as view:
             for key, standing in ledger.authority.standings.items():
                 log = log_of(view, key) if standing.rank == "node" else None
-                ids = _last_ids(view, log, ALARM, ALARMS_MAX) if log is not None else []
+                ids = _last_ids(view, log, ALARM, SEQ_MAX) if log is not None else []
                 for entry in filter(None, map(ledger.entry, ids)):
                     with suppress(FormatError):  # a malformed alarm says nothing; `hamkor log` shows it
                         alarms.append((entry, parse_alarm(entry.plain or b"")))
+        return sorted(alarms, key=lambda pair: -pair[0].time_ms)
+
+    def _alarm_rows(self, alarms: list[tuple[Entry, Alarm]]) -> list[AlarmRow]:
+        ledger = self._ledger
         rows: list[AlarmRow] = []
-        for entry, alarm in sorted(alarms, key=lambda pair: -pair[0].time_ms)[:ALARMS_MAX]:
+        for entry, alarm in alarms:
             checkpoint = ledger.entry(alarm.checkpoint)
             rows.append(
                 {
@@ -266,7 +279,7 @@ class CheckpointRequests:
             return None
         entries = [named_entry]
         if request.all and named_entry.kind == "record":
-            entries += filter(None, map(ledger.entry, self._projection.steps_of(named_entry.id, HISTORY_MAX)))
+            entries += filter(None, map(ledger.entry, self._projection.steps_of(named_entry.id)))
         with ledger.storage.read() as view:
             return [
                 {

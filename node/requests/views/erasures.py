@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from keys.errors import FormatError, UsageError
 from keys.signing import PublicKey
@@ -36,9 +36,6 @@ if TYPE_CHECKING:
     from protocol.entry import Entry, EntryId
     from protocol.erasure import Erasure
 
-_LISTED_MAX: Final = 100  # links, and readings
-_STEPS_MAX: Final = 10_000  # that are counted
-
 
 class _TextState(NamedTuple):
     """Whether a text is "kept", "closed" or "erased", and by which orders."""
@@ -64,10 +61,10 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
         "can_go": entry.kind in TEXTS,
         "state": text.state,
         "words": _order_rows(ledger, text),
-        "steps": len(search.steps_of(entry.id, _STEPS_MAX)),
+        "steps": len(search.steps_of(entry.id)),
         "links": [
             {"id": source.hex(), "short": short_id(ledger, source), "relation": relation}
-            for source, relation in search.links_to(entry.id)[:_LISTED_MAX]
+            for source, relation in search.links_to(entry.id)
         ],
         "steps_by_others": _count_steps_by_others(ledger, search, entry),
         "read_by": list(_past_readings(ledger, search, entry)),
@@ -82,7 +79,7 @@ def _count_steps_by_others(ledger: Ledger, search: Index, entry: Entry) -> dict[
     """Count, for each other agency, the steps that are erased together with a plain record. Nodes' steps stay."""
     authority, counts = ledger.authority, Counter[str]()
     owner = authority.first_root(entry.key)
-    for step_id in search.all_steps_of(entry.id, _STEPS_MAX) if entry.kind == "record" else ():
+    for step_id in search.all_steps_of(entry.id) if entry.kind == "record" else ():
         step = ledger.entry(step_id)
         standing = authority.of(step.key) if step is not None and step.kind == "step" else None
         if standing is not None and standing.rank != "node" and authority.first_root(standing.key) != owner:
@@ -219,7 +216,7 @@ def _order_rows(ledger: Ledger, text: _TextState) -> list[ErasureOrderRow]:
 
 def _past_readings(ledger: Ledger, search: Index, entry: Entry) -> Iterator[PastReading]:
     """Yield the logged readings of a marked record, newest first."""
-    for consultation in map(ledger.entry, search.consultations(entry.id, None, "", 0, SEQ_MAX, _LISTED_MAX)):
+    for consultation in map(ledger.entry, search.consultations(entry.id, None, "", 0, SEQ_MAX, SEQ_MAX)):
         if consultation is not None and consultation.body is not None:
             reading = parse_consultation(consultation.body)
             officer = author_row(ledger.authority, reading.officer) if reading.officer is not None else None

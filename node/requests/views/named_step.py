@@ -4,7 +4,7 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import Document, fold_steps
 from ledger.records.view import plain_map
 from ledger.records.withdrawals import find_withdrawn
-from ledger.search.index import HISTORY_MAX, Index
+from ledger.search.index import Index
 from ledger.search.operations import operation, step_operations
 from node.api.calls.records import NamedStep
 from protocol.body import parse_step
@@ -16,7 +16,7 @@ def describe_named_step(ledger: Ledger, index: Index, entry: Entry, document: Do
     step = operation(ledger, entry)
     if document is None:
         record = parse_step(entry.body or b"").record
-        document = fold_steps("", step_operations(ledger, index.steps_of(record, HISTORY_MAX)))
+        document = fold_steps("", step_operations(ledger, index.steps_of(record)))
     is_detachment = step.step == "attach" and step.fields.get("detach") is True
     return {
         "type": "withdraw" if is_detachment else step.step,

@@ -20,18 +20,19 @@ from ledger.records.handling import document_mark
 from ledger.records.view import plain, short_id, summary
 from ledger.search.index import Index
 from ledger.search.language.moments import span
-from node.api.calls.news import NEWS_MAX, LostStepsRow, NewsAnswer, NewsGroup, NewsPage, NewsRequest, NewsRow, NewsStep
+from node.api.calls.news import LostStepsRow, NewsAnswer, NewsGroup, NewsPage, NewsRequest, NewsRow, NewsStep
 from node.requests.views.alert_chain import validity
+from node.requests.views.boards import clamp_rows
 from node.requests.views.brief_news import select_news
 from node.requests.views.caveats import add_caveats
 from node.requests.views.rows import author_row, entry_row
 from node.requests.views.sealed_rows import stretches
 from node.text.entities import people_in
+from protocol import list_limits
 from protocol.entry import Entry, EntryId
 from protocol.limits import SEQ_MAX
 from protocol.schema import happened
 
-_ENTRIES_MAX: Final = 4000  # that are looked at for one answer
 _BATCH_SIZE: Final = 64  # documents that are in memory at once
 _ID: Final = re.compile("[0-9a-f]{64}")
 
@@ -68,43 +69,46 @@ class News:
                 "steps": steps,
                 "author": author_row(self._ledger.authority, record.key),
             }
-            for record, state, steps in losses[-NEWS_MAX:]
+            for record, state, steps in losses
         ]
 
     def after(self, start: int, request: NewsRequest, now_ms: int) -> NewsPage:
         """Return the news after the arrival `start`, ignoring the request's own `after` and `since`."""
         caller = request.by or b""
         if request.brief and not self._is_past:
-            rows, groups, is_cut = self._load_brief(start, request, now_ms)
+            rows, groups = self._load_brief(start, request, now_ms)
+            total = len(rows) + sum(group["count"] for group in groups)
         else:
-            (rows, is_cut), groups = self._load_latest(start, request, now_ms), []
-        known_count = len(rows) + sum(group["count"] for group in groups)
+            (rows, total), groups = self._load_latest(start, request, now_ms), []
         page: NewsPage = {
             "rows": sorted(rows.values(), key=lambda row: -row["arrival"]),
             "start": start,
             "now_ms": now_ms,
-            "more": is_cut or bool(groups),
-            "total": max(known_count, self._projection.count_came(start, caller) if is_cut else 0),
+            "more": total > len(rows),
+            "total": total,
             "sealed": self._count_sealed(self._projection.sealed(start + 1, SEQ_MAX), caller),
             "closed": self._count_sealed(sorted(arrival for arrival in request.closed if arrival >= 0), caller),
         }
         return {**page, "groups": groups} if request.brief else page
 
-    def _load_latest(self, start: int, request: NewsRequest, now_ms: int) -> tuple[dict[EntryId, NewsRow], bool]:
-        """Return the rows of the latest news, and whether there may be more."""
-        caller = request.by or b""
-        arrived = self._projection.came(start, _ENTRIES_MAX, caller)
-        rows_max = NEWS_MAX if request.limit is None or request.brief else min(max(1, request.limit), NEWS_MAX)
-        rows = self._news_rows(arrived, caller, now_ms, rows_max)
-        is_cut = len(rows) == rows_max or len(arrived) == _ENTRIES_MAX
-        if is_cut:  # a reply to the caller must not be lost behind somebody's large import
-            rows |= self._news_rows(self._projection.came_for(start, caller, _ENTRIES_MAX), caller, now_ms, NEWS_MAX)
-        return rows, is_cut
+    def _load_latest(self, start: int, request: NewsRequest, now_ms: int) -> tuple[dict[EntryId, NewsRow], int]:
+        """Return the rows of the latest news, and how many records have news."""
+        caller, index = request.by or b"", self._projection
+        rows_max = list_limits.NEWS_ROWS if request.limit is None else max(1, clamp_rows(request.limit))
+        arrived = index.came_latest(start, rows_max + 1, caller)
+        records = [*dict.fromkeys(record for _arrival, _entry, record in arrived)]
+        if len(records) <= rows_max:
+            rows = self._news_rows(arrived, caller, now_ms)
+            return rows, len(rows)
+        rows = self._news_rows([row for row in arrived if row[2] != records[-1]], caller, now_ms)
+        # A reply to the caller must not be lost behind somebody's large import.
+        rows |= self._news_rows(index.came_for(start, caller, SEQ_MAX), caller, now_ms)
+        return rows, max(len(rows), index.count_came(start, caller))
 
     def _load_brief(
         self, start: int, request: NewsRequest, now_ms: int
-    ) -> tuple[dict[EntryId, NewsRow], list[NewsGroup], bool]:
-        """Return the rows and the groups of a brief answer, and whether there may be more."""
+    ) -> tuple[dict[EntryId, NewsRow], list[NewsGroup]]:
+        """Return the rows and the groups of a brief answer."""
         caller = request.by or b""
         brief = select_news(
             self._ledger,
@@ -117,10 +121,10 @@ class News:
         )
         arrived = [(arrival, record, record) for record, arrival in brief.listed.items() if arrival > start]
         arrived += self._projection.came_on(brief.listed, start, caller)
-        rows = self._news_rows(sorted(arrived, reverse=True), caller, now_ms, len(brief.listed))
+        rows = self._news_rows(sorted(arrived, reverse=True), caller, now_ms)
         for record in brief.to_answer.intersection(rows):
             rows[record]["owed"] = True
-        return rows, brief.groups, brief.is_cut
+        return rows, brief.groups
 
     def _unit_of(self, caller: bytes) -> str:
         """Return the caller's unit, or else the node's."""
@@ -128,7 +132,7 @@ class News:
         return authority.unit_of(PublicKey(caller)) or (authority.unit_of(self._me) if self._me is not None else "")
 
     def _news_rows(
-        self, arrived: list[tuple[int, EntryId, EntryId]], caller: bytes, now_ms: int, rows_max: int
+        self, arrived: list[tuple[int, EntryId, EntryId]], caller: bytes, now_ms: int
     ) -> dict[EntryId, NewsRow]:
         """Return a row for each record that has news. `arrived` has (arrival, entry, its record), the latest first."""
         new_entries: dict[EntryId, list[EntryId]] = {}
@@ -138,7 +142,7 @@ class News:
             last_arrivals.setdefault(record, arrival)
         rows: dict[EntryId, NewsRow] = {}
         unread = iter(new_entries)
-        while records := [*islice(unread, min(_BATCH_SIZE, rows_max - len(rows)))]:
+        while records := [*islice(unread, _BATCH_SIZE)]:
             for type_name, _entry, document in [*self._projection.documents(self._ledger, records)]:
                 record = document.record
                 row = self._news_row(type_name, document, new_entries[record], last_arrivals[record], caller, now_ms)

@@ -12,6 +12,7 @@ from ledger.search.index import Index
 from ledger.search.returning import find_returns
 from node.api.calls.erasures import ReturningAnswer, ReturningRequest
 from node.requests.views.rows import author_row
+from protocol import list_limits
 from protocol.body import is_alert_end, rebuild_alert_end
 from protocol.entry import Entry
 
@@ -34,6 +35,7 @@ def list_returning(ledger: Ledger, index: Index, request: ReturningRequest) -> R
             yield entry
 
     returns = find_returns(ledger, index, list_readable())
+    rows_max = list_limits.RETURNING_ROWS if request.limit is None else max(0, request.limit)
     return {
         "rows": [
             {
@@ -45,7 +47,7 @@ def list_returning(ledger: Ledger, index: Index, request: ReturningRequest) -> R
                 "marked": document_mark(record.document),
                 "values": {slot_name(slot): plain(value) for slot, value in record.values},
             }
-            for record in returns.records[: max(0, request.limit)]
+            for record in returns.records[:rows_max]
         ],
         "total": len(returns.records),
         "alerts": [

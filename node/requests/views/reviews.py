@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from keys.moved import keep_moved_members, keep_moved_names
 from ledger.records.handling import document_mark
@@ -10,6 +10,7 @@ from ledger.records.view import short_id, summary
 from ledger.search.current import CurrentStates
 from ledger.search.reviews import last_review, review_ms
 from node.requests.views.alert_chain import validity
+from node.requests.views.boards import clamp_rows
 from node.requests.views.rows import author_row
 from protocol.schema import review_months
 
@@ -23,8 +24,6 @@ if TYPE_CHECKING:
     from ledger.search.index import Due, Index
     from node.api.calls.records import ReviewState
     from node.api.calls.upkeep import ReviewAnswer, ReviewRequest, ReviewRow
-
-_ROWS_MAX: Final = 1000
 
 
 class Reviews:
@@ -40,10 +39,9 @@ class Reviews:
         """Return the records that are due for review, the longest overdue first, and the review terms."""
         now_ms = self._clock()
         agency = "" if request.agency == "*" else request.agency or self._own_agency()
-        due_records = sorted(self._search.due(now_ms, agency, _ROWS_MAX), key=lambda due: due.due_ms)
-        rows_max = _ROWS_MAX if request.limit is None else request.limit
+        due_records = self._search.due(now_ms, agency, clamp_rows(request.limit))
         return {
-            "rows": [row for due in due_records[: max(0, rows_max)] if (row := self._review_row(due)) is not None],
+            "rows": [row for due in due_records if (row := self._review_row(due)) is not None],
             "now_ms": now_ms,
             "count": self._search.count_due(now_ms, agency),
             "months": dict(review_months()),

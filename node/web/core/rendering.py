@@ -28,7 +28,8 @@ from node.text.changes import (
     is_retraction,
     proposal_lines,
 )
-from node.text.formatting import entry_note, moment, shorten_ids, span, time_left, when, who_of
+from node.text.cut_list import CutList, cut_list
+from node.text.formatting import abbreviate_list, entry_note, moment, shorten_ids, span, time_left, when, who_of
 from node.text.i18n import _, language
 from node.text.labels import (
     code_label,
@@ -50,6 +51,7 @@ from node.text.record_state import (
     state_sentences,
 )
 from node.text.summaries import detail_lines, operation_text, printable_fields, row_marks, row_text
+from protocol import list_limits
 from protocol.schema import type_names
 
 _HERE: Final = Path(__file__).parents[1]
@@ -166,10 +168,14 @@ def _environment() -> Environment:
         who_of,
         is_alert_in_force,
         describe_lost_steps,
+        abbreviate_list,
     )
     environment.globals.update(
         {function.__name__: function for function in functions},
         now_ms=wall_ms,
+        CutList=CutList,
+        cut_list=cut_list,
+        list_limits=list_limits,
         static=next(iter(static_files())).rpartition("/")[0],
         common_types=_COMMON_TYPES,
         other_types=[name for name in type_names() if name not in (*_COMMON_TYPES, "inject", "retention")],

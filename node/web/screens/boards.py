@@ -1,13 +1,11 @@
 """The lists of open work: questions, alerts and operations; exhibits; reviews; and the summary for the next shift."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from functools import partial
 from typing import Final, TypedDict
 
 from starlette.responses import Response
 
-from node.api.arguments import LIMIT_MAX
 from node.api.calls.rows import SummaryRow
 from node.api.calls.teamwork import (
     AlertsAnswer,
@@ -22,29 +20,21 @@ from node.api.calls.teamwork import (
 from node.api.request import send
 from node.api.row_duties import holder, is_held_by, pending_gives, units_owing
 from node.app.core.interaction import notify
-from node.app.reading.gaps import cut_sentence, unheard_notices, unread_notices
+from node.app.reading.gaps import unheard_notices, unread_notices
 from node.app.teamwork.exhibits import can_give, move_warnings, takeable_gives
 from node.app.teamwork.handover import load_shift_summary, standing_alerts
 from node.app.teamwork.operations import describe_overlaps
 from node.app.teamwork.reviews import load_due_records
 from node.app.teamwork.steps import unauthorised_step_warnings
 from node.app.teamwork.waiting import ScreenLimits
+from node.text.cut_list import CutList
 from node.web.core.request import PageCall, Responder
+from protocol import list_limits
 
-_SETTLED_MAX: Final = 5  # rows that need nobody any more, until the officer asks for all
-_PRESSING_MAX: Final = 20  # rows of any other list, likewise
-_HANDOVER_MAX: Final = 12  # rows of each of its many lists, likewise
-_HANDOVER_LIMITS: Final = ScreenLimits(news=_HANDOVER_MAX, owed=_HANDOVER_MAX, own=_HANDOVER_MAX, latest=100)
 _SHIFTS: Final = ("12h", "8h", "24h")  # the first is the default
 
 
-@dataclass(frozen=True, slots=True)
-class _ShortList:
-    rows: list[SummaryRow]
-    cut: str  # "shown: N of M", or "" if the list is complete
-
-
-class _BoardLimits(TypedDict):
+class _BoardLimits(TypedDict, total=False):
     settled_max: int
     open_max: int
 
@@ -85,7 +75,7 @@ def custody(call: PageCall) -> Response:
 def review(call: PageCall) -> Response:
     """Show the records that this agency must review."""
     with call.reading() as node:
-        answer = load_due_records(call.session, node, limit=None if call.part("all") else _PRESSING_MAX)
+        answer = load_due_records(call.session, node, limit=None if call.part("all") else list_limits.PAGE_OPEN_ROWS)
     for notice in unread_notices(answer, is_list=True):
         notify(notice)
     return call.screen("review", due=_shorten(call, answer["rows"], answer["rows"], answer["count"]))
@@ -94,47 +84,52 @@ def review(call: PageCall) -> Response:
 def handover(call: PageCall) -> Response:
     """Show the summary for the next shift."""
     since = call.part("since") if call.part("since") in _SHIFTS else _SHIFTS[0]
-    status, limits = call.status, None if call.part("all") else _HANDOVER_LIMITS
+    status, rows_max = call.status, None if call.part("all") else list_limits.PAGE_HANDOVER_ROWS
+    limits = None if rows_max is None else ScreenLimits(news=rows_max, owed=rows_max, own=rows_max)
     with call.reading() as node:
         summary = load_shift_summary(call.session, node, status, since, limits)
-        standing, more_standing = standing_alerts(call.session, node, summary.unit, limits.own if limits else LIMIT_MAX)
+        standing = standing_alerts(call.session, node, summary.unit, rows_max)
     for notice in unheard_notices(status.get("not_heard") or ()):
         notify(notice)
     return call.screen(
         "handover",
         summary=summary,
         standing=standing,
-        more_standing=more_standing,
         since=since,
-        shown_max=_HANDOVER_MAX if limits else None,
+        shown_max=rows_max,
     )
 
 
 def _limits_of(call: PageCall) -> _BoardLimits:
     """Return the arguments by which the node builds only the rows of a board that will be shown."""
     if call.part("all"):
-        return {"settled_max": LIMIT_MAX, "open_max": LIMIT_MAX}
-    return {"settled_max": _SETTLED_MAX, "open_max": _PRESSING_MAX}
+        return {}
+    return {"settled_max": list_limits.PAGE_SETTLED_ROWS, "open_max": list_limits.PAGE_OPEN_ROWS}
 
 
 def _list_board(
     call: PageCall, answer: RfisAnswer | AlertsAnswer | OperationsAnswer | CustodyAnswer, pressing: Sequence[SummaryRow]
-) -> _ShortList:
+) -> CutList[SummaryRow]:
     """Return a board as a short list, and note at the foot of the screen what the answer could not cover."""
     for notice in (*unheard_notices(answer.get("not_heard") or ()), *unread_notices(answer, is_list=True)):
         notify(notice)
     return _shorten(call, answer["rows"], pressing, answer.get("total", len(answer["rows"])))
 
 
-def _shorten(call: PageCall, rows: Sequence[SummaryRow], pressing: Sequence[SummaryRow], total: int) -> _ShortList:
+def _shorten(
+    call: PageCall, rows: Sequence[SummaryRow], pressing: Sequence[SummaryRow], total: int
+) -> CutList[SummaryRow]:
     """Return the first pressing rows followed by a few of the others, or all rows if the officer asked for that."""
     pressing_ids = {row["id"] for row in pressing}
     settled = [row for row in rows if row["id"] not in pressing_ids]
     if call.part("all"):
         listed = [*pressing, *settled]
     else:  # nothing that is settled is listed while something pressing is not
-        listed = [*pressing[:_PRESSING_MAX], *settled[: 0 if pressing[_PRESSING_MAX:] else _SETTLED_MAX]]
-    return _ShortList(listed, cut_sentence(len(listed), total, counted=True))
+        listed = [
+            *pressing[: list_limits.PAGE_OPEN_ROWS],
+            *settled[: 0 if pressing[list_limits.PAGE_OPEN_ROWS :] else list_limits.PAGE_SETTLED_ROWS],
+        ]
+    return CutList(listed, total)
 
 
 ADDRESSES: Final[dict[str, Responder]] = {

@@ -21,13 +21,19 @@ from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.web.core.gate import PRINTABLE_POLICY, framed
 from node.web.core.request import PageCall, Responder
+from protocol import list_limits
 
 
 def case_values(call: PageCall, case: ShowAnswer) -> dict[str, object]:
     """Return what the template of a case needs besides the values of a record."""
     with call.reading() as node:
         case_file = load_case_file(call.session, node, case)
-    return {"case_file": case_file, "status": case_status(case["fields"]), "is_newest_first": bool(call.part("newest"))}
+    return {
+        "case_file": case_file,
+        "status": case_status(case["fields"]),
+        "is_newest_first": bool(call.part("newest")),
+        "rows_max": None if call.part("all") else list_limits.CASE_ROWS,
+    }
 
 
 def paper(call: PageCall) -> Response:

@@ -4,23 +4,21 @@ from typing import Final
 
 from starlette.responses import Response
 
-from node.api.arguments import LIMIT_MAX
 from node.app.cases.listing import list_cases
 from node.app.core.interaction import notify
-from node.app.reading.gaps import cut_sentence, unread_notices
+from node.app.reading.gaps import unread_notices
+from node.text.cut_list import cut_list
 from node.web.core.request import PageCall, Responder
-
-_ROWS: Final = 50  # until the officer asks for all
+from protocol import list_limits
 
 
 def cases(call: PageCall) -> Response:
-    """Show the latest cases."""
+    """Show the cases, the open ones first."""
     with call.reading() as node:
-        listed = list_cases(call.session, node, limit=LIMIT_MAX if call.part("all") else _ROWS)
+        listed = list_cases(call.session, node)
     for notice in unread_notices(listed.answer, is_list=True):
         notify(notice)
-    cut = cut_sentence(len(listed.answer["hits"]), listed.answer.get("total"))
-    return call.screen("cases", cases=listed.cases, cut=cut)
+    return call.screen("cases", cases=cut_list(listed.cases, None if call.part("all") else list_limits.PAGE_CASES))
 
 
 ADDRESSES: Final[dict[str, Responder]] = {"GET /cases": cases}

@@ -1,15 +1,14 @@
 """The cards on the first screen that show new hits. They are the same news as in `hamkor news`."""
 
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from node.api.calls.hits import HitTargetRow
 from node.app.hits.news import HitNews, hash_news, mark_seen, read_hit_news
 from node.app.hits.summaries import AgencyAnswer, TargetText, agency_answers, has_call, target_text
 from node.client import Node
+from node.text.cut_list import CutList
 from node.web.core.request import PageCall
-
-_TARGETS_SHOWN_MAX: Final = 3  # until the officer asks for all
-_ASKERS_SHOWN_MAX: Final = 2  # for each target
+from protocol import list_limits
 
 
 class HitCard(NamedTuple):
@@ -22,8 +21,8 @@ class HitCard(NamedTuple):
 
 
 class HitCards(NamedTuple):
-    cards: list[HitCard]
-    unlisted: int  # how many targets and askers "Show more" would add
+    cards: CutList[HitCard]
+    askers: CutList[object]  # of the targets that have a card
     remarks: list[str]  # what else waits for this officer
 
 
@@ -34,14 +33,14 @@ def hit_cards(call: PageCall, node: Node, now_ms: int) -> HitCards:
     """
     news = _read_news(call, node)
     rows = sorted(news.rows, key=lambda row: not (row["askers"] or has_call(row)))
-    visible_rows = rows if call.part("all") else [*map(_with_first_askers, rows[:_TARGETS_SHOWN_MAX])]
+    visible_rows = rows if call.part("all") else [*map(_with_first_askers, rows[: list_limits.PAGE_HIT_TARGETS])]
     cards = [
         HitCard(row["id"][:7], hash_news(row), target_text(row, now_ms), agency_answers([row], now_ms, briefly=True))
         for row in visible_rows
     ]
-    pairs = zip(rows, visible_rows, strict=False)
-    hidden_askers = sum(len(row["askers"]) - len(visible["askers"]) for row, visible in pairs)
-    return HitCards(cards, len(rows) - len(cards) + hidden_askers, [notice.text for notice in news.notices])
+    askers = [asker for row in visible_rows for asker in row["askers"]]
+    asker_count = sum(len(row["askers"]) for row in rows[: len(cards)])
+    return HitCards(CutList(cards, len(rows)), CutList(askers, asker_count), [notice.text for notice in news.notices])
 
 
 def mark_hits_seen(call: PageCall, node: Node) -> None:
@@ -59,4 +58,4 @@ def _read_news(call: PageCall, node: Node) -> HitNews:
 
 
 def _with_first_askers(row: HitTargetRow) -> HitTargetRow:
-    return {**row, "askers": row["askers"][:_ASKERS_SHOWN_MAX]}
+    return {**row, "askers": row["askers"][: list_limits.PAGE_HIT_ASKERS]}

@@ -27,18 +27,15 @@ from node.app.teamwork.waiting import (
     unlisted_work,
 )
 from node.system.clock import wall_ms
+from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.web.core.request import PageCall, Responder
 from node.web.core.unsent import TypedForm
 from node.web.screens.hit_cards import hit_cards, mark_hits_seen
 from node.web.screens.picture import figures
-
-_NEWS_ROWS_MAX: Final = 12  # until the officer asks for all
-_AWAITED_MAX: Final = 6  # likewise
-_LIMITS: Final = ScreenLimits(news=_NEWS_ROWS_MAX, owed=10, own=_AWAITED_MAX, latest=100)
-_DECISIONS_MAX: Final = 3  # of each kind, likewise
-_ALARMS_MAX: Final = 3  # new alerts that are shown over another screen
+from protocol import list_limits
+from protocol.limits import SEQ_MAX
 
 
 def now(call: PageCall) -> Response:
@@ -48,12 +45,14 @@ def now(call: PageCall) -> Response:
         if call.shift.cleaned_moment != (moment := (status["arrived"], wall_ms() // 60_000)):
             forget_erased_locally(session, node)  # it reads all that the key signed last, which may be a whole import
             call.shift.cleaned_moment = moment
-        inbox = load_inbox(session, node, status, limits=None if call.part("all") else _LIMITS)
+        limits = None if call.part("all") else _screen_limits()
+        news_max = list_limits.NEWS_ROWS if call.part("all") == "1" else SEQ_MAX  # years of it take a second click
+        inbox = load_inbox(session, node, status, limits=limits, news_max=news_max)
         seized = figures(send(node, StatsRequest(words="since:24h", by="substance")), "substance")
         hits = hit_cards(call, node, inbox.now_ms)
         list_notices = reader_list_notices(session, node, status, inbox)
         decisions = load_decisions(node, call.shift.owner)
-        shown_max = None if call.part("all") else _DECISIONS_MAX
+        shown_max = None if call.part("all") else list_limits.PAGE_DECISIONS
     for notice in unread_notices(inbox.answer) if must_wait_for_node(inbox) else ():
         notify(notice)
     # The oldest first: a new alert must not slide under the pointer of somebody who acknowledges another.
@@ -64,14 +63,15 @@ def now(call: PageCall) -> Response:
     call.shift.waiting_unlisted = count_unlisted_duties(inbox.unlisted_work)
     call.shift.alerts_seen, call.shift.has_alarms = {_version_of(row) for row in alerts}, False
     others = [*(row for row in settled if not row["steps"]), *(row for _name, row in inbox.watched), *inbox.others]
-    shown_others = others[: None if call.part("all") else len(others) - len(inbox.others) + _NEWS_ROWS_MAX]
+    shown_others = others[: None if call.part("all") else len(others) - len(inbox.others) + list_limits.PAGE_NEWS]
+    work = inbox.unlisted_work
     return call.screen(
         "now",
         inbox=inbox,
         alerts=alerts,
         decisions=decisions,
-        unsettled=decisions.unsettled[:shown_max],
-        procedures=decisions.procedures[:shown_max],
+        unsettled=cut_list(decisions.unsettled, shown_max),
+        procedures=cut_list(decisions.procedures, shown_max),
         unfinished=_list_unfinished(call),
         describe_vicinity=describe_vicinity,
         seized=seized,
@@ -79,9 +79,10 @@ def now(call: PageCall) -> Response:
         list_changes=[notice.text for notice in list_notices if notice.text],
         review_due=status.get("review_due"),
         answers=[*(row for row in settled if row["steps"]), *inbox.answers, *inbox.mine],
-        awaited=inbox.awaited[: None if call.part("all") else _AWAITED_MAX],
-        others=shown_others,
-        unlisted=inbox.unlisted + sum(group["count"] for group in inbox.groups) + len(others) - len(shown_others),
+        awaited=cut_list(
+            inbox.awaited, limits.own if limits else None, unlisted=work["awaited_alerts"] + work["awaited_questions"]
+        ),
+        others=CutList(shown_others, len(others) + inbox.unlisted + sum(group["count"] for group in inbox.groups)),
     )
 
 
@@ -93,7 +94,9 @@ def frame(call: PageCall) -> Response:
     shift, alarms = call.shift, []
     if not (call.workplace.home.exercise and call.part("hidden")):
         unit = own_unit(call.session, call.status)
-        request = WaitingRequest(unit=unit, given=receiver_names(call.session, unit), owed_max=_LIMITS.owed, own_max=0)
+        request = WaitingRequest(
+            unit=unit, given=receiver_names(call.session, unit), owed_max=list_limits.PAGE_OWED, own_max=0
+        )
         with call.reading() as node:
             waiting = load_waiting(node, request)
             overlaps = load_overlaps(node, unit, shift.owner.public)
@@ -104,14 +107,14 @@ def frame(call: PageCall) -> Response:
         alarms = [row for row in duties if "message" in row and _version_of(row) not in shift.alerts_seen]
     shift.has_alarms = bool(alarms)
     alarms.sort(key=lambda row: row["time_ms"])
-    return call.screen("base", alarms=alarms[:_ALARMS_MAX], more_alarms=len(alarms[_ALARMS_MAX:]))
+    return call.screen("base", alarms=cut_list(alarms, list_limits.PAGE_ALARMS))
 
 
 def mark_seen(call: PageCall) -> Response:
     """Mark the news as read, as far as the officer's screen showed it."""
     status = call.status
     with call.reading() as node:
-        inbox = load_inbox(call.session, node, status, limits=_LIMITS)
+        inbox = load_inbox(call.session, node, status, limits=_screen_limits())
         mark_hits_seen(call, node)
     mark_read(call.session, status, inbox, up_to=call.number("cursor"))
     return call.go("/")
@@ -121,6 +124,10 @@ def mark_shown(call: PageCall) -> Response:
     """Report that an alert or a question is in a visible window. Asking the node to show it sends the read receipt."""
     send(call.session, ShowRequest(prefix=parse_id_prefix(call.part("id"))))
     return Response(status_code=204)
+
+
+def _screen_limits() -> ScreenLimits:
+    return ScreenLimits(news=list_limits.PAGE_NEWS, owed=list_limits.PAGE_OWED, own=list_limits.PAGE_AWAITED)
 
 
 def _version_of(alert: InboxRow | AlertRow) -> str:

@@ -30,10 +30,10 @@ from node.text.labels import amount_text
 from node.web.core.gate import PRINTABLE_POLICY, framed
 from node.web.core.request import PageCall, Responder
 from node.web.screens.exports import EXPORTS, save_export
+from protocol import list_limits
 from protocol.zone import local
 
 _DAYS_BACK: Final = {"24h": 1, "7d": 7, "30d": 30, "365d": 365}  # the values of "since" in older addresses
-_PREVIEW_ROWS: Final = 20
 _FILLS: Final = ("#ffffff", "#e9f2f3", "#c6dfe2", "#92c0c7", "#35798a", "#134f5c")
 
 
@@ -97,7 +97,7 @@ def preview(call: PageCall) -> Response:
         sealed=False,
         full=False,
         counts_all_types=False,
-        preview_rows=_PREVIEW_ROWS,
+        preview_rows=list_limits.PAGE_PREVIEW_ROWS,
         status=call.status,
     )
     page = render_paper(content, f"/picture/report?{call.request.url.query}")

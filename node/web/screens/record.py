@@ -31,9 +31,8 @@ from node.web.core.request import PageCall, Responder
 from node.web.screens.case import case_values
 from node.web.screens.files import listed_files
 from node.web.screens.steps import offered_steps
+from protocol import list_limits
 from protocol.schema import type_names, type_schema
-
-_LINKED_MAX: Final = 50  # linked records that are described; further ones are shown by their ids
 
 
 def record(call: PageCall) -> Response:
@@ -107,7 +106,7 @@ def _load_linked(call: PageCall, view: ShowAnswer) -> dict[str, StateRow]:
     if not ids:
         return {}
     with call.reading() as node:
-        return {row["id"]: row for row in load_linked(call.session, node, ids[:_LINKED_MAX])}
+        return {row["id"]: row for row in load_linked(call.session, node, ids[: list_limits.PAGE_LINKED])}
 
 
 def _order_fields(view: ShowAnswer) -> Fields:

@@ -9,22 +9,20 @@ from node.api.calls.teamwork import ProgressRequest
 from node.api.request import send
 from node.app.cases.membership import load_cases_of
 from node.app.reading.freshness import check_freshness
-from node.app.reading.gaps import cut_sentence, unheard_notices, unread_notices
-from node.app.records.find import count_matches
-from node.app.subjects.dossier import RECORDS_MAX, Dossier, load_dossier
+from node.app.reading.gaps import unheard_notices, unread_notices
+from node.app.subjects.dossier import Dossier, load_dossier
 from node.app.subjects.identity import read_subject
 from node.app.submission.next_steps import start_from_dossier
 from node.app.teamwork.steps import available_steps
+from node.text.cut_list import cut_list
 from node.text.i18n import _
 from node.web.core.request import PageCall, Responder
 from node.web.screens.asking import hit_line
 from node.web.screens.case import add_records_to_case
 from node.web.screens.files import listed_files
 from node.web.screens.form import open_form
+from protocol import list_limits
 
-_EVENTS_SHOWN_MAX: Final = 25  # until the officer asks for all
-_ASSOCIATES_SHOWN_MAX: Final = 8
-_PHOTO_RECORDS_MAX: Final = 3  # the latest records of the subject itself whose photos are shown
 _GROUPS: Final = ("seizure", "intel")  # the types by which the events can be filtered; the rest are "other"
 
 
@@ -32,7 +30,7 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
     """Show what is known about the subject of a search, or return None if its words name no single subject."""
     shows_all = bool(call.part("all"))
     with call.reading() as node:
-        dossier = load_dossier(call.session, node, words, is_brief=not shows_all)
+        dossier = load_dossier(call.session, node, words)
         if dossier is None:
             return None
         cases = load_cases_of(call.session, node, dossier.named_in)
@@ -41,8 +39,6 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
     groups = {name: [one for one in dossier.events if _group_of(one.row["type"]) == name] for name in (*_GROUPS, "")}
     group = call.part("only") if call.part("only") in (*_GROUPS, "other") else ""
     events = groups[_group_of(group)] if group else dossier.events
-    shown_events = events[: None if shows_all else _EVENTS_SHOWN_MAX]
-    cut = cut_sentence(len(shown_events), len(events), counted=True)
     unknown = [
         *unheard_notices(search_result.answer["not_heard"]),
         *unread_notices(search_result.answer),
@@ -54,13 +50,11 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         token=call.part("token"),
         dossier=dossier,
         cases=cases,
-        events=shown_events,
+        events=cut_list(events, None if shows_all else list_limits.PAGE_EVENTS),
         group=group,
         shows_all=shows_all,
         group_sizes={name or "other": len(rows) for name, rows in groups.items() if rows},
-        cut=cut,
-        search_cut=_describe_search_cut(call, dossier) if dossier.is_cut and not (cut or dossier.excerpt) else "",
-        associates=dossier.associates[: None if shows_all else _ASSOCIATES_SHOWN_MAX],
+        associates=cut_list(dossier.associates, None if shows_all else list_limits.PAGE_ASSOCIATES),
         alerts=_load_alert_states(call, dossier),
         photos=_list_photos(call, dossier),
         unknown=[notice.text for notice in (*search_result.alert_notices, *unknown)],
@@ -92,11 +86,6 @@ def _load(call: PageCall) -> Dossier | None:
         return load_dossier(call.session, node, call.shift.searches.get(call.part("token")) or "")
 
 
-def _describe_search_cut(call: PageCall, dossier: Dossier) -> str:
-    with call.reading() as node:
-        return cut_sentence(RECORDS_MAX, count_matches(call.session, node, dossier.subject.query))
-
-
 def _group_of(type_name: str) -> str:
     return type_name if type_name in _GROUPS else ""
 
@@ -114,7 +103,7 @@ def _load_alert_states(call: PageCall, dossier: Dossier) -> dict[str, tuple[int,
 
 
 def _list_photos(call: PageCall, dossier: Dossier) -> list[dict[str, object]]:
-    ids = [row["id"] for row in dossier.own_records if not row["marked"]][:_PHOTO_RECORDS_MAX]
+    ids = [row["id"] for row in dossier.own_records if not row["marked"]][: list_limits.PAGE_PHOTOS]
     views = filter(None, (send(call, ShowRequest(prefix=id_)) for id_ in ids))
     return [file for view in views for file in listed_files(call, view, f"/r/{view['id'][:20]}") if file["preview"]]
 

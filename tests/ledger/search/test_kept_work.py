@@ -183,14 +183,18 @@ def check_news(world: ChangingLedger, after: int) -> None:
     for row in brief["rows"]:
         row.pop("owed", None)
         assert row == whole.pop(row["id"])
-    assert not any(row["marked"] or row["mine"] or not row["new"] for row in whole.values())
+    assert not any(row["mine"] for row in whole.values())
+    assert brief["total"] == len(brief["rows"]) + len(whole)
     assert not any(
         row["steps"] and "unit-mia" in row["to"] and row["type"] in ("alert", "rfi") for row in whole.values()
     )
-    counted = Counter[tuple[str, str, str]]()
+    counted = Counter[tuple[str, str, str, bool]]()
     for group in brief["groups"]:
-        counted[group["type"], group["author"]["key"], group["cause"]] += group["count"]
-    assert counted == Counter((row["type"], row["author"]["key"], cause_in(row)) for row in whole.values())
+        counted[group["type"], group["author"]["key"], group["cause"], group["new"]] += group["count"]
+    assert counted == Counter(
+        (row["type"], row["author"]["key"], "" if row["marked"] else cause_in(row), row["new"])
+        for row in whole.values()
+    )
 
 
 @pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 20))])
@@ -226,11 +230,12 @@ def test_records_that_are_not_shown_cost_nothing() -> None:
         fill(world, count)
         with world.index.connection() as db:
             ticks: list[None] = []
-            db.set_progress_handler(lambda: ticks.append(None), 100)  # noqa: B023  # it is replaced before `ticks` is
-            news = world.ask("news", by=world.mia.public, brief=True, limit=5)
+            db.set_progress_handler(lambda: ticks.append(None), 1)  # noqa: B023  # it is replaced before `ticks` is
             waiting = world.ask("waiting", unit="unit-mia", exhibits=True, given=["unit-mia"], owed_max=5, own_max=5)
             boards = [world.ask(op, settled_max=5, open_max=5) for op in ("alerts", "custody")]
             db.set_progress_handler(None, 0)
+        news = world.ask("news", by=world.mia.public, brief=True, limit=5)  # it counts every new record by its kind
+        assert sum(group["count"] for group in news["groups"]) == news["total"] - 5
         assert [len(answer["rows"]) for answer in (news, waiting, *boards)] == [5, 1, 6, 5]
         assert news["total"] == world.index.counts()["vehicle"] * 3 + 1
         instruction_counts.append(len(ticks))
@@ -261,6 +266,7 @@ def test_records_are_due_by_the_term_of_their_agency_and_type() -> None:
         for agency in ("", "mia", "scc"):
             due_ids = [record for record, (owner, state) in states.items() if "due" in state and agency in ("", owner)]
             assert world.index.count_due(now_ms, agency) == len(due_ids)
+            due_ids.sort(key=lambda record: (states[record][1]["review_ms"], record))
             assert [due.record for due in world.index.due(now_ms, agency, 5)] == due_ids[:5]
     assert due_ids
 

@@ -133,8 +133,7 @@ def test_lines_with_several_answers_are_taken_apart(town, sit):
     assert "Attached files stay" in sit(f"fix {record}", "", status=2).err
 
 
-def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_agrees(town, sit, monkeypatch):
-    monkeypatch.setattr("node.app.forms.defaults._SEARCHED_MAX", 2)
+def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_agrees(town, sit):
     last = town.json(SEIZURE.replace("2.35", "11").replace("Buxoro", "Jizzax"), "Karimov")["ids"][0]
     for day in ("2024-01-05", "2024-02-05"):
         town.json(SEIZURE.replace("now", day), "Karimov")

@@ -3,9 +3,8 @@
 import pytest
 
 from node.requests.handlers import waiting
-from node.requests.views import boards as workflows
-from node.requests.views import news
 from node.text.record_state import event_and_writing_days, message_text, state_sentences, state_word
+from protocol import list_limits
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_step
 from sim.machines.founding import key_of
@@ -125,22 +124,21 @@ def operation(unit, year, latitude="38.4"):
     return record("operation", kind="search", lead_unit=unit, window=window, area=area)
 
 
-def test_nothing_is_concluded_from_a_cut_list(world, monkeypatch):
-    monkeypatch.setattr(workflows, "ROWS_MAX", 3)
+def test_nothing_is_concluded_from_a_cut_list(world):
     question = record("rfi", question="Whose?", to=["imt-4"])
     old, asked = world.write(OTHER, operation("hq", 2999), question)
     world.write(OTHER, *[operation("hq", 2001)] * 5, *[operation("hq", 2999, "41")] * 5)
     answered = world.write(OTHER, *[question] * 5)
     new, *_ = world.write(MINE, operation("imt-4", 2999), *(step(one, "reply", answer="Mine") for one in answered))
     board = ask(world, "operations")
-    assert (board["answer"], board["total"], len(board["rows"])) == ("conflict", 7, 3)
+    assert (board["answer"], board["total"], len(board["rows"])) == ("conflict", 7, 7)
     assert {row["id"] for row in board["rows"] if row["meets"]} == {old.hex(), new.hex()}
-    assert [row["id"] for row in ask(world, "requests", due=True)["rows"]] == [asked.hex()]
+    assert [row["id"] for row in ask(world, "requests", due=True, limit=3)["rows"]] == [asked.hex()]
     assert (ask(world, "requests")["total"], ask(world, "find", words="whose", limit=2, total=True)["total"]) == (6, 6)
 
 
 def test_answer_is_not_lost_behind_an_import(world, monkeypatch):
-    monkeypatch.setattr(news, "NEWS_MAX", 3)
+    monkeypatch.setattr(list_limits, "NEWS_ROWS", 3)
     asked, mine = world.write(MINE, record("rfi", question="Whose?", to=["hq"]), record("seizure", place="Denov"))
     world.write(OTHER, step(asked, "reply", answer="He is armed"), comment(mine, "More"), *[record("seizure")] * 9)
     answer = world.news()

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from node.app.analysis import search_table
 from node.app.tables.workbooks.writer import open_workbook_writer
+from protocol import list_limits
 from tests.support.page_world import Units, Window, running_units, serving
 
 pytestmark = pytest.mark.live
@@ -90,36 +90,17 @@ def test_filter_leaves_as_many_rows_as_it_says(window: Window) -> None:
         assert f"On record: {count}<" in window.get(window.send("/find", {"words": unescape(query)}))
 
 
-def test_many_matches_keep_their_rows_and_get_their_counts_on_request(
-    window: Window, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_short_page_is_sorted_and_counted_from_all_matches(window: Window, monkeypatch: pytest.MonkeyPatch) -> None:
     address = window.send("/find", {"words": "type:seizure since:2023 until:2023"})
-    views = [f"{address}?{part}" for part in ("page=1", "page=2", "up=1", "order=amount")]
+    views = [f"{address}?{part}" for part in ("page=1", "up=1", "order=amount")]
     whole = [window.get(view) for view in views]
-    monkeypatch.setattr(search_table, "FILTERED_MAX", 27)
+    monkeypatch.setattr(list_limits, "PAGE_SEARCH_ROWS", 2)
     for view, expected in zip(views, whole, strict=True):
         screen = window.get(view)
-        assert text_of(screen, "hits") == text_of(expected, "hits")
-        assert "<small>" not in screen.partition('id="filters"')[2].partition("</main>")[0]
-    counted = window.get(address + unescape(re.search('id="all-filters" href="([^"]*)"', window.get(address))[1]))
-    assert text_of(counted, "results") == text_of(whole[0], "results")
-    assert "opium 10" in text_of(counted)
-    assert "all-filters" not in counted
-
-
-def test_a_table_that_covers_only_some_matches_says_so_and_offers_the_rest(
-    window: Window, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    address = window.send("/find", {"words": "type:seizure since:2023 until:2023"})
-    whole = window.get(f"{address}?order=amount")
-    assert "More records match" not in whole
-    monkeypatch.setattr(search_table, "SORTED_MAX", 26)
-    screen = window.get(f"{address}?order=amount")
-    count, link = re.findall(r'only the (\d+) received last\. <a [^>]*href="([^"]*)"', screen)[0]
-    assert f"On record: {count}+<" in screen
-    extended = window.get(address + unescape(link))
-    assert "More records match" not in extended
-    assert text_of(extended, "results") == text_of(whole, "results")
+        ids, expected_ids = (re.findall(r'class="day"><a href="/r/(\w+)', page) for page in (screen, expected))
+        assert (len(ids), ids) == (2, expected_ids[:2])
+        assert re.findall(r"On record: \d+<", screen) == re.findall(r"On record: \d+<", expected) != []
+        assert "opium 10" in text_of(screen)
 
 
 def test_marked_record_is_sorted_and_counted_only_for_a_purpose(window: Window) -> None:

@@ -7,10 +7,9 @@ from html import unescape
 
 import pytest
 
-from node.app.subjects import dossier
 from node.app.subjects.identity import is_unlikely_name, read_subject
 from node.client import connection
-from node.web.screens import subject as subject_screen
+from protocol import list_limits
 from tests.support.page_world import Units, Window, form_inputs, running_units, serving
 
 SEIZURE = ("add", "seizure", "seized_at=14.03.2025 22:40", "region=UZ-SU", "items=geroin 2 kg kukun")
@@ -134,18 +133,17 @@ def test_id_in_the_search_box_opens_its_record(units: Units, window: Window) -> 
 
 
 @pytest.mark.live
-def test_subject_with_too_many_records_says_so_and_keeps_its_older_alert(
+def test_subject_counts_the_records_that_it_does_not_show(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     plate = "95Z951ZZ"
     units.write("karimov", "alert", "send", "--to=imt-4", f"--target={plate}", "Stop it")
     for _ in range(2):
         units.write("tosheva", *SEIZURE, f"vehicles={plate}", "--yes")
-    for limit, expected in ((3, "On record: 3 "), (2, "On record: 3+"), (1, "On record: 2+")):
-        monkeypatch.setattr(dossier, "RECORDS_MAX", limit)
-        monkeypatch.setattr(subject_screen, "RECORDS_MAX", limit)
-        screen = window.get(window.send("/find", {"words": plate}) + "?all=1")
-        assert expected in screen
+    for limit in (3, 2, 1):
+        monkeypatch.setattr(list_limits, "PAGE_EVENTS", limit)
+        screen = window.get(window.send("/find", {"words": plate}))
+        assert "On record: 3 " in screen
         assert "Alert in force" in screen
         assert (f"shown: {limit} of 3" in screen) == (limit < 3)
 
@@ -178,15 +176,16 @@ def add_seizures(units: Units, rows: list[dict[str, object]]) -> None:
 
 
 @pytest.mark.live
-def test_subject_opens_with_an_excerpt_that_keeps_its_alert_and_facts(window: Window, courier: str) -> None:
+def test_subject_cuts_only_its_lists(window: Window, courier: str) -> None:
     address = window.send("/find", {"words": courier})
     screen = window.get(address)
-    assert "built from 22 of 32 matching records" in screen
+    assert "On record: 32 " in screen
+    assert re.findall(r"shown: \d+ of \d+", screen) == ["shown: 25 of 32", "shown: 8 of 31"]
     assert "Wanted for opium" in screen.partition('id="subject"')[0]
     assert "1975" in part(screen, "facts")
-    assert ("80A129AA" in screen, "80A100AA" in screen) == (True, False)
-    screen = window.get(address + unescape(re.search('id="excerpt".*?href="([^"]*)', screen)[1]))
-    assert ("built from" in screen, "80A100AA" in screen, "On record: 32 " in screen) == (False, True, True)
+    screen = window.get(f"{address}?all=1")
+    assert ("shown: " in screen, "On record: 32 " in screen) == (False, True)
+    assert all(f"80A{number}AA" in part(screen, "associates") for number in range(100, 130))
 
 
 @pytest.mark.live
@@ -194,7 +193,7 @@ def test_subject_opens_with_an_excerpt_that_keeps_its_alert_and_facts(window: Wi
 def test_chart_opens_with_an_excerpt_that_keeps_its_alert(window: Window, courier: str, form: dict[str, str]) -> None:
     address = window.send("/links", form)
     screen = window.get(address)
-    assert "built from 21 of 32 matching records" in screen
+    assert "shown: 21 of 32" in screen
     assert "80X800XX, Alert in force" in screen
     assert (screen.count('data-entity="Vehicle:80A'), "ring whole" in screen) == (20, False)
     window.get(address + re.search('id="excerpt".*?href="([^"]*)', screen)[1])
@@ -205,13 +204,10 @@ def test_chart_opens_with_an_excerpt_that_keeps_its_alert(window: Window, courie
 
 
 @pytest.mark.live
-def test_chart_keeps_an_alert_beyond_all_bounds_and_admits_that_it_stopped_counting(
-    window: Window, courier: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("node.app.analysis.ties.EXCERPT_COUNTED_MAX", 25)
-    monkeypatch.setattr("node.app.analysis.ties._MATCHES_MAX", 25)
+def test_chart_keeps_an_alert_beyond_all_bounds(window: Window, courier: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(list_limits, "CHART_MATCHES", 25)
     address = window.send("/links", {"entity": f"Person:{courier}"})
-    assert "built from 21 of 25 or more" in window.get(address)
+    assert "shown: 21 of 32" in window.get(address)
     screen = window.get(f"{address}?all=1")
     assert "The chart is full" in screen
     assert "80X800XX, Alert in force" in screen
@@ -248,12 +244,12 @@ def test_ordinary_words_are_searched_as_a_name_only_if_their_table_has_it(
 
 
 @pytest.mark.live
-def test_excerpt_of_a_plate_keeps_its_older_alert_and_facts(units: Units, window: Window) -> None:
+def test_a_plate_with_many_records_keeps_its_older_alert_and_facts(units: Units, window: Window) -> None:
     plate = "90Y900YY"
     units.write("karimov", "alert", "send", "--to=imt-4", f"--target={plate}", "Search the tanks")
     units.write("karimov", "add", "vehicle", f"plate={plate}", "make=Kamaz")
     add_seizures(units, [{"vehicles": [plate], "suspects": [f"Aliyev Olim {year}"]} for year in range(1960, 1985)])
     screen = search(window, plate)
-    assert "built from 22 of 27 matching records" in screen
+    assert "shown: 25 of 27" in screen
     assert "Search the tanks" in screen.partition('id="subject"')[0]
     assert "Kamaz" in part(screen, "facts")

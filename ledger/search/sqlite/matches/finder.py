@@ -8,7 +8,7 @@ from itertools import filterfalse, islice
 from math import isqrt
 from typing import Final
 
-from ledger.search.index import MATCHED_MAX, Hit, MatchKind
+from ledger.search.index import Hit, MatchKind
 from ledger.search.query import Query
 from ledger.search.sqlite.conditions import (
     UNEXPIRED_ALERTS,
@@ -95,7 +95,7 @@ class MatchFinder:
         """Return the first `limit` records with their ids, and those of their steps that match."""
         kinds = self.kinds(limit)
         steps = {
-            doc: [*islice((self._earlier_steps if kind.is_earlier else self._steps).get(doc, ()), MATCHED_MAX)]
+            doc: [*(self._earlier_steps if kind.is_earlier else self._steps).get(doc, ())]
             for doc, kind in kinds.items()
             if doc in self._steps or doc in self._earlier_steps
         }

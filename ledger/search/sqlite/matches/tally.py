@@ -9,7 +9,6 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from datetime import MAXYEAR, datetime, time
-from itertools import islice
 from typing import Final
 
 from ledger.search.index import MatchKind, MatchOrder, MatchTally
@@ -45,9 +44,8 @@ def tally_matches(
     return MatchTally(
         first=[*first.values()],
         total=len(kinds) - lone_count,
-        counts=_count_values(db, islice(kinds, order.counts_max), query),
+        counts=_count_values(db, kinds, query),
         marked=[row[0] for row in db.execute(_MARKED_IDS, _build_values(kinds, query))] if query.marked else [],
-        has_all_counts=order.counts_max is None or len(kinds) <= order.counts_max,
         has_steps=bool(lone_count or stepped),
     )
 

@@ -93,10 +93,14 @@ END;
 CREATE TRIGGER reports_unlinked AFTER DELETE ON links WHEN old.relation = '{SAME_EVENT}' BEGIN
   INSERT INTO stale_reports VALUES (old.source), (old.target) ON CONFLICT DO NOTHING;
 END;
+CREATE INDEX items_beyond ON items (doc, substance, n) WHERE n >= 100;
 """  # noqa: S608  # the values are constants
 
-IS_FIRST_OF_SUBSTANCE: Final = (  # for a row `i` of `items`
-    "(i.n = 0 OR NOT EXISTS (SELECT 1 FROM items e WHERE e.doc = i.doc AND e.n < i.n AND e.substance = i.substance))"
+# For a row `i` of `items`. The schema allows 100 items; `items_beyond` keeps the cost of a longer list linear.
+_EARLIER_OF_SUBSTANCE: Final = "SELECT 1 FROM items e WHERE e.doc = i.doc AND e.substance = i.substance"
+IS_FIRST_OF_SUBSTANCE: Final = (
+    f"(i.n = 0 OR (NOT EXISTS ({_EARLIER_OF_SUBSTANCE} AND e.n < min(i.n, 100))"
+    f" AND (i.n <= 100 OR NOT EXISTS ({_EARLIER_OF_SUBSTANCE} AND e.n >= 100 AND e.n < i.n))))"
 )
 _IS_FIRST: Final = "(i.n = 0 OR NOT EXISTS (SELECT 1 FROM items e WHERE e.doc = i.doc AND e.n < i.n))"
 _SHORTENED: Final = f"iif(length(CAST({{0}} AS BLOB)) > {_CODE_BYTES_MAX}, substr({{0}}, 1, {_CODE_BYTES_MAX}), {{0}})"

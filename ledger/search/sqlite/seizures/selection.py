@@ -215,20 +215,11 @@ class SeizureSelection:
         sql = f"SELECT s.doc {source} AND s.plates IS NOT NULL ORDER BY s.at_ms DESC, s.doc DESC LIMIT ?"
         return self._read_facts([doc for (doc,) in self._db.execute(sql, (*values, limit))])
 
-    def possibly_alike(self, most: int) -> tuple[list[SeizureFacts], bool]:
-        """Return the facts of those of the latest `most` seizures that may resemble another, and if there are older."""
+    def possibly_alike(self) -> list[SeizureFacts]:
+        """Return the facts of the counted seizures that may resemble another."""
         source, values = self._comparable_source()
-        sql = (
-            f"SELECT s.at_ms, s.doc {source} AND s.plates IS NOT NULL"
-            " ORDER BY s.at_ms DESC, s.doc DESC LIMIT 1 OFFSET ?"
-        )
-        newest_left_out = self._db.execute(sql, (*values, most)).fetchone()
-        if newest_left_out is not None:
-            source, values = self._comparable_source(since_ms=newest_left_out[0])
-            source, values = f"{source} AND (s.at_ms, s.doc) > (?, ?)", [*values, *newest_left_out]
         is_counted, more_values = self._is_counted
-        docs = self._select_possibly_alike(f"{source} AND {is_counted}", [*values, *more_values])
-        return self._read_facts(list(docs)), newest_left_out is not None
+        return self._read_facts([*self._select_possibly_alike(f"{source} AND {is_counted}", [*values, *more_values])])
 
     def _select_possibly_alike(self, source: str, values: Sequence[object]) -> set[int]:
         """Return the arrivals of the reports in a `_source` that are alike to another, and of a few more.
@@ -261,12 +252,11 @@ class SeizureSelection:
 
     # -- conditions -------------------------------------------------------------------------------
 
-    def _comparable_source(self, since_ms: int | None = None) -> Condition:
-        """Return the `_source` of all items of the seizures that are compared, from a time on."""
-        span = self._period if since_ms is None else self._period._replace(since_ms=since_ms)
+    def _comparable_source(self) -> Condition:
+        """Return the `_source` of all items of the seizures that are compared."""
         is_visible: Condition = ("1" if self._query.marked else "NOT s.is_marked", [])
         joins = bool(self._needs_records or self._query.substances or self._closed[0])
-        return self._source(span, is_visible, self._closed, joins=joins)
+        return self._source(self._period, is_visible, self._closed, joins=joins)
 
     def _source(self, span: _Span, *conditions: Condition, joins: bool) -> Condition:
         """Return FROM and WHERE for the matching rows `s` of a span that meet the conditions, and the parameters.

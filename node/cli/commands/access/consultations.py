@@ -2,13 +2,15 @@
 
 from typing import Final
 
+from node.api.arguments import LIMIT_MAX
 from node.api.calls.readings import ConsultationsRequest, ReadingRow
 from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.cli.parsing.arguments import Parser, add_own_key, runs
 from node.cli.terminal.output import note, print_json, red, say
-from node.cli.views.gaps import print_truncation_notice
+from node.cli.views.gaps import print_cut_notice
+from node.text.cut_list import cut_by_option
 from node.text.formatting import abbreviate_list, when
 from node.text.i18n import _
 
@@ -43,7 +45,7 @@ def consultations(session: Session, *, about: str | None, since: str | None, unt
     for row in answer["rows"]:
         state = "" if row["status"] == "ok" else red(f"  [{_(row['status'])}]")
         _print_reading(row, _("through {node}").format(node=f"{row['node']['agency']}/{row['node']['name']}"), state)
-    print_truncation_notice(len(answer["rows"]), answer.get("total"))
+    print_cut_notice(cut_by_option(answer["rows"], answer.get("total", 0), LIMIT_MAX))
     if status:
         note(_("this node knows of no consultations"))
     return status

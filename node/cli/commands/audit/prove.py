@@ -11,7 +11,6 @@ from ledger.entries.ledger import Ledger
 from ledger.proof.build import build_erased, build_proof
 from ledger.proof.summary import proof_view
 from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file, verify_proof
-from ledger.search.index import HISTORY_MAX
 from ledger.search.marked_records import record_marks
 from node.app.core.files import check_target
 from node.app.core.input_errors import parse_id_prefix
@@ -132,7 +131,7 @@ def prove(
 def _build(session: Session, ledger: Ledger, disclosure: Shown, *, steps: str | None) -> tuple[Proof, Charter, str]:
     """Return the proof without its page, the charter, and the record's handling mark."""
     search, record = up_to_date(session.home, ledger), disclosure.record
-    chosen = _select_steps(steps, {*search.steps_of(record, HISTORY_MAX), *disclosure.seals} - {record})
+    chosen = _select_steps(steps, {*search.steps_of(record), *disclosure.seals} - {record})
     seals = {entry_id: seal for entry_id, seal in disclosure.seals.items() if entry_id in chosen or entry_id == record}
     return build_proof(ledger, record, chosen, seals), ledger.charter, record_marks(ledger, search, [record])[record]
 

@@ -11,10 +11,11 @@ from node.app.reading.gaps import left_out_notices, masked_notices
 from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.terminal.output import alarm, bold, note, print_json, say, say_lines
 from node.cli.terminal.prompter import print_notices
-from node.cli.views.gaps import print_truncation_notice
+from node.cli.views.gaps import print_cut_notice
 from node.cli.views.hit_lines import target_lines, waiting_lines
 from node.cli.views.written import print_delivery
 from node.client import Node
+from node.text.cut_list import cut_by_option
 from node.text.i18n import _
 
 
@@ -53,7 +54,7 @@ def hits(session: Session, *, words: list[str], agree: bool, drop: bool, limit: 
         print_json({"rows": [], "waiting": [], "total": 0, **answer})
         return 0 if rows else 1
     say_lines(line for row in rows for line in target_lines(row, answer["now_ms"]))
-    print_truncation_notice(len(rows), answer.get("total"), counted=True)
+    print_cut_notice(cut_by_option(rows, answer.get("total", 0)))
     mark_seen(session, rows)
     print_notices([*masked_notices(rows), *left_out_notices(answer.get("marked_left_out", 0)), *review_notices(answer)])
     if not rows:

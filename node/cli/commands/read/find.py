@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from contextlib import redirect_stdout
 from itertools import groupby
 
-from node.api.arguments import LIMIT_MAX
+from node.api.arguments import MATCHES_MAX
 from node.api.calls.search import SearchMatch
 from node.api.incomplete import STATUS
 from node.app.core.session import Session
@@ -29,9 +29,9 @@ from node.cli.terminal.output import (
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.row_lines import hit_line
 from node.cli.views.gaps import (
+    print_cut_notice,
     print_left_out_notice,
     print_masked_notice,
-    print_truncation_notice,
     print_unheard_nodes,
     print_unread_notices,
 )
@@ -82,14 +82,15 @@ def find(
             node,
             query,
             limit=limit,
-            total=form != "json",
             partly=partly or is_text,
             with_older_alerts=is_text and sys.stdout.isatty(),
             refuses_unknown=is_text,
         )
     rows = outcome.answer["hits"]
     if form == "json":
-        print_json({key: value for key, value in outcome.answer.items() if key != "sealed"})
+        print_json(
+            {key: value for key, value in outcome.answer.items() if key != "sealed"} | outcome.listed.json_keys()
+        )
     else:
         if is_text:
             _print_matches(outcome, query)
@@ -133,14 +134,14 @@ def _print_partial_matches(outcome: SearchResult, limit: int, *, to_stdout: bool
             say_lines(hanging_lines("", heading + ":", 2, bold))
             for match in group:
                 hit_line(match, " ".join(match["fits"]))
-    if outcome.partial_matches and len(outcome.answer["hits"]) >= limit:
-        note(_("there may be more partial matches: --limit {more}").format(more=min(limit * 5, LIMIT_MAX)))
+    if outcome.partial_matches and outcome.answer.get("more_partial"):
+        note(_("there may be more partial matches: --limit {more}").format(more=min(limit * 5, MATCHES_MAX)))
 
 
 def _print_caveats(outcome: SearchResult, *, is_for_person: bool) -> None:
     """Print what the list leaves out. A person is also reminded of alerts, and told how to read the first record."""
     answer, rows = outcome.answer, outcome.answer["hits"]
-    print_truncation_notice(len(outcome.matches), answer.get("total"))
+    print_cut_notice(outcome.listed)
     if is_for_person:
         alert_ids = [row["short"] for row in rows if is_alert_in_force(row)]
         if alert_ids and 3 * len(rows) > screen_height():  # they may have scrolled out of sight
@@ -160,13 +161,13 @@ def _print_caveats(outcome: SearchResult, *, is_for_person: bool) -> None:
 
 def _format_heading(matches: Sequence[SearchMatch], total: int) -> str:
     """Count the matches by type, so that nobody takes a question about a plate for a seizure."""
+    if total > len(matches):  # the types of the others are not known here
+        return _("ON RECORD: {count}").format(count=total)
     kinds = Counter(f"{format_type(match)} {state_word(match)}".strip() for match in matches)
     listing = ", ".join(f"{kind}: {count}" if len(kinds) > 1 else kind for kind, count in kinds.items())
-    is_cut = total > len(matches)
-    count = _("{count} of {all}").format(count=len(matches), all=total) if is_cut else len(matches)
-    if not is_cut and all(map(_is_over, matches)):
-        return _("NO LONGER IN FORCE: {count} ({kinds})").format(count=count, kinds=listing)
-    return _("ON RECORD: {count} ({kinds})").format(count=count, kinds=listing)
+    if all(map(_is_over, matches)):
+        return _("NO LONGER IN FORCE: {count} ({kinds})").format(count=len(matches), kinds=listing)
+    return _("ON RECORD: {count} ({kinds})").format(count=len(matches), kinds=listing)
 
 
 def _is_over(match: SearchMatch) -> bool:

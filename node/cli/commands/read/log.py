@@ -1,13 +1,16 @@
 """`hamkor log`: list entries in the order in which they arrived."""
 
 from node.api import request
+from node.api.arguments import LIMIT_MAX
 from node.api.calls.logs import FollowLogRequest, LogRequest, LogRow
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import note, print_json
 from node.cli.views.entry_page import entry_line
-from node.cli.views.gaps import print_masked_notice, print_truncation_notice
+from node.cli.views.gaps import print_cut_notice, print_masked_notice
+from node.client import Node
+from node.text.cut_list import cut_by_option
 from node.text.i18n import _
 from protocol.limits import SEQ_MAX
 
@@ -44,14 +47,18 @@ def log(session: Session, *, key: str | None, limit: int, since: int | None, fol
                 _print_entry(session, entry)
             print_masked_notice(entries)
             if len(entries) == limit and not follow and newest:
-                print_truncation_notice(limit, answer["cursor"], counted=True)
-            elif len(entries) == limit and not follow:
+                print_cut_notice(cut_by_option(entries, answer["cursor"], LIMIT_MAX))
+            elif len(entries) == limit and not follow and _has_entries(node, key, answer["cursor"]):
                 note(_("there may be more; continue with: --since {cursor}").format(cursor=answer["cursor"]))
         if follow:
             stream = FollowLogRequest(limit=limit, key=key or None, cursor=answer["cursor"], **purpose)
             for entry in request.follow(node, stream):
                 _print_entry(session, entry)
     return 0 if entries else 1
+
+
+def _has_entries(node: Node, key: str | None, cursor: int) -> bool:
+    return bool(request.send(node, LogRequest(limit=1, key=key or None, cursor=cursor, plain=True))["entries"])
 
 
 def _print_entry(session: Session, entry: LogRow) -> None:

@@ -8,16 +8,18 @@ from node.cli.terminal.output import print_json
 from node.cli.views.entry_page import entry_page
 from node.cli.views.gaps import print_not_found
 from node.system.clock import wall_ms
+from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
     runs(parser, show, "hamkor show 3fa9c1d")
     add_id(parser)
+    parser.add_argument("--all", action="store_true", help=_("do not shorten the lists of a case"))
     add_why(parser)
     add_own_key(parser)
 
 
-def show(session: Session, *, id_: str) -> int:
+def show(session: Session, *, id_: str, all_: bool = False) -> int:
     """Print a record or any other entry. Exit with 1 if it is not here."""
     with open_reading(session) as node:
         outcome = load_entry(session, node, id_)
@@ -35,11 +37,12 @@ def show(session: Session, *, id_: str) -> int:
     ):
         from node.cli.views.record_page import record_page  # imported late: --json needs none of it
 
-        record_page(entry, wall_ms())
         if entry["type"] == "case":
             from node.cli.views.case_page import case_page  # imported late: few records are cases
 
-            case_page(session, entry, wall_ms())
+            case_page(session, entry, wall_ms(), all_=all_)
+        else:
+            record_page(entry, wall_ms())
     else:
         entry_page(entry)
     return 0

@@ -12,8 +12,6 @@ from node.app.teamwork.alerts import cancellable_alerts, is_in_force, send_alert
 from node.app.teamwork.sending import Audience
 from node.app.teamwork.steps import acknowledge
 from node.cli.commands.teamwork.boards import (
-    OPEN_ROWS_MAX,
-    SHORT_ROWS_MAX,
     ShortList,
     add_all,
     audience_of,
@@ -24,7 +22,6 @@ from node.cli.commands.teamwork.boards import (
     option_fields,
     print_board,
     print_unauthorised_steps,
-    settled_max_of_all,
     waiting_rows,
 )
 from node.cli.parsing.adapter import Adapter
@@ -46,6 +43,7 @@ from node.cli.views.news_lines import row_text
 from node.system.clock import wall_ms
 from node.text.formatting import when, who_of
 from node.text.i18n import _
+from protocol import list_limits
 
 
 def declare(parser: Parser) -> None:
@@ -155,9 +153,14 @@ def alert_ack(session: Session, *, id_: str | None, fields: list[str]) -> WriteR
 def alert_list(session: Session, *, all_: bool = False) -> int:
     """List each alert, and how far it has come with each unit. Exit with 1 if there is none."""
     if not is_shortened(session, all_=all_):
-        return print_board(session, AlertsRequest(settled_max=settled_max_of_all(session)), _print_alerts)
+        return print_board(session, AlertsRequest(), _print_alerts)
     short = ShortList("hamkor alert list --all", _urgency_of)
-    return print_board(session, AlertsRequest(settled_max=SHORT_ROWS_MAX, open_max=OPEN_ROWS_MAX), _print_alerts, short)
+    return print_board(
+        session,
+        AlertsRequest(settled_max=list_limits.BOARD_ROWS, open_max=list_limits.BOARD_CANDIDATES),
+        _print_alerts,
+        short,
+    )
 
 
 def _urgency_of(alert: AlertRow) -> int | None:

@@ -4,10 +4,9 @@ import sys
 from argparse import ArgumentParser
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Any, Final, TypeVar, cast
+from typing import Any, TypeVar, cast
 
 from keys.errors import UsageError
-from node.api.arguments import LIMIT_MAX
 from node.api.calls.status import StatusRequest
 from node.api.calls.teamwork import (
     AlertRow,
@@ -45,23 +44,22 @@ from node.cli.terminal.output import (
     terminal_width,
 )
 from node.cli.views.gaps import (
+    print_cut_notice,
     print_masked_notice,
     print_nothing_found,
-    print_truncation_notice,
     print_unheard_nodes,
     print_unread_notices,
 )
 from node.cli.views.news_lines import row_text
+from node.text.cut_list import CutList
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, step_label
 from node.text.record_state import sender_name
 from node.text.summaries import stated_by_text
+from protocol import list_limits
 from protocol.codec import Value
 
-MENU_ROWS_MAX: Final = 12
-SHORT_ROWS_MAX: Final = 10  # of a list at a terminal
-OPEN_ROWS_MAX: Final = 30  # from which those are chosen, since a sealed entry may have ended some
 _Board = TypeVar(
     "_Board", bound=AlertsAnswer | RfisAnswer | CustodyAnswer | OperationsAnswer | ProceduresAnswer | RecordsAnswer
 )
@@ -85,14 +83,6 @@ def is_shortened(session: Session, *, all_: bool) -> bool:
     return not all_ and not session.json and sys.stdout.isatty()
 
 
-def settled_max_of_all(session: Session) -> int | None:
-    """Return the `settled_max` for a list that is not shortened.
-
-    If even that has no room for all records, a person gets the open ones first, and a program the newest.
-    """
-    return LIMIT_MAX if is_shortened(session, all_=False) else None
-
-
 def print_board(
     session: Session,
     request: NodeRequest[_Board],
@@ -114,7 +104,7 @@ def print_board(
         print_masked_notice(shown_rows)
         print_rows(cast("_Board", {**board, "rows": shown_rows}))
         print_unheard_nodes(board["not_heard"])
-    print_truncation_notice(len(shown_rows), board["total"], counted=True, more=short.command if short else "")
+    print_cut_notice(CutList(shown_rows, board["total"], short.command if short else ""))
     if open_count := open_count + cast("BoardAnswer", board).get("open_unlisted", 0):
         alarm(_("Not shown, although they are still open: {count}").format(count=open_count))
     return 0 if rows else 1
@@ -125,11 +115,11 @@ def choose_urgent(rows: Sequence[_Row], urgency_of: Callable[[_Row], int | None]
 
     A list that fits stays as it is. Of a longer one, the most urgent rows come first; equals keep their order.
     """
-    if len(rows) <= SHORT_ROWS_MAX:
+    if len(rows) <= list_limits.BOARD_ROWS:
         return [*rows], 0
     open_rows = sorted((row for row in rows if urgency_of(row) is not None), key=lambda row: urgency_of(row) or 0)
     settled_rows = [row for row in rows if urgency_of(row) is None]
-    return [*open_rows, *settled_rows][:SHORT_ROWS_MAX], max(0, len(open_rows) - SHORT_ROWS_MAX)
+    return [*open_rows, *settled_rows][: list_limits.BOARD_ROWS], max(0, len(open_rows) - list_limits.BOARD_ROWS)
 
 
 def listing(session: Session, *, type_: str, columns: Sequence[str]) -> int:
@@ -180,9 +170,9 @@ def choose_id(question: str, rows: Sequence[WaitingRow], if_none: UsageError) ->
         raise if_none
     options = [
         fit(f"{row['short']} {sender_name(row)}: {row_text(row)}", terminal_width() - 12)
-        for row in rows[:MENU_ROWS_MAX]
+        for row in rows[: list_limits.MENU_ROWS]
     ]
-    print_truncation_notice(len(options), len(rows), counted=True, more="")
+    print_cut_notice(CutList(options, len(rows)))
     return rows[choose(question, options if len(options) == 1 else Unranked(options))]["id"]
 
 

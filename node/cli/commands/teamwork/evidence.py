@@ -10,16 +10,7 @@ from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.teamwork.exhibits import begin_taking, find_held_exhibit, give_exhibit, move_warnings, take_exhibit
-from node.cli.commands.teamwork.boards import (
-    OPEN_ROWS_MAX,
-    SHORT_ROWS_MAX,
-    ShortList,
-    add_all,
-    is_shortened,
-    option_fields,
-    print_board,
-    settled_max_of_all,
-)
+from node.cli.commands.teamwork.boards import ShortList, add_all, is_shortened, option_fields, print_board
 from node.cli.commands.teamwork.exhibit_questions import (
     ask_condition,
     ask_receiver,
@@ -34,6 +25,7 @@ from node.cli.terminal.row_lines import warning_lines
 from node.cli.views.news_lines import seal_text
 from node.text.formatting import fit, masked_text, when, who_of
 from node.text.i18n import _
+from protocol import list_limits
 
 
 def declare(parser: Parser) -> None:
@@ -132,10 +124,13 @@ def evidence_take(
 def evidence_list(session: Session, *, all_: bool = False) -> int:
     """List the exhibits with all their handovers. Exit with 1 if there is none."""
     if not is_shortened(session, all_=all_):
-        return print_board(session, CustodyRequest(settled_max=settled_max_of_all(session)), _print_exhibits)
+        return print_board(session, CustodyRequest(), _print_exhibits)
     short = ShortList("hamkor evidence list --all", _urgency_of)
     return print_board(
-        session, CustodyRequest(settled_max=SHORT_ROWS_MAX, open_max=OPEN_ROWS_MAX), _print_exhibits, short
+        session,
+        CustodyRequest(settled_max=list_limits.BOARD_ROWS, open_max=list_limits.BOARD_CANDIDATES),
+        _print_exhibits,
+        short,
     )
 
 

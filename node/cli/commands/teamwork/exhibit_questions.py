@@ -15,15 +15,17 @@ from node.app.forms.defaults import other_units
 from node.app.forms.questions import Answers, parse_grams
 from node.app.records.write import Target, target_of
 from node.app.teamwork.exhibits import ExhibitCondition, can_give, list_exhibits, takeable_gives
-from node.cli.commands.teamwork.boards import MENU_ROWS_MAX
 from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.prompt import line, needed
 from node.cli.terminal.prompter import print_notices
+from node.cli.views.gaps import print_cut_notice
 from node.cli.views.written import print_ids
 from node.system.clock import wall_ms
+from node.text.cut_list import cut_list
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _, translate
 from node.text.labels import amount_text
+from protocol import list_limits
 
 _TRAILING_ID: Final = re.compile(r"(.+) ([0-9a-fA-F]{4,64})")
 NO_DEFAULTS: Final = ExhibitCondition("", "")
@@ -64,10 +66,9 @@ def choose_exhibit(session: Session, id_: str | None, *, giving: bool) -> str:
     else:
         gives = takeable_gives(exhibits)
         exhibits = [exhibit for exhibit in exhibits if exhibit["id"] in gives]
-    offered = exhibits[:MENU_ROWS_MAX]
-    if len(offered) < len(exhibits):
-        message = _("The last {count} of {total}. For another, give its id: hamkor evidence list")
-        note(message.format(count=len(offered), total=len(exhibits)))
+    listed = cut_list(exhibits, list_limits.MENU_ROWS, "hamkor evidence list --all")
+    print_cut_notice(listed)
+    offered = listed.rows
     if offered:
         options = [fit(_menu_text(exhibit), terminal_width() - 12) for exhibit in offered]
         options += [_("register another")] if giving else []

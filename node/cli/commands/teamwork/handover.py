@@ -7,6 +7,7 @@ from shlex import quote
 from typing import Final
 
 from keys.unlocked_key import find_unlocked_key
+from node.api.calls.news import NewsGroup, NewsRow
 from node.api.calls.status import StatusRequest
 from node.api.calls.teamwork import AlertRow, RfiRow
 from node.api.request import as_value, send
@@ -17,7 +18,7 @@ from node.app.core.session import Session
 from node.app.reading.freshness import check_freshness
 from node.app.reading.reader import open_reading
 from node.app.teamwork.handover import ShiftSummary, load_shift_summary, standing_alerts
-from node.app.teamwork.inbox import describe_owing_units, inbox_row
+from node.app.teamwork.inbox import InboxRow, describe_owing_units, inbox_row
 from node.app.teamwork.waiting import ScreenLimits
 from node.cli.commands.trust.lock import lock
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
@@ -26,18 +27,18 @@ from node.cli.views.gaps import print_masked_notice, print_unheard_nodes
 from node.cli.views.news_lines import (
     exhibit_lines,
     first_blocks,
-    more_block,
     news_lines,
     operation_lines,
     print_sections,
+    with_remainder,
 )
 from node.client.delivery import unsent_sentence
+from node.text.cut_list import CutList, cut_list
 from node.text.formatting import when
 from node.text.i18n import _
+from node.text.record_state import has_ended
+from protocol import list_limits
 
-_CHANGED_MAX: Final = 12  # changes that a terminal shows
-_LISTED_MAX: Final = 20  # alerts in force, own questions, and exhibits in hand, that a terminal shows
-_LIMITS: Final = ScreenLimits(news=40, owed=40, own=_LISTED_MAX)  # some of the news is in the other sections
 _FRAME_LINES: Final = 5  # the heading, and the lines below the list
 
 
@@ -55,14 +56,16 @@ def handover(session: Session, *, since: str) -> int:
         stale_warning = check_freshness(session, node).warning
         status = send(node, StatusRequest())
         is_for_person = sys.stdout.isatty() and not session.json
-        summary = load_shift_summary(session, node, status, since, _LIMITS if is_for_person else None)
+        # Some of the news is in the other sections, so more is loaded than is shown.
+        limits = ScreenLimits(news=list_limits.NEWS_OWED, owed=list_limits.NEWS_OWED, own=list_limits.HANDOVER_OWN)
+        summary = load_shift_summary(session, node, status, since, limits if is_for_person else None)
         warnings = [text for text in (stale_warning, unsent_sentence(node)) if text]
-        standing, more_standing = standing_alerts(session, node, summary.unit, _LISTED_MAX if is_for_person else None)
+        standing = standing_alerts(session, node, summary.unit, list_limits.HANDOVER_OWN if is_for_person else None)
     if session.json:
         page = {
             "unit": summary.unit,
             "alerts": summary.alerts,
-            "alerts_in_force": standing,
+            "alerts_in_force": standing.rows,
             "questions": summary.questions,
             "operations": summary.operations,
             "exhibits": summary.exhibits,
@@ -77,16 +80,16 @@ def handover(session: Session, *, since: str) -> int:
     heading = bold(f"{title}, {officer[1].name}" if officer else title)
     say(heading)
     warning_lines = sum(len(hanging_lines("", text, 2)) for text in warnings)
-    sections = _build_sections(summary, standing, more_standing, since)
+    sections = _build_sections(summary, standing, since)
     fits = print_sections(sections, screen_height() - _FRAME_LINES - warning_lines)
     for sentence in summary.cuts:
         note(sentence)
-    print_masked_notice([*summary.alerts, *standing, *summary.questions, *summary.exhibits, *summary.changed])
+    print_masked_notice([*summary.alerts, *standing.rows, *summary.questions, *summary.exhibits, *summary.changed])
     if not fits:
         counts = _(
             "open alerts: {alerts}, open questions: {questions}, exhibits: {exhibits}; scroll up to see them all"
         )
-        alert_count = len(standing) + more_standing + len(summary.open_alerts) + summary.unlisted_alerts
+        alert_count = standing.total + len(summary.open_alerts) + summary.unlisted_alerts
         exhibit_count = summary.held_count + len(summary.to_take)
         say(heading)
         say(counts.format(alerts=alert_count, questions=summary.question_count, exhibits=exhibit_count))
@@ -100,38 +103,38 @@ def handover(session: Session, *, since: str) -> int:
 
 
 def _build_sections(
-    summary: ShiftSummary, standing: list[AlertRow], more_standing: int, since: str
+    summary: ShiftSummary, standing: CutList[AlertRow], since: str
 ) -> list[tuple[str, list[list[str]]]]:
     """Return each section's title with the lines of each of its rows. Rare sections are left out if they are empty."""
     now_ms = summary.now_ms
     alerts = [_open_row_lines(row, summary) for row in summary.open_alerts]
-    alerts += more_block(summary.unlisted_alerts, "hamkor alert list --all")
+    alerts = with_remainder(cut_list(alerts, None, "hamkor alert list --all", unlisted=summary.unlisted_alerts))
     cancellations = [_open_row_lines(row, summary) for row in summary.cancellations]
-    in_force = [news_lines(inbox_row(row), now_ms, named=False) for row in standing]
-    in_force += more_block(more_standing, "hamkor alert list")
+    in_force = [news_lines(inbox_row(row), now_ms, named=False) for row in standing.rows]
+    in_force = with_remainder(CutList(in_force, standing.total, standing.more))
     to_take = [exhibit_lines(row, now_ms) for row in summary.to_take]
-    listed_groups = summary.alerts, summary.questions, standing
-    listed_ids = {row["id"] for group in listed_groups for row in group}
-    changed_rows = [inbox_row(row) for row in summary.changed if row["steps"] or row["id"] not in listed_ids]
+    changed_rows, changed_groups = _select_changes(summary, standing)
     # On paper there is room for all.
     changes, change_count = first_blocks(
-        changed_rows, now_ms, _CHANGED_MAX if sys.stdout.isatty() else None, summary.groups
+        changed_rows, now_ms, list_limits.HANDOVER_CHANGES if sys.stdout.isatty() else None, changed_groups
     )
-    news_command = f"hamkor news --since {quote(since)} --limit {change_count}"
-    changes += more_block(change_count - len(changes) + summary.unlisted, news_command)
-    rows_max = _LISTED_MAX if sys.stdout.isatty() else None
+    change_count += summary.unlisted
+    changes = with_remainder(
+        CutList(changes, change_count, f"hamkor news --since {quote(since)} --limit {change_count}")
+    )
+    rows_max = list_limits.HANDOVER_OWN if sys.stdout.isatty() else None
     to_answer = [row for row in summary.questions if summary.unit in units_owing(row)]
     awaited = [row for row in summary.questions if summary.unit not in units_owing(row)]
     shown_ids = {row["id"] for row in (*to_answer, *awaited[:rows_max])}
     questions = [_open_row_lines(row, summary) for row in summary.questions if row["id"] in shown_ids]
-    questions += more_block(summary.question_count - len(questions), "hamkor rfi due --all")
+    questions = with_remainder(CutList(questions, summary.question_count, "hamkor rfi due --all"))
     shown_exhibits = [
         row
         for number, row in enumerate(summary.exhibits)
         if rows_max is None or number < rows_max or pending_gives(row)
     ]
     exhibits = [exhibit_lines(inbox_row(row), now_ms) for row in shown_exhibits]
-    exhibits += more_block(summary.held_count - len(exhibits), "hamkor evidence list --all")
+    exhibits = with_remainder(CutList(exhibits, summary.held_count, "hamkor evidence list --all"))
     return [
         (_("open alerts"), alerts),
         *([(_("alerts acknowledged and still in force"), in_force)] if in_force else []),
@@ -142,6 +145,24 @@ def _build_sections(
         (_("exhibits held"), exhibits),
         (_("what changed since {time}").format(time=when(summary.since_ms)), changes),
     ]
+
+
+def _select_changes(summary: ShiftSummary, standing: CutList[AlertRow]) -> tuple[list[InboxRow], list[NewsGroup]]:
+    """Return the changes, except the new alerts and questions that the other sections list or count."""
+    listed_ids = {row["id"] for rows in (summary.alerts, summary.questions, standing.rows) for row in rows}
+    unlisted_counts = {"alert": summary.unlisted_alerts, "rfi": summary.unlisted_questions}
+
+    def is_counted(row: NewsRow) -> bool:
+        return bool(unlisted_counts.get(row["type"])) and (row["ours"] or row["for_us"]) and not has_ended(row)
+
+    def is_open_work(group: NewsGroup) -> bool:
+        is_own = group["type"] in unlisted_counts and group["author"]["unit"] == summary.unit
+        return group["owed"] or (is_own and not group["cause"])
+
+    rows = [
+        inbox_row(row) for row in summary.changed if row["steps"] or not (row["id"] in listed_ids or is_counted(row))
+    ]
+    return rows, [group for group in summary.groups if not is_open_work(group)]
 
 
 def _open_row_lines(row: AlertRow | RfiRow, summary: ShiftSummary) -> list[str]:

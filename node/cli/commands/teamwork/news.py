@@ -3,6 +3,7 @@
 import re
 import sys
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
@@ -19,16 +20,17 @@ from node.app.teamwork.inbox import inbox_row, load_inbox, mark_read, must_wait_
 from node.app.teamwork.news import own_unit_news, reader_list_notices
 from node.app.teamwork.waiting import ScreenLimits
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, list_of, runs
-from node.cli.terminal.output import alarm, note, print_json, say, screen_height
+from node.cli.terminal.output import alarm, print_json, say, screen_height
 from node.cli.terminal.prompter import print_notices
-from node.cli.views.gaps import print_masked_notice, print_truncation_notice, print_unread_notices
+from node.cli.views.gaps import print_cut_notice, print_masked_notice, print_unread_notices
 from node.cli.views.hit_lines import target_lines
 from node.cli.views.news_lines import describe_unopened, first_blocks, pressing_sections, print_sections
+from node.text.cut_list import cut_by_option
 from node.text.formatting import when
 from node.text.i18n import _
+from protocol import list_limits
+from protocol.limits import SEQ_MAX
 
-_AWAITED_MAX: Final = 10  # own unanswered questions that a terminal shows
-_OWED_MAX: Final = 40  # alerts, and questions, for the unit that a terminal shows unless --limit is higher
 _SINCE: Final = re.compile(r"^(?:since|from|for|с|со|за) | ?(?:dan|дан)(?: (?:beri|buyon|бери|буён))?$", re.IGNORECASE)
 
 
@@ -49,28 +51,32 @@ def news(session: Session, *, since: str | None, limit: int, period: Sequence[st
         raise UsageError("give the time only once: as an argument, or with --since")
     since = _SINCE.sub("", " ".join(period)) or since
     limit, is_for_person = max(0, limit), sys.stdout.isatty() and not session.json
-    limits = ScreenLimits(news=limit, owed=max(limit, _OWED_MAX), own=_AWAITED_MAX) if is_for_person else None
+    own_max = SEQ_MAX if since else list_limits.NEWS_AWAITED  # what the unit wrote is listed without those that wait
+    limits = ScreenLimits(news=limit, owed=max(limit, list_limits.NEWS_OWED), own=own_max) if is_for_person else None
     with open_reading(session) as node:
         warning = check_freshness(session, node).warning
         status = send(node, StatusRequest())
         forget_erased_locally(session, node)
-        inbox = load_inbox(session, node, status, since=since, limits=limits)
+        inbox = load_inbox(
+            session, node, status, since=since, limits=limits, news_max=max(limit, list_limits.NEWS_ROWS)
+        )
         start_ms = period_start_ms(since, inbox.now_ms) if since else inbox.since_ms
         list_notices = reader_list_notices(session, node, status, inbox)
         hit_news = read_hit_news(session, node, since_ms=start_ms if since else None)
         hits = [*hit_news.rows]
+        rows = [*inbox.questions, *inbox.answers, *inbox.mine, *(row for _name, row in inbox.watched), *inbox.others]
+        rows += [row for row in inbox.exhibits if "steps" in row]
+        listed_ids = {row["id"] for group in (rows, inbox.alerts, inbox.awaited, inbox.exhibits) for row in group}
         unit_news, unit_groups = (
-            own_unit_news(session, node, status, since, limit) if since and is_for_person else ([], [])
+            own_unit_news(session, node, status, since, limit, listed_ids) if since and is_for_person else ([], [])
         )
     if session.json:
-        print_json(as_value({**inbox.answer, "hits": hits} if hits else inbox.answer))
+        cut = cut_by_option(inbox.answer["rows"], inbox.answer.get("total", 0)).json_keys()
+        print_json(as_value({**inbox.answer, **({"hits": hits} if hits else {}), **cut}))
         print_notices(hit_news.notices)
         return 0 if inbox.answer["rows"] or hits else 1
 
-    rows = [*inbox.questions, *inbox.answers, *inbox.mine, *(row for _name, row in inbox.watched), *inbox.others]
-    rows += [row for row in inbox.exhibits if "steps" in row]
-    listed_ids = {row["id"] for group in (rows, inbox.alerts, inbox.awaited, inbox.exhibits) for row in group}
-    unit_rows = [inbox_row(row) for row in unit_news if row["id"] not in listed_ids]
+    unit_rows = [*map(inbox_row, unit_news)]
     has_news = bool(rows or unit_rows or list_notices or inbox.happens or inbox.lost or inbox.has_new_alert() or hits)
     has_news = has_news or bool(inbox.groups or unit_groups)
     say(_heading(start_ms, has_news=has_news))
@@ -81,21 +87,23 @@ def news(session: Session, *, since: str | None, limit: int, period: Sequence[st
     rest_blocks, rest_count = first_blocks(unsealed_rows, inbox.now_ms, limit, inbox.groups)
     sections = [
         (_("hits"), [target_lines(row, inbox.now_ms) for row in hits]),
-        *pressing_sections(inbox, awaited_max=_AWAITED_MAX if is_for_person else None),
+        *pressing_sections(inbox, awaited_max=list_limits.NEWS_AWAITED if is_for_person else None),
         (_("your unit wrote"), unit_blocks),
         (_("others"), rest_blocks),
     ]
     print_sections([(title, blocks) for title, blocks in sections if blocks], screen_height() - 3)
     if hits and not since:
         mark_seen(session, hits)
-    print_truncation_notice(len(unit_blocks) + len(rest_blocks), unit_count + rest_count)
-    if inbox.unlisted:
-        note(_("and {count} more: {command}").format(count=inbox.unlisted, command="hamkor find"))
+    listed = cut_by_option([*unit_blocks, *rest_blocks], unit_count + rest_count + inbox.unlisted)
+    # Whoever has asked for very many rows does not have to read years of news to be done with it.
+    is_read = not since and (not listed.is_cut or limit >= list_limits.NEWS_ROWS)
+    start = when(start_ms).replace(" ", "T") if start_ms else "1971"
+    print_cut_notice(replace(listed, more=f"--since {start} {listed.more}") if is_read else listed)
     if inbox.closed:
         alarm(describe_unopened(inbox))
     if must_wait_for_node(inbox):
         print_unread_notices(inbox.answer, is_list=True)
-    if not since and rest_count <= limit:
+    if is_read:
         mark_read(session, status, inbox)
     print_masked_notice([*inbox.alerts, *rows, *unit_rows])
     if warning:

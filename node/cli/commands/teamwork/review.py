@@ -10,11 +10,13 @@ from node.app.reading.reader import open_reading
 from node.app.teamwork.reviews import keep_records, load_due_records, set_review_term
 from node.cli.parsing.arguments import Parser, add_key, add_own_key, add_why, command, list_of, runs
 from node.cli.terminal.output import format_type, note, print_json, table
-from node.cli.views.gaps import print_masked_notice, print_truncation_notice, print_unread_notices
+from node.cli.views.gaps import print_cut_notice, print_masked_notice, print_unread_notices
+from node.text.cut_list import cut_by_option
 from node.text.formatting import masked_text, when, who_of
 from node.text.i18n import _
 from node.text.labels import in_words
 from node.text.record_state import state_word
+from protocol import list_limits
 
 
 def declare(parser: Parser) -> None:
@@ -80,19 +82,21 @@ def declare(parser: Parser) -> None:
 
 def due(session: Session, *, all_: bool, limit: int) -> int:
     """List the records that are due for review. Exit with 1 if there is none."""
+    rows_max = max(limit, list_limits.REVIEW_JSON_ROWS if session.json else 1)
     with open_reading(session) as node:
-        answer = load_due_records(session, node, of_all_agencies=all_)
+        answer = load_due_records(session, node, of_all_agencies=all_, limit=rows_max)
+    listed = cut_by_option(answer["rows"], answer["count"])
     if session.json:
-        print_json(as_value(answer))
+        print_json(as_value({**answer, **listed.json_keys()}))
         return 0 if answer["rows"] else 1
     print_unread_notices(answer, is_list=True)
     if not answer["rows"]:
         note(_("no record is due for review"))
         return 1
-    rows = answer["rows"][:limit]
+    rows = listed.rows
     table((_("id"), _("due since"), _("type"), _("who"), _("what")), [_table_cells(row) for row in rows])
     print_masked_notice(rows)
-    print_truncation_notice(len(rows), answer["count"], counted=True)
+    print_cut_notice(listed)
     note(_("to keep a record: {command}").format(command="hamkor review keep ID --reason TEXT"))
     note(_("to erase a record: {command}").format(command="hamkor review erase ID --reason TEXT"))
     return 0

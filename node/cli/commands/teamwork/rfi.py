@@ -11,8 +11,6 @@ from node.app.forms.fields import parse_fields
 from node.app.teamwork.rfi import ask_units, delay, refuse, reply_to
 from node.app.teamwork.steps import acknowledge
 from node.cli.commands.teamwork.boards import (
-    OPEN_ROWS_MAX,
-    SHORT_ROWS_MAX,
     ShortList,
     add_all,
     audience_of,
@@ -22,7 +20,6 @@ from node.cli.commands.teamwork.boards import (
     option_fields,
     print_board,
     print_unauthorised_steps,
-    settled_max_of_all,
 )
 from node.cli.parsing.arguments import (
     Each,
@@ -42,6 +39,7 @@ from node.cli.views.news_lines import row_text
 from node.text.formatting import moment, time_left
 from node.text.i18n import _
 from node.text.record_state import sender_name
+from protocol import list_limits
 
 
 def declare(parser: Parser) -> None:
@@ -147,12 +145,17 @@ def rfi_list(session: Session, *, due_only: bool, all_: bool = False) -> int:
     """List all requests, or the unanswered ones, with each unit's time left. Exit with 1 if there is none."""
     print_rows = partial(_print_requests, due_only=due_only)
     if not is_shortened(session, all_=all_):
-        return print_board(session, RfisRequest(due=due_only, settled_max=settled_max_of_all(session)), print_rows)
+        return print_board(session, RfisRequest(due=due_only), print_rows)
     if due_only:  # all of these are open and in order already, so the number of the rest says enough
         short = ShortList("hamkor rfi due --all", lambda _row: None)
-        return print_board(session, RfisRequest(due=True, limit=SHORT_ROWS_MAX), print_rows, short)
+        return print_board(session, RfisRequest(due=True, limit=list_limits.BOARD_ROWS), print_rows, short)
     short = ShortList("hamkor rfi list --all", _urgency_of)
-    return print_board(session, RfisRequest(settled_max=SHORT_ROWS_MAX, open_max=OPEN_ROWS_MAX), print_rows, short)
+    return print_board(
+        session,
+        RfisRequest(settled_max=list_limits.BOARD_ROWS, open_max=list_limits.BOARD_CANDIDATES),
+        print_rows,
+        short,
+    )
 
 
 def _urgency_of(row: RfiRow) -> int | None:

@@ -34,18 +34,19 @@ from node.app.records.returning import describe_voiding, request_for_voiding
 from node.app.teamwork.alerts import describe_alerts_left
 from node.cli.commands.enrol.threshold import warn_if_unanimous
 from node.cli.parsing.arguments import Parser, add_agency_key, command, group, subcommands
-from node.cli.terminal.output import note, print_json, red, say, table
+from node.cli.terminal.output import note, print_json, red, say, say_lines, table
 from node.requests.views.key_lookup import one_standing
 from node.requests.views.rows import author_row
+from node.text.cut_list import cut_list
 from node.text.formatting import when
 from node.text.i18n import _, translate
+from protocol import list_limits
 from protocol.acts import Act, Admit, Approve, Change, Cutoff, Propose, Rekey, Remove, Threshold, encode_act
 from protocol.charter import Agency
 from protocol.entry import Entry, EntryId
 from protocol.sentences import act_sentence, change_sentence
 
 _DECIDING_ACTS_MAX: Final = 16  # of the 32 ids that an entry may refer to
-_ROWS_SHOWN_MAX: Final = 20
 
 
 def declare(parser: Parser) -> None:
@@ -366,11 +367,10 @@ def say_moved(losses: Sequence[ChangedLogRow], *, supposed: bool = False) -> Non
                 row["void"],
                 falls if not row["certified"] else ends if row["ended"] else _("stays"),
             )
-            for row in losses[:_ROWS_SHOWN_MAX]
+            for row in losses[: list_limits.DETAIL_ROWS]
         ],
     )
-    if len(losses) > _ROWS_SHOWN_MAX:
-        say(_("and {count} more").format(count=len(losses) - _ROWS_SHOWN_MAX))
+    say_lines(cut_list(losses, list_limits.DETAIL_ROWS).lines())
 
 
 # -- writing ------------------------------------------------------------------------------------------

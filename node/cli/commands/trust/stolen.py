@@ -5,7 +5,7 @@ import sys
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import Final, TypedDict, cast
+from typing import TypedDict, cast
 
 from keys.errors import UsageError
 from keys.keyfile import read_owner
@@ -48,22 +48,21 @@ from node.cli.commands.trust.lost_machine import (
 from node.cli.commands.trust.revoke import find_key_by_name
 from node.cli.commands.trust.who import key_warning_lines
 from node.cli.parsing.arguments import Parser, add_signing, add_why, runs
-from node.cli.terminal.output import alarm, note, print_json, say, say_row, table
+from node.cli.terminal.output import alarm, note, print_json, say, say_lines, say_row, table
 from node.cli.views.entry_page import entry_line
 from node.cli.views.gaps import print_masked_notice
 from node.client.offline import up_to_date
 from node.home.command_lines import command_for
 from node.requests.views.rows import entry_row, standing_row
 from node.system.clock import wall_ms
+from node.text.cut_list import cut_list
 from node.text.formatting import when
 from node.text.i18n import _, translate
+from protocol import list_limits
 from protocol.acts import Revoke
 from protocol.body import time_of
 from protocol.codec import Value
 from protocol.entry import Entry, EntryId
-
-_NEWEST_ENTRIES_MAX: Final = 20
-_RECORDS_SHOWN_MAX: Final = 20
 
 
 class DailyCount(TypedDict):
@@ -411,7 +410,7 @@ def _summarize_signed(ledger: Ledger, subject: Standing, since_ms: int) -> Signe
         at_ms = time_of(entry)
         if at_ms >= since_ms:
             days[(when(at_ms)[:10], entry.kind)] += 1
-            newest = [*newest[-_NEWEST_ENTRIES_MAX + 1 :], entry]
+            newest = [*newest[-list_limits.DETAIL_ROWS + 1 :], entry]
             count += 1
     return {
         "signed": count,
@@ -483,9 +482,9 @@ def _print_changed_records(answer: LossReport) -> None:
             gone=len(void_records), changed=len(changed), steps=sum(row["steps"] for row in answer["records"])
         )
     )
-    for row in [*void_records, *changed][:_RECORDS_SHOWN_MAX]:
+    listed = cut_list([*void_records, *changed], list_limits.DETAIL_ROWS, "--json")
+    for row in listed.rows:
         say_row(f"  {row['short']}  {row['type']}" + (f"  {_('void')}" if row["gone"] else ""))
         for name, values in row["fields"].items():
             say_row(f"      {name}: {values['now']} → {values['then']}")
-    if answer["more_records"] or len(void_records) + len(changed) > _RECORDS_SHOWN_MAX:
-        say("  " + _("and more; --json lists them"))
+    say_lines(listed.lines("  "))

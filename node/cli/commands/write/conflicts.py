@@ -3,9 +3,7 @@
 import shlex
 
 from keys.errors import UsageError
-from node.api.arguments import LIMIT_MAX
 from node.api.calls.rows import ProposedChange
-from node.api.calls.status import StatusRequest
 from node.api.calls.upkeep import ConflictRow, ConflictsRequest
 from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix
@@ -17,7 +15,7 @@ from node.app.records.proposals import settle
 from node.cli.parsing.arguments import Parser, add_key, add_why, runs
 from node.cli.terminal.output import format_field_name, format_field_value, format_type, note, print_json, say, say_row
 from node.cli.views.entry_page import print_competing_value
-from node.cli.views.gaps import print_masked_notice, print_truncation_notice
+from node.cli.views.gaps import print_masked_notice
 from node.text.audience import shows_codes
 from node.text.changes import proposal_lines
 from node.text.formatting import masked_text, when, who_of
@@ -43,8 +41,6 @@ def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> i
         return settle(session, id_=id_, take=take)
     with open_reading(session) as node:
         rows = send(node, ConflictsRequest(prefix=id_ and parse_id_prefix(id_), **session.purpose()))
-        if len(rows) >= LIMIT_MAX:
-            print_truncation_notice(len(rows), send(node, StatusRequest())["conflicts"], more="")
     if id_ is not None:
         rows = [row for row in rows if row["id"].startswith(parse_id_prefix(id_))]
     if session.json:

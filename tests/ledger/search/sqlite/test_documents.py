@@ -352,7 +352,7 @@ def test_large_bodies_stop_nothing(tmp_path: Path) -> None:
     check_against_fold(projection, ledger)
     look_at_everything(projection, ledger)
     [total] = projection.totals("substance", Query(substances=("heroin",)), now_ms=NOW_MS)
-    assert (total.count, int(total.mass_g)) == (1, 100)  # the first hundred items are read
+    assert (total.count, int(total.mass_g)) == (1, 4096)
 
 
 any_value: st.SearchStrategy[Value] = st.recursive(

@@ -75,22 +75,20 @@ def test_any_limit_gives_the_beginning_of_the_whole_list(
 
 
 @pytest.mark.parametrize(("words", "has_purpose"), [*product(("qodirov", "type:seizure"), (False, True))])
-def test_counting_fewer_matches_changes_neither_order_nor_total(
+def test_listing_fewer_matches_changes_neither_order_nor_counts(
     indexed: tuple[BusyOffice, Projection], words: str, has_purpose: bool
 ) -> None:
     index, query = indexed[1], replace(parse_query(words, 0), marked=has_purpose)
     kinds = index.match_kinds(query, 1000, now_ms=0)
     everything = index.tally(kinds, query, MatchOrder("date", False, 1000))
-    assert (everything.total, everything.has_all_counts) == (len(everything.first), True)
+    assert everything.total == len(everything.first)
     assert everything.counts["month"] == Counter(f"{local(match.at_ms):%Y-%m}" for match in everything.first)
     for by, ascending, limit in product(("date", "amount", "unit"), (False, True), (0, 1, 2, 5, 30)):
         order = MatchOrder(by, ascending, limit)
-        whole, brief = index.tally(kinds, query, order), index.tally(kinds, query, order._replace(counts_max=20))
-        assert (
-            brief.first == whole.first == list_first(index.tally(kinds, query, order._replace(limit=1000)).first, order)
-        )
-        assert (brief.total, brief.marked, brief.has_all_counts) == (whole.total, whole.marked, False)
-        assert brief.counts["type"] == {"seizure": 20}
+        brief = index.tally(kinds, query, order)
+        assert brief.first == list_first(index.tally(kinds, query, order._replace(limit=1000)).first, order)
+        assert (brief.total, brief.marked) == (everything.total, everything.marked)
+        assert brief.counts == everything.counts
 
 
 def test_heaviest_are_found_among_many_by_the_sum_of_their_items(tmp_path: Path) -> None:

@@ -279,7 +279,7 @@ def test_the_index_selects_the_same_pairs_as_comparing_every_report() -> None:
             ],
         )
     every_report = world.index.seizure_facts(Query(), 1000, now_ms=0)
-    selected, _is_cut = world.index.possibly_alike(Query(), 1000, now_ms=0)
+    selected = world.index.possibly_alike(Query(), now_ms=0)
     alike = [one for one in every_report if any(one is not other and are_alike(one, other) for other in every_report)]
     assert {bool(report.plates) for report in alike} == {True, False}
     assert selected == alike

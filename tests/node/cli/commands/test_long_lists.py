@@ -85,7 +85,7 @@ def test_the_oldest_exhibit_is_shown_while_it_waits_to_be_taken(hamkor: Run) -> 
 
 def test_handover_counts_the_questions_and_exhibits_that_it_leaves_out(hamkor: Run) -> None:
     short = hamkor("handover")
-    assert "and 6 more: hamkor rfi due --all" in short
+    assert "shown: 20 of 26; more: hamkor rfi due --all" in short
     assert "more: hamkor evidence list --all" in short
     assert "E-00" in short
     assert "--all" not in hamkor("handover", terminal=False)

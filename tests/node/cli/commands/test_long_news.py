@@ -70,8 +70,8 @@ def test_the_first_screen_counts_everything_and_builds_few_rows(hamkor: Run, mon
 def test_news_announces_the_duties_that_it_leaves_out(hamkor: Run) -> None:
     screen = hamkor("news --since 1d")
     assert "oldest-and-due" in screen
-    assert "and 30 more: hamkor rfi due --all" in screen
-    assert "and 10 more: hamkor alert list --all" in screen
+    assert "shown: 40 of 70; more: hamkor rfi due --all" in screen
+    assert "shown: 40 of 50; more: hamkor alert list --all" in screen
     assert hamkor("news --since 1d --limit 100").count("question-") == 69
     assert hamkor("news --since 1d", terminal=False).count("question-") == 69
 

@@ -1,0 +1,87 @@
+"""How many rows of each list are shown. No other module may cut a list by a number of its own.
+
+A limit here cuts a list only after the answer has been computed: no total, check or "none" may depend on it. The tests
+set all of them to 2 or 3 to prove that, so read one where it is used, as `list_limits.NAME`, and never copy it into a
+constant or a default. `node/text/cut_list.py` says what was left out.
+"""
+
+# In an answer of the node.
+NEWS_ROWS = 500  # unless the request has a limit
+REMARKS = 3  # the latest, of one match of a search
+LATER_ALERTS = 8  # that update or cancel one alert, the decisive one first
+OVERLAPS = 64  # of one operation
+RETURNING_ROWS = 1000  # records in which an erasure or a revocation brings a value back
+CHECKPOINT_ALARMS = 100
+CHECKPOINT_LOGS = 20  # that one node holds back or counts differently
+FAULTY_CHECKPOINTS = 10  # the latest of one node
+UNREADABLE_IDS = 1000  # sealed entries whose keys one person lacks
+HIT_EXAMPLES = 3
+UNSENT_ENTRIES = 8  # the oldest
+
+# At a terminal.
+BOARD_ROWS = 10
+BOARD_CANDIDATES = 30  # open rows from which those are chosen
+MENU_ROWS = 12
+NEWS_AWAITED = 10  # the unit's own unanswered questions
+NEWS_OWED = 40  # alerts, and questions, for the unit
+HANDOVER_CHANGES = 12
+HANDOVER_OWN = 20  # alerts in force, the unit's own questions, and the exhibits that it holds
+REVIEW_JSON_ROWS = 1000
+DETAIL_ROWS = 20  # below a count: written ids, and the records that a revocation or a stolen key affects
+STATUS_ROWS = 5  # of each kind of trouble
+ON_RECORD_ROWS = 5  # of one target, besides the alerts in force
+COMPARED_TARGETS = 10
+STICK_NODES = 6
+SLOW_LINKS = 3  # the slowest
+COMPLETED_IDS = 20  # that the shell offers
+
+# At a terminal, on the page and on paper.
+CASE_ROWS = 300  # of each section; the printed case file has all
+REPORT_ROWS = 1000
+REPORT_MONTHS = 36  # the latest bars of its chart
+SHEET_ROWS = 8  # of a table on its first sheet; the smallest are added up in the last row
+DOUBLE_REPORTS = 5  # pairs of reports, and the drugs that only one of them names
+TWINS = 4  # pairs that are shown before one question is asked about all
+NAMES = 4  # of nodes or units in one sentence
+UNHEARD_NODES = 3  # that get a line each
+PEOPLE = 6  # in the line of one record
+PRIOR_GROUPS = 3  # of earlier records in one line; a group matches the same words
+SOLE_READER_IDS = 6
+OFFERED_DRUGS = 4
+OFFERED_UNITS = 20
+OFFERED_SEIZURES = 7
+OFFERED_LOCATIONS = 8
+
+# On the page, until the officer asks for all.
+PAGE_SEARCH_ROWS = 25
+PAGE_FILTER_CHOICES = 15
+PAGE_CASES = 50
+PAGE_OPEN_ROWS = 20
+PAGE_SETTLED_ROWS = 5
+PAGE_HANDOVER_ROWS = 12
+PAGE_NEWS = 12
+PAGE_OWED = 10
+PAGE_AWAITED = 6
+PAGE_DECISIONS = 3  # of each kind
+PAGE_ALARMS = 3  # new alerts that are shown over another screen
+PAGE_HIT_TARGETS = 3
+PAGE_HIT_ASKERS = 2  # of each target
+PAGE_EVENTS = 25  # of one subject
+PAGE_ASSOCIATES = 8
+PAGE_PHOTOS = 4
+PAGE_LINKED = 50  # linked records that are described; further ones are shown by their ids
+PAGE_LARGEST = 5  # seizures of a period
+PAGE_PREVIEW_ROWS = 20  # of a report
+PAGE_REFUSED_ROWS = 30  # of an imported table
+PAGE_EXAMPLES = 3  # records of one tie, drafts of one form, units to ask about an overlap
+PAGE_UNREACHABLE = 6  # nodes that are named at the foot of each screen
+PAGE_MOVES = 2  # the latest handovers of an exhibit in a case
+
+# On a chart, which says when it lacks records.
+CHART_FIRST_MATCHES = 20  # of one search, until the analyst asks for more
+CHART_MATCHES = 200
+CHART_STARTS = 12  # subjects of a case from which its chart begins
+CHART_FOLLOWED = 100  # each costs one search
+CHART_POINTS = 150
+CHART_TIES = 500
+CHART_RECORDS = 400
