@@ -30,6 +30,7 @@ signal.signal(signal.SIGINT, signal.default_int_handler)  # after `&` it is igno
 gc.set_threshold(50_000)  # each full collection walks over thousands of collected tests
 _ACCOUNT = TemporaryDirectory(prefix="hk-")  # whoever runs the tests may have a key open: that is for them alone
 os.environ["XDG_RUNTIME_DIR"] = _ACCOUNT.name
+os.environ["XDG_CACHE_HOME"] = _ACCOUNT.name
 unlocked_key.gettempdir = lambda: _ACCOUNT.name
 use_terminal()  # for tests that call an action without a command line
 os.environ.pop("HAMKOR_KEY", None)

@@ -6,9 +6,11 @@ Everything comes from the proof and the charter, so nothing that the proof leave
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
 from keys.signing import PublicKey
 from ledger.proof.acts import ProofActs
+from ledger.proof.custody import describe_custody
 from ledger.proof.verdict import Proved, Verdict, Witness
 from ledger.records.document import FIELD, FILE, LINK, TAG, Document, Operation, SlotValue, fold
 from ledger.records.view import described, plain, plain_map, replacing, slot_name, summary
@@ -72,6 +74,7 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
             for description in described(values)
         ],
         "steps": step_rows,
+        "custody": describe_custody(creation, steps, partial(_describe_key, acts)) if record.type == "evidence" else [],
         "erased": _describe_erasures(acts, verdict),
         "text": {"bytes": first.entry.body_size, "sha256": first.entry.body_hash.hex()},
         "people": [

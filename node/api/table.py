@@ -71,6 +71,8 @@ TABLE: Final = {
     "desks": RequestSpec(subject="hits", index=False, answers=False),
     "hits": RequestSpec(action=True),
     "consultations": RequestSpec(subject="readings"),
+    "knowledge": RequestSpec("records", subject="inquiries", long=True),
+    "removed": RequestSpec("rows", subject="inquiries", long=True),
     "consult": RequestSpec(subject="readings", answers=False),
     "signed": RequestSpec(subject="readings", index=False, answers=False),
     "log": RequestSpec("entries", subject="logs", stream=True, index=False),
@@ -115,7 +117,7 @@ UNKNOWN: Final = RequestSpec(index=False)  # any other request, which the node r
 REQUESTS: Final = {op: row for op, row in TABLE.items() if row.subject}  # those that a ledger and its index answer
 RUNNING: Final = {op: row.rows_of for op, row in TABLE.items() if not row.subject}  # all others
 # With a purpose, these are logged even if nothing matches.
-SEARCHES: Final = ("find", "stats", "sealed_records", "wanted", "match_table")
+SEARCHES: Final = ("find", "stats", "sealed_records", "wanted", "match_table", "knowledge", "removed")
 OPERATING: Final = frozenset(op for op, row in TABLE.items() if row.operating)
 # The module and function of each command that reads the store itself, and what it reveals of marked records.
 DIRECT_STORE_READERS: Final = {

@@ -19,9 +19,9 @@ from node.api.framing import REQUEST_BYTES_MAX, MessageReader, framed
 from node.api.incomplete import Coverage
 from node.api.known_arguments import warn_of_unknown_arguments
 from node.api.request import as_value, send
-from node.home import Home, open_home
+from node.home import Home
 from node.home.command_lines import start_hint
-from node.home.layout import CONNECT_WAIT_S, is_alive, is_closed, socket_address
+from node.home.layout import CONNECT_WAIT_S, Past, is_alive, is_closed, socket_address
 from node.system.clock import mono_ns
 from protocol.codec import Value
 from protocol.ids import EntryId
@@ -137,7 +137,7 @@ class _Direct:
         from node.client.offline import open_direct  # LMDB and SQLite are loaded only where they are needed
 
         self.running = home.past is not None  # a view of the past must not be reported as a stopped node
-        self._readings = _RemoteReadings(home.past.of) if home.past is not None else None
+        self._readings = _RemoteReadings(home.past) if home.past is not None else None
         self._home = home
         self._direct = open_direct(home, self._readings)
         self.coverage = coverage
@@ -147,6 +147,8 @@ class _Direct:
         return self._direct.answer({"op": op, **fields}, self.coverage)
 
     def submit(self, run: "Run") -> Value:
+        if self._home.source is not None:
+            raise BusyError("{path} can only be read: it is a bundle or a copy", path=self._home.source)
         return self._direct.answer(_run_request(run))
 
     def follow(self, op: str, **fields: Value) -> Iterator[Value]:
@@ -164,18 +166,20 @@ class _RemoteReadings:
     It also asks that node which records are marked by now.
     """
 
-    def __init__(self, path: Path) -> None:
-        self._path = path
+    def __init__(self, past: Past) -> None:
+        self._past = past
         self._open_nodes = ExitStack()  # keeps the node open while a reading waits there to be signed
 
     def add(self, notes: "Sequence[JournalLine]") -> None:
         """Log the readings durably. That node sets their time and account."""
-        with open_node(open_home(self._path)) as node:
+        with open_node(self._past.open_present()) as node:
             send(node, _consult_request(notes))
 
     def to_sign(self, notes: "Sequence[JournalLine]", officer: PublicKey) -> dict[str, Value]:
         """Return the statement that the officer must sign. The node stays open until `signed` or `close`."""
-        node = self._open_nodes.enter_context(open_node(open_home(self._path)))
+        if self._past.source is not None:
+            return {}  # there is no node to sign for
+        node = self._open_nodes.enter_context(open_node(self._past.open_present()))
         answer = send(node, _consult_request(notes, officer))
         if not isinstance(answer, dict) or "to_sign" not in answer:
             raise not_understood()
@@ -206,7 +210,7 @@ class _RemoteReadings:
         from node.api.calls.records import MarksRequest  # imported late: only `as-of` needs it
 
         ids = sorted(records)
-        with open_node(open_home(self._path)) as node:
+        with open_node(self._past.open_present()) as node:
             marks = send(node, MarksRequest(records=ids)) if ids else []
         if len(marks) != len(ids):
             raise not_understood()

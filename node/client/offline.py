@@ -80,11 +80,15 @@ class StoppedNode:
         self._me = me = read_owner(home.key_path).public if home.key_path.exists() else None
         past = home.past
         self._trouble = ""
+        if home.source is not None:
+            from node.requests.audit_log.auditor_log import AuditorLog
+
+            journal = AuditorLog(home, ledger)
         self.desk = RequestRouter(
             ledger,
             projection,
             me,
-            lambda: absent_nodes(ledger, me, load_heard(home)) if past is None else [],
+            lambda: absent_nodes(ledger, me, load_heard(home)) if not home.is_view else [],
             journal=journal or ReadingJournal(home.journal_path, ledger, me, unseal=self._unseal),
             clock=wall_ms if past is None else lambda: past.time_ms,
             past=past is not None,
@@ -141,7 +145,7 @@ class StoppedNode:
 
     async def read_sealed(self, question: Request) -> Mapping[str, Value]:
         """Open the entries that are sealed for the node, unless a passphrase protects its key."""
-        return self._reader().answer(question) | {"must_run": self._home.past is None and not self._key_is_unprotected}
+        return self._reader().answer(question) | {"must_run": not self._home.is_view and not self._key_is_unprotected}
 
     # -- actions: the request classes describe them -----------------------------------------------
 
@@ -337,10 +341,10 @@ def check_network(ledger: Ledger, home: Home) -> None:
 def open_direct(home: Home, journal: Readings | None = None) -> StoppedNode:
     """Open the store of a home. Raises HomeError if another process has it open, or if there is none.
 
-    With `journal`, readings of marked records are logged there instead of in the home. A view of the past is opened
+    With `journal`, readings of marked records are logged there instead of in the home. A view is opened
     read-only, so several processes can use it at once.
     """
-    readonly = home.past is not None or is_read_only(home.path)
+    readonly = home.is_view or is_read_only(home.path)
     try:
         return _open_store(home, journal, readonly=readonly)
     except StoreDamagedError:

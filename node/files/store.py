@@ -53,8 +53,9 @@ SERVE_QUEUE_BYTES_MAX: Final = CHUNK_BYTES_MAX
 class FileStore:
     """The chunks in one folder. Two processes may use it at once, since a chunk appears complete or not at all."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, *, is_foreign: bool = False) -> None:
         self._folder = folder
+        self._is_foreign = is_foreign  # it belongs to a copy, which reading must not change
 
     def path(self, known: bytes) -> Path:
         """Return the path at which the chunk with this hash is stored."""
@@ -77,8 +78,9 @@ class FileStore:
             return None
         if sha256(content).digest() == known:
             return content
-        with suppress(OSError):
-            self.path(known).unlink()
+        if not self._is_foreign:
+            with suppress(OSError):
+                self.path(known).unlink()
         return None
 
     def save(self, content: bytes, known: bytes | None = None) -> bytes:

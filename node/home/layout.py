@@ -131,6 +131,11 @@ class Past:
 
     of: Path
     time_ms: int
+    source: Path | None = None  # see `Home.source`
+
+    def open_present(self) -> "Home":
+        """Open the real home."""
+        return open_home(self.of) if self.source is None else Home(self.of, source=self.source)
 
 
 @dataclass(frozen=True, slots=True)
@@ -141,6 +146,12 @@ class Home:
     settings: Settings = field(default_factory=Settings)
     past: Past | None = None  # set if this is a read-only copy of a past state
     exercise: str = ""  # the network's name, if it was founded for an exercise
+    source: Path | None = None  # set if this home was derived from a bundle or a copy (`derived.py`)
+
+    @property
+    def is_view(self) -> bool:
+        """Whether this home stands in for a past state or an untrusted source, so that it can only be read."""
+        return self.past is not None or self.source is not None
 
     @property
     def settings_path(self) -> Path:
@@ -251,7 +262,7 @@ class Home:
     @property
     def files_path(self) -> Path:
         """The folder of attached files, stored in chunks."""
-        return self.path / "files"
+        return (self.source or self.path) / "files"
 
     @property
     def incoming_path(self) -> Path:
@@ -360,13 +371,18 @@ def open_home(path: Path) -> Home:
     except tomllib.TOMLDecodeError as error:
         raise HomeError("{path} is not valid TOML: {error}", path=path / SETTINGS, error=error) from None
     parent = path.resolve().parent
-    # so that nobody reads it by mistake
-    if parent == Home(parent.parent).pasts_path and (parent.parent / SETTINGS).exists():
-        raise HomeError("{path} is a copy of a node's past state; read it with: hamkor as-of", path=path)
+    refuse_past(path)
     home = Home(path, _parse_settings(values, path / SETTINGS))
     exercise = _exercise_name(home)
     follow_clock_file(parent / CLOCK_FILE if exercise else None)
     return replace(home, exercise=exercise)
+
+
+def refuse_past(path: Path) -> None:
+    """Raise HomeError for a folder that `hamkor as-of` has made, so that nobody takes it for the present."""
+    parent = path.resolve().parent
+    if parent == Home(parent.parent).pasts_path and (parent.parent / SETTINGS).exists():
+        raise HomeError("{path} is a copy of a node's past state; read it with: hamkor as-of", path=path)
 
 
 @lru_cache(maxsize=1)  # one command opens its home several times
@@ -563,6 +579,18 @@ def is_closed(home: Home) -> bool:
 def is_copy(home: Home) -> bool:
     """Return whether a home has never had a node key. One that has lost its key still has the key's card."""
     return not (is_closed(home) or home.key_path.exists() or home.card_path.exists())
+
+
+def is_untrusted(path: Path) -> bool:
+    """Return whether `path` is a file, or a node folder without a node's key. Either may come from anybody."""
+    home = Home(path)
+    try:
+        if path.is_file():
+            return True
+        is_keyless = home.settings_path.exists() and not is_closed(home) and not home.key_path.exists()
+        return is_keyless and (home.socket_path.is_symlink() or not is_alive(home))  # a node may outlive its key file
+    except OSError:
+        return False  # `open_home` reports it
 
 
 def refuse_copy(home: Home) -> None:

@@ -46,6 +46,7 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "alarm": noted("alarm"),
     "time": noted("dated before the previous entry"),
     "index": noted("the store's own tables are wrong"),
+    "answers": noted("answers that the entries do not support"),
     "void": noted("entries made void by a revocation"),
     "disputed": noted("disputed: after a fork"),
     "clock": noted("dated later than its checkpoint"),
@@ -53,6 +54,13 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "erased": noted("text erased or withheld"),
     "resumed": noted("changed since the interruption"),
 }
+_INDEX_STATES: Final = {
+    "unchecked": noted("not checked; to check it, add --answers"),
+    "agrees": noted("agrees with the entries"),
+    "differs": noted("DIFFERS from the entries"),
+    "outdated": noted("not compared: this version would build it again"),
+}
+_DIGEST_DIGITS: Final = 32  # that are read out over the telephone
 _COLUMNS: Final = ("source", "class", "kind", "owner", "agency", "key", "seq", "id", "found", "expected", "means")
 _SENTENCE_COLUMNS: Final = ("found", "expected", "means")
 _STYLE: Final = """
@@ -197,6 +205,14 @@ def audit_facts(report: Mapping[str, Any], network: str) -> Iterator[tuple[str, 
     checked = _("{signatures} signatures on {entries} entries in {logs} logs; {checkpoints} checkpoints agree")
     yield _("checked"), checked.format(**{name: report[name] for name in _CHECKED})
     yield _("root"), str(report["root"])
+    if answers := report.get("answers"):
+        digits = " ".join(answers["digest"][start : start + 4] for start in range(0, _DIGEST_DIGITS, 4))
+        yield _("digest"), digits
+        yield _("answers"), _("{records} records by rules {rules}, merged with the node's own code").format(**answers)
+    elif "answers" in report:
+        yield _("answers"), _("not checked, because of the faults below")
+    if report.get("index") in _INDEX_STATES:
+        yield _("index"), _(_INDEX_STATES[report["index"]])
     if "sealed" in report:
         sealed = report["sealed"]
         message = _("{entries} entries that only their readers can decrypt, in {count} compartments")

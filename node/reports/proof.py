@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, Final
 
 from ledger.records.handling import handling_level
+from node.reports.custody import CUSTODY_LIMIT, CUSTODY_TITLE, describe_custody_step
 from node.reports.html import escaped, marked_words, section, table, when_of, whole_page, zone_of
 from node.text.changes import change_lines
 from node.text.i18n import noted
@@ -61,6 +62,7 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
         section(_("Why the text is missing"), _erasures_table(view, _))
         if view["erased"]
         else section(_("What the record says"), _fields_table(view, _)),
+        *([section(_(CUSTODY_TITLE), _custody_table(view, _))] if view.get("custody") else []),
         section(_("History of the record"), _steps_table(view, _)),
         section(_("Who signed, and under what authority"), _signers_table(view, _)),
         section(_("Who attests the record"), _attestations(view, _)),
@@ -281,6 +283,17 @@ def _field_order(type_name: str) -> Callable[[Mapping[str, Any]], tuple[int, str
     """Return a sort key that puts fields in the order of their type's schema, and unknown fields last."""
     order = [*type_schema(type_name)["properties"]] if type_name in type_names() else []
     return lambda field: (order.index(field["field"]) if field["field"] in order else len(order), field["field"])
+
+
+def _custody_table(view: Mapping[str, Any], _: Translate) -> str:
+    rows = [
+        (when_of(row["time_ms"]), escaped(who(row, _)), escaped("\n".join(describe_custody_step(row, _))))
+        for row in view["custody"]
+    ]
+    return (
+        table((_("when"), _("who"), _("what")), rows, ("s", "", "w"))
+        + f'<p class="note">{escaped(_(CUSTODY_LIMIT))}</p>'
+    )
 
 
 def _steps_table(view: Mapping[str, Any], _: Translate) -> str:

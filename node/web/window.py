@@ -147,7 +147,9 @@ def install_icon(session: Session) -> Path:
     key = named_key(session)
     if key is not None:  # without one, the page finds the officers' keys or begins with the first start
         Workplace(session).officers()  # a wrong key shows now: an icon has no terminal to complain on
-    home_path = session.home.path if key is not None or has_node(session) else session.home_path
+    home_path = (
+        (session.home.source or session.home.path) if key is not None or has_node(session) else session.home_path
+    )
     words = ["--home", str(home_path.resolve()), "--lang", language(), "page"]
     command = python_line("node.cli", *words, *(["--key", str(key)] if key else []))
     entry = {

@@ -127,6 +127,7 @@ from sim.vectors.network.stop import make_stop_vectors
 from sim.vectors.network.transfer import make_transfer_vectors
 from sim.vectors.network.upgrade import make_upgrade_vectors
 from sim.vectors.rules.authority import make_ledger_vectors
+from sim.vectors.rules.custody import make_custody_vectors
 from sim.vectors.rules.document import documents
 from sim.vectors.rules.erasing import make_erasing_vectors
 from sim.vectors.rules.erasure import make_erasure_vectors
@@ -982,6 +983,7 @@ FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
     "checkpoint": checkpoints,
     "codec": codec,
     "compartment": compartments,
+    "custody": make_custody_vectors,
     "document": documents,
     "entry": entries,
     "erasing": make_erasing_vectors,

@@ -1,6 +1,7 @@
 """The state machine: officers act in a random order, and a node is checked whenever entries reach it."""
 
 import random
+import sys
 from collections import defaultdict
 from contextlib import ExitStack, chdir
 from tempfile import TemporaryDirectory
@@ -9,6 +10,7 @@ from hypothesis import HealthCheck, Phase, note, seed, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
 
+from tests.histories.digests import check_digests
 from tests.histories.model import HOME, NODES
 from tests.histories.officers import BOTH_HEADQUARTERS, Officers
 from tests.histories.outputs import Outputs
@@ -72,7 +74,9 @@ class History(RuleBasedStateMachine):
 
     def teardown(self):
         note("\n".join(self._officers.log))
-        self._stack.close()
+        with self._stack:
+            if sys.exception() is None:  # otherwise the history has failed already
+                check_digests(self._officers)
 
     def _work(self, number):
         self._step_count += 1

@@ -427,6 +427,8 @@ def contentless_requests(view):
         "signed": None,  # it releases the answer to another request
         "consult": {"records": ids, "why": "case 7"},
         "who": {"name": "Karimov"},
+        "knowledge": {"record": next(iter(view.records))},
+        "removed": {},
         "cannot": {"can": "sealed", "keys": [key]},
         "prepare": None,  # every action sends it
         "imported": {"ids": ["0" * 32]},

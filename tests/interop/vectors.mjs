@@ -35,6 +35,7 @@ import { playTransfer } from "./transfer.mjs";
 import { playDesks, playUnit } from "./units.mjs";
 import { playUpgrade } from "./upgrade.mjs";
 import { playVisit } from "./visit.mjs";
+import { custodyOf } from "./exhibits.mjs";
 import { alertStates, causeOf, endersOf, receiptsOwed, requestStates } from "./workflows.mjs";
 
 const unhex = (digits) => (digits === null ? null : Buffer.from(digits, "hex"));
@@ -186,6 +187,15 @@ function readWorkflow(ledger, { name, hex: _, ...maps }, charter, types) {
   }
 }
 
+function readCustody(ledger, { record, handovers, holders, doubts, differing, changed }) {
+  const { agencies, standing, cutoffs } = ledger.judgement;
+  const certificates = [...standing].map(([key, one]) =>
+    ({ ...one, key, date: ledger.counting.get(one.certifier)?.[one.seq].time, hasEnded: cutoffs.has(key) }));
+  const exhibit = documentsOf(ledger).find(({ id }) => id === record);
+  const found = custodyOf(exhibit, exhibit.author, { agencies, teams: teamsOf({ ...ledger, standing }), certificates });
+  check(sorted(found) === sorted({ handovers, holders, doubts, differing, changed }), sorted(found));
+}
+
 function readProof({ file, hex: digits, result, reason }, charterFile) {
   const found = checkProof(file === undefined ? unhex(digits) : Buffer.from(file), charterFile);
   if (result) check(same(Buffer.from(sorted(found)), Buffer.from(sorted(result))), `another result: ${sorted(found)}`);
@@ -305,6 +315,7 @@ function readers(charterFile, folder) {
     },
     ledger: (raw, one) => readLedger(raw, { ...one, charter }),
     document: (raw, one) => readDocument(auditBundle(raw, charter, true), one),
+    custody: (raw, one) => readCustody(auditBundle(raw, charter, true), one),
     event: (raw, { counted, possible }) => {
       const found = eventsOf(documentsOf(auditBundle(raw, charter, true)));
       check(sorted(found) === sorted({ counted, possible }), `others count: ${sorted(found)}`);

@@ -69,6 +69,10 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
         assert f"@{unit} writes " in done.stderr
     assert (shown["audit"]["verdict"], shown["audit"]["faults"]) == ("sound", [])
     assert shown["audit"]["entries"] == shown["audit"]["signatures"] > shown["records"] > 100
+    audit = [*command[:3], "audit", *shown["roots"], "--charter", "oct/charter", "--answers", "--json"]
+    audited = json.loads(subprocess.run(audit, cwd=kept, capture_output=True, check=False).stdout)["sources"]
+    assert len({report["answers"]["digest"] for report in audited}) == 1
+    assert [report["index"] for report in audited] == ["agrees"] * 8
     try:
         assert exercise("debrief", kept, "--html", page, "--json") == 0  # with nothing but what was kept
         told = json.loads(capsys.readouterr().out)

@@ -48,6 +48,7 @@ ENVIRONMENT: Final = {
     "VISUAL, EDITOR": "The editor for longer texts. The default is `vi`.",
     "DISPLAY, WAYLAND_DISPLAY": "`hamkor page` opens a window only if one of these is set.",
     "XDG_RUNTIME_DIR": "Where `hamkor unlock` puts the socket of an unlocked key.",
+    "XDG_CACHE_HOME": "Where reading commands keep the index of a bundle or a copy. The default is `~/.cache`.",
     "XDG_DATA_HOME": "Where `hamkor page --icon` puts its menu entry. The default is `~/.local/share`.",
     "NOTIFY_SOCKET, CREDENTIALS_DIRECTORY": "Set by systemd. `hamkor run` reports its state to the first, and reads "
     "the passphrase of the node's key from the second.",

@@ -147,6 +147,12 @@ class Search(BoardTables):
             rows = db.execute(f"{sql} ORDER BY arrival DESC LIMIT ?", values).fetchall()
         return [Listed(arrival, EntryId(record), *rest) for arrival, record, *rest in rows]
 
+    def retracted(self) -> list[EntryId]:
+        """Return the ids of the records that are retracted, or have a comment or file that was withdrawn."""
+        sql = "SELECT record FROM docs WHERE counts AND retracted UNION SELECT record FROM withdrawn"
+        with self.connection() as db:
+            return [record for (record,) in db.execute(sql)]
+
     def several_names(self, records: Iterable[bytes]) -> list[tuple[bytes, str, bool]]:
         """Return (record, `one_name.pack_names` of it, whether it has steps) for those that name several people."""
         ids, rows = list(records), list[tuple[bytes, str, bool]]()

@@ -2,7 +2,8 @@
 
 from typing import Annotated, NotRequired, TypedDict
 
-from node.api.arguments import RowLimit, WholeNumber, read_required_text
+from node.api.arguments import AnyText, RowLimit, WholeNumber, read_required_text
+from node.api.calls.readings import ConsultationsAnswer
 from node.api.calls.rows import Author, EntryView, SealedCoverage
 from node.api.request import NodeRequest, StreamRequest
 
@@ -18,6 +19,10 @@ class LogRow(EntryView):
 class LogAnswer(SealedCoverage):
     entries: list[LogRow]
     cursor: int  # pass this to get the next page
+    # Only for a period:
+    total: NotRequired[int]
+    keys: NotRequired[list[str]]  # whose entries these are: a person may have had several keys
+    readings: NotRequired[ConsultationsAnswer]  # the command adds them
 
 
 class LogRequest(NodeRequest[LogAnswer]):
@@ -28,6 +33,9 @@ class LogRequest(NodeRequest[LogAnswer]):
     limit: RowLimit = 100
     key: _KeyName | None = None  # the key's owner, or its first digits
     newest: bool = False  # the last entries, instead of those from `cursor` on
+    # With `key`: only what was written in this period, oldest first. `cursor` is then how many entries to skip.
+    since: AnyText | None = None  # a time as in a query
+    until: AnyText | None = None
 
 
 class FollowLogRequest(StreamRequest[LogRow]):

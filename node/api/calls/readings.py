@@ -44,6 +44,7 @@ class ConsultationsAnswer(SealedCoverage):
     rows: list[LoggedReading]  # newest first
     pending: list[ReadingRow]  # in this node's journal, and not entries yet
     total: int
+    is_known: NotRequired[bool]  # with `about`: it names an entry or a key
 
 
 class ConsultationsRequest(NodeRequest[ConsultationsAnswer]):
@@ -51,6 +52,7 @@ class ConsultationsRequest(NodeRequest[ConsultationsAnswer]):
 
     op = "consultations"
     about: AnyText | None = None  # the first digits of a record's id, an officer or an account
+    keys: Sequence[bytes] = ()  # in place of `about`: exactly these officers
     since: AnyText | None = None  # a time as in a query
     until: AnyText | None = None
     limit: RowLimit = 100

@@ -45,7 +45,7 @@ def follow_outdated_records(session: Session, node: Node, answer: HitsAnswer) ->
     can_sign = officer is not None and (
         session.open_signer(officer[0]) or can_ask() or session.passphrase_fd is not None
     )
-    if not can_sign or session.home.past is not None:
+    if not can_sign or session.home.is_view:
         text = _("records changed since their targets were put on the watch list: {count}").format(count=len(records))
         return [Notice(text, _("update the targets with your key: hamkor hits --key FILE"))]
     return _follow_records(session, node, records, names_record=True)

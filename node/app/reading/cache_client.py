@@ -28,7 +28,7 @@ def cached_answer(
 ) -> tuple[Value, frozenset[bytes] | None] | None:
     """Return what `sealed.join_own_records` would, or None if this process must decrypt the records itself."""
     key, _owner = session.open_signer(key_path) or (None, None)
-    if not (isinstance(key, OpenedKey) and key.keeps and node.running and session.past is None):
+    if not (isinstance(key, OpenedKey) and key.keeps and node.running and not session.is_view):
         return None
     reply = _ask_cache(session, node, key, request, answer)
     if "own" in reply:

@@ -29,7 +29,7 @@ class Freshness(NamedTuple):
 
 def check_freshness(session: Session, node: Node) -> Freshness:
     """Have the node check its links, which takes at most a second. For a script, nothing is checked or sent."""
-    if session.json or session.past is not None or not audience().is_person():
+    if session.json or session.is_view or not audience().is_person():
         return Freshness()
     try:
         answer = send(node, HeardRequest())

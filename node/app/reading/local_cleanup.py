@@ -26,7 +26,7 @@ _IDS_MAX: Final = 100
 
 def note_subjects(session: Session, query: str, matches: Sequence[SearchMatch]) -> None:
     """Note which matches have the name, plate or phone in a query, if it is a saved search or the last plate."""
-    if session.past is not None:
+    if session.is_view:
         return
     home, seen_path = session.home, own_file(session, "seen")
     saved = [name for name, words in read_own(home.searches_path).items() if words == query]

@@ -15,6 +15,7 @@ from ledger.compartments.encryption import NoWriterError, prepare, prepare_for_a
 from ledger.compartments.key_repair import Draft as SpacedDraft
 from ledger.compartments.lists import members_of
 from ledger.compartments.ring import Ring
+from node.api.calls.readings import ConsultRequest
 from node.api.calls.sealed import UnreadForRequest
 from node.api.masking import entry_id_of, hide_or_collect, pop_counted_records
 from node.api.request import send
@@ -97,7 +98,7 @@ def unlock_if_wanted(session: Session, path: Path, name: str) -> bool:
 def help_newcomers(session: Session, node: Node, mine: DecryptedView | None) -> None:
     """Give missing keys to other readers, such as a newly certified colleague. A failure does not stop the reading."""
     path = session.own_key()
-    if mine is None or path is None or session.home.past is not None:
+    if mine is None or path is None or session.home.is_view:
         return
     try:
         sign_drafts(session, node, mine.draft_missing_keys(system_entropy))
@@ -305,6 +306,9 @@ def note_reading(
     The officer signs these entries, and they are durable when this returns.
     """
     check_purpose(why)
+    if session.is_source_untrusted:  # nothing can be signed into a bundle or a copy
+        send(node, ConsultRequest(records=sorted(records), why=why, command=command))
+        return
     ids_by_space: dict[Space, list[EntryId]] = {}
     for arrived in mine.sealed.entries:
         if arrived.entry.id in records:

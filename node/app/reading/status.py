@@ -49,6 +49,7 @@ def status_notice(answer: StatusAnswer, start: str = "hamkor run") -> Notice:
 
 def next_command(home: Home) -> str:
     """Return the command that brings a home closer to running: it starts the node, or gives the home a key."""
+    home = home if home.source is None else Home(home.source)
     if is_copy(home):
         return join(["hamkor", "restore", str(home.path)])
     return start_command(home.path) if is_closed(home) or home.key_path.exists() else command_for(home.path, "rekey")

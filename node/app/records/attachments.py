@@ -72,7 +72,7 @@ class _NodeChunkStore(FileStore):
 def open_chunks(home: Home) -> Iterator[FileStore]:
     """Open a home's chunk store directly, or through the node if this account cannot read the folder."""
     if not is_closed(home):
-        yield FileStore(home.files_path)
+        yield FileStore(home.files_path, is_foreign=home.source is not None)
         return
     with open_node(home) as node:
         yield _NodeChunkStore(home, node)

@@ -12,7 +12,7 @@ from node.app.core.session import Session
 from node.app.reading.gaps import not_found_notices
 from node.app.reading.purpose import read_one
 from node.client import Node, open_node
-from node.home import Home, open_home
+from node.home import Home
 from node.home.layout import Past, is_closed
 from node.text.i18n import _
 from node.text.labels import is_bookkeeping
@@ -85,7 +85,7 @@ def _explain_missing(node: Node, id_prefix: str) -> list[Notice]:
 
 def _load_later_erasure(past: Past, entry_id: str) -> ErasedState:
     """Ask today's ledger about the erasure of a text that still existed at the time that is being viewed."""
-    with open_node(open_home(past.of)) as node:
+    with open_node(past.open_present()) as node:
         entry = send(node, ShowRequest(prefix=entry_id))
     if entry is None:
         raise not_understood()
@@ -98,6 +98,6 @@ def _note_stored_files(home: Home, entry: ShowAnswer) -> None:
         return
     from node.files.store import FileStore  # imported late: it loads libsodium and the formats of entries
 
-    store = FileStore(home.files_path)
+    store = FileStore(home.files_path, is_foreign=home.source is not None)
     for file in entry["files"]:
         file["here"] = None if is_closed(home) else store.is_whole(bytes.fromhex(file["chunks"]))

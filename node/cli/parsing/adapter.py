@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from node.api.incomplete import Coverage
 from node.app.core.results import WriteResult
+from node.cli.parsing.reading_commands import only_reads
 
 if TYPE_CHECKING:
     from node.app.core.session import Session
@@ -88,6 +89,8 @@ def session_of(args: Namespace) -> "Session":
         clock_is_right=bool(options.get("clock_is_right")),
         hit=options.get("hit") or "",
         past=options.get("past"),
+        only_reads=only_reads(options) or options.get("typed") == "page",  # which then can write nothing
+        charter_option=options.get("source_charter"),
         coverage=options.setdefault("coverage", Coverage()),
         memory=options.setdefault("memory", SessionMemory(unlocked=options.setdefault("unlocked", {}))),
     )

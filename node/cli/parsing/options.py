@@ -19,6 +19,18 @@ def add_readers(parser: ArgumentParser) -> None:
     )
 
 
+def add_period(parser: ArgumentParser) -> None:
+    """Add --since and --until, which take times as a query does."""
+    parser.add_argument("--since", metavar="TIME", help=_("start time: 2026-03-14T22:00, 3d"))
+    parser.add_argument("--until", metavar="TIME", help=_("end time"))
+
+
+def add_cursor(parser: ArgumentParser) -> None:
+    """Add --since-cursor, which continues a list that was cut short."""
+    text = _("continue a list that was cut short")
+    parser.add_argument("--since-cursor", dest="cursor", type=int, default=0, metavar="CURSOR", help=text)
+
+
 def add_hit(parser: ArgumentParser) -> None:
     """Add the options that decide whether other agencies are asked about the plates and people in a sealed record."""
     choice = parser.add_mutually_exclusive_group()

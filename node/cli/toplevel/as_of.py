@@ -70,6 +70,7 @@ def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
     if inner.typed not in _READING or getattr(inner, "follow", False):
         raise UsageError("as-of needs a command and its arguments: find, show, history, stats or log")
     as_json = inner.json or session.json
+    session.charter_option = session.charter_option or inner.source_charter
     home = session.home
     with open_reader(home) as ledger:
         attester = _find_node(ledger, node, as_json=as_json)
@@ -97,7 +98,7 @@ def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
         return 1
     is_for_program = as_json or getattr(inner, "format", "text") != "text"
     (note if is_for_program else say)(header)
-    past = Home(path, past=Past(home.path, checkpoint.time_ms))
+    past = Home(path, past=Past(home.path, checkpoint.time_ms, home.source))
     return dispatch(inner, replace(session_of(inner), command=f"as-of {inner.typed}", json=as_json, past=past))
 
 

@@ -7,9 +7,10 @@ from importlib import import_module
 from inspect import signature
 from typing import TYPE_CHECKING, Final
 
-from keys.errors import UsageError
+from keys.errors import BusyError, UsageError
 from node.api.incomplete import STATUS
 from node.cli.parsing.adapter import Adapter, session_of
+from node.cli.parsing.reading_commands import only_reads
 from node.cli.parsing.table import COMMANDS
 from node.cli.toplevel.errors import fail
 from node.text.coverage import coverage_warning
@@ -25,6 +26,17 @@ _UNDECODED: Final = "[\ud800-\udfff]"  # how Python keeps bytes that it could no
 def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
     """Run a command and return its exit status. `session` replaces the one that its options describe."""
     _check_encoding(args)
+    if getattr(args, "source_charter", None) is not None and not only_reads(vars(args)):
+        raise UsageError("--charter is for commands that only read a bundle or a copy")
+    try:
+        return _run_in_session(args, session)
+    finally:
+        if (memory := getattr(args, "memory", None)) is not None:
+            memory.until_done.close()
+            memory.derived = None
+
+
+def _run_in_session(args: argparse.Namespace, session: "Session | None") -> int:
     run = args.run
     if isinstance(run, str):  # the first screen, which has no parser of its own; or another program's command
         module, _colon, name = run.partition(":")
@@ -33,6 +45,8 @@ def dispatch(args: argparse.Namespace, session: "Session | None" = None) -> int:
     if isinstance(run, Adapter) and run.takes_session:
         session = session or session_of(args)
         session.use_exercise_clock()
+        if (getattr(args, "follow", False) or session.command == "watch") and session.is_source_untrusted:
+            raise BusyError("nothing new arrives in a bundle or a copy")
     typed_id = getattr(args, "id", None)
     if isinstance(typed_id, str) and not set(typed_id) <= _HEX:
         by_selector(args, session)

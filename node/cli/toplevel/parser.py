@@ -9,6 +9,7 @@ from pathlib import Path
 
 from keys.errors import LocalError, UsageError
 from node.cli.parsing.arguments import Commands, Parser, add_parser
+from node.cli.parsing.reading_commands import add_source_charter
 from node.cli.parsing.table import COMMANDS
 from node.cli.toplevel.errors import Chosen, Front, alone
 from node.cli.toplevel.version_option import PrintVersion
@@ -133,6 +134,8 @@ def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
         help=_("the node folder (default: HAMKOR_HOME, else ~/.hamkor, else /var/lib/hamkor)"),
     )
     parser.add_argument("--lang", choices=LANGUAGES, help=_("the language of messages (default: from LANG)"))
+    text = _("read the bundle or copy in --home, trusting only this charter")
+    parser.add_argument("--charter", dest="source_charter", metavar="FILE", type=Path, help=text)
     message = _("show program's version number and exit")
     parser.add_argument("--version", action=PrintVersion, help=message)
     commands: Commands = parser.add_subparsers(metavar="COMMAND", required=False, parser_class=Parser)
@@ -152,6 +155,7 @@ def add_command(commands: Commands, name: str, *, extra: bool = False) -> None:
         parser: object = add_parser(commands, name, _(row.summary))
         if isinstance(parser, argparse.ArgumentParser):  # else another command was chosen
             import_module(f"node.cli.{row.module}").declare(parser)
+            add_source_charter(parser)
     elif extra:
         from importlib.metadata import entry_points
 
@@ -174,10 +178,10 @@ def names_of(parser: argparse.ArgumentParser) -> dict[str, str]:
 
 
 def command_in(words: Sequence[str]) -> str | None:
-    """Return the command's name: the first word that is neither an option nor the value of --home or --lang."""
+    """Return the command's name: the first word that is neither an option nor the value of one."""
     rest = iter(words)
     for word in rest:
-        if word in ("--home", "--lang"):
+        if word in ("--home", "--lang", "--charter"):
             next(rest, None)
         elif not word.startswith("-"):
             return word

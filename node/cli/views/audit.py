@@ -44,9 +44,10 @@ def print_audit(found: Mapping[str, Any], network: str, explanation: Sequence[st
             say(f"\n{title}: {count}")
             for kind, group in group_by_kind(findings):
                 say(f"  {_(KINDS.get(kind, kind))} ({kind}): {len(group)}")
-                for finding in group[:_LISTED]:
+                listed = group if kind == "answers" else group[:_LISTED]  # each names another record
+                for finding in listed:
                     say(f"    {_location_prefix(finding)}{translate(finding['detail'])}")
-                if len(group) > _LISTED:
+                if len(group) > len(listed):
                     message = _("and {count} more: --json, --csv and --html list them")
                     say("    " + message.format(count=len(group) - _LISTED))
         say()

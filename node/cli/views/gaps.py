@@ -33,6 +33,11 @@ def print_cut_notice(listed: CutList[object]) -> None:
     print_notices(listed.notices())
 
 
+def print_page_notice(rows: Sequence[object], total: int, cursor: int) -> None:
+    """Say that a page of a list is not all of it, and how to get the next. `cursor` is where the page ends."""
+    print_cut_notice(CutList(rows, total, f"--since-cursor {cursor}" if cursor < total else ""))
+
+
 def print_nothing_found(node: Node, missing: Sequence[SilentNode] | None = None, *, as_json: bool = False) -> None:
     """Say that nothing was found, and which nodes are not heard from.
 

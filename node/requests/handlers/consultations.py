@@ -1,12 +1,12 @@
 """Answers the requests that list and log who reads marked records."""
 
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from typing import Final, cast
 
 from keys.errors import FormatError
 from ledger.records.view import short_id
-from ledger.search.language.moments import span
 from node.api.calls.readings import (
     ConsultationsAnswer,
     ConsultationsRequest,
@@ -17,9 +17,10 @@ from node.api.calls.readings import (
     SignedAnswer,
     SignedRequest,
 )
-from node.requests.audit_log.journal import SEARCH
+from node.requests.audit_log.journal import SEARCH, JournalLine
 from node.requests.handlers.record import entry_at, record_of_row
 from node.requests.views.key_lookup import standings_named
+from node.requests.views.periods import period_ms
 from node.requests.views.rows import author_row, entry_row
 from node.requests.views.sources import Sources
 from protocol.body import Consultation, parse_consultation, parse_search
@@ -32,11 +33,10 @@ _DIGITS_MIN: Final = 4  # of an id; anything shorter is taken as a name
 
 def consultations(sources: Sources, request: ConsultationsRequest) -> ConsultationsAnswer:
     """Return who has read marked records, newest first, and the readings in the journal that are not entries yet."""
-    about, now_ms = (request.about or "").strip(), sources.clock()
-    since_ms = span("since", request.since, now_ms)[0] if request.since else 0
-    until_ms = span("until", request.until, now_ms)[1] if request.until else SEQ_MAX
-    record = _find_record(sources, about)
-    officers = None
+    about = (request.about or "").strip()
+    since_ms, until_ms = period_ms(request.since, request.until, sources.clock())
+    record = find_record(sources, about)
+    officers = frozenset(request.keys) or None
     if about and record is None:
         officers = frozenset(standing.key for standing in standings_named(sources.ledger.authority, about))
 
@@ -47,27 +47,34 @@ def consultations(sources: Sources, request: ConsultationsRequest) -> Consultati
 
     ids = sources.index.consultations(record, officers, about, since_ms, until_ms, SEQ_MAX)
     entries = filter(None, map(sources.ledger.entry, ids[: request.limit]))
-    rows = [row for entry in entries if (row := _logged_reading(sources, entry)) is not None]
-    pending = [
-        _reading_row(sources, note.read, note.time_ms, signed=note.read.signed is not None)
-        for note in (sources.journal.pending() if sources.journal is not None else ())
-        if since_ms <= note.time_ms < until_ms and is_about(note.read)
-    ]
-    return {"rows": rows, "pending": pending, "total": len(ids) if len(ids) > request.limit else len(rows)}
+    rows = [row for entry in entries if (row := logged_reading(sources, entry)) is not None]
+    pending = pending_readings(sources, lambda note: since_ms <= note.time_ms < until_ms and is_about(note.read))
+    total = len(ids) if len(ids) > request.limit else len(rows)
+    answer: ConsultationsAnswer = {"rows": rows, "pending": pending, "total": total}
+    if about:
+        answer["is_known"] = bool(record or officers or (_is_id(about) and sources.ledger.ids_with(about.lower())))
+    return answer
 
 
-def _find_record(sources: Sources, about: str) -> EntryId | None:
+def pending_readings(sources: Sources, is_wanted: Callable[[JournalLine], bool]) -> list[ReadingRow]:
+    """Return those of the readings in the journal that are wanted. They are not entries yet."""
+    notes = filter(is_wanted, sources.journal.pending() if sources.journal is not None else ())
+    return [_reading_row(sources, note.read, note.time_ms, signed=note.read.signed is not None) for note in notes]
+
+
+def _is_id(word: str) -> bool:
+    return _DIGITS_MIN <= len(word) <= 64 and set(word.lower()) <= set("0123456789abcdef")
+
+
+def find_record(sources: Sources, about: str) -> EntryId | None:
     """Return the record whose id, or the id of one of whose steps, begins with `about`; None if there is none."""
-    digits = about.lower()
-    if len(digits) < _DIGITS_MIN or not set(digits) <= set("0123456789abcdef"):
-        return None
-    entry = entry_at(sources, digits)
+    entry = entry_at(sources, about.lower()) if _is_id(about) else None
     if entry is None or entry.kind not in ("record", "step"):
         return None
     return EntryId(record_of_row(entry_row(sources.ledger, entry)))
 
 
-def _logged_reading(sources: Sources, entry: Entry) -> LoggedReading | None:
+def logged_reading(sources: Sources, entry: Entry) -> LoggedReading | None:
     """Return the row of a consultation entry; None if a person wrote it about somebody else, which proves nothing."""
     ledger, reading = sources.ledger, read_of(entry)
     standing = ledger.authority.of(entry.key)

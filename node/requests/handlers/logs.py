@@ -1,12 +1,16 @@
 """Answers requests about entries as they stand in their logs."""
 
+from keys.errors import UsageError
+from keys.signing import PublicKey
 from ledger.entries.ledger import Arrived
 from node.api.calls.logs import ForkRow, ForksRequest, LogAnswer, LogRequest, LogRow
 from node.api.calls.rows import EntryView
 from node.requests.handlers.record import marked_views
-from node.requests.views.key_lookup import one_standing
+from node.requests.views.key_lookup import keys_of_one_owner, one_standing
+from node.requests.views.periods import period_ms
 from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
+from protocol.body import time_of
 from protocol.entry import entry_id
 from protocol.erasure import parse_erasure
 
@@ -14,6 +18,8 @@ from protocol.erasure import parse_erasure
 def log(sources: Sources, request: LogRequest) -> LogAnswer:
     """Return a page of entries in the order of their arrival, or of one key's log."""
     ledger, limit = sources.ledger, request.limit
+    if request.since or request.until:
+        return _log_of_period(sources, request)
     if request.key:
         page = ledger.log_entries(one_standing(ledger.authority, request.key).key, request.cursor, limit)
         next_cursor = request.cursor + len(page)
@@ -24,6 +30,30 @@ def log(sources: Sources, request: LogRequest) -> LogAnswer:
     return {
         "entries": [_make_row(view, arrived) for view, arrived in zip(views, page, strict=True)],
         "cursor": next_cursor,
+    }
+
+
+def _log_of_period(sources: Sources, request: LogRequest) -> LogAnswer:
+    """Return a page of what one person wrote in a period. Cost: their whole log is read."""
+    if not request.key:
+        raise UsageError("a period needs --key NAME; to search all records by date: hamkor find since:DATE")
+    ledger, written = sources.ledger, list[tuple[int, PublicKey, int]]()
+    since_ms, until_ms = period_ms(request.since, request.until, sources.clock())
+    keys = keys_of_one_owner(ledger.authority, request.key)
+    for key in keys:
+        first = 0
+        while page := ledger.log_entries(key, first):
+            times = ((time_of(arrived.entry), key, arrived.entry.seq) for arrived in page)
+            written += [place for place in times if since_ms <= place[0] < until_ms]
+            first += len(page)
+    places = sorted(written)[request.cursor : request.cursor + request.limit]
+    page = [arrived for _time_ms, key, seq in places for arrived in ledger.log_entries(key, seq, 1)]
+    views = marked_views(sources, (arrived.entry for arrived in page))
+    return {
+        "entries": [_make_row(view, arrived) for view, arrived in zip(views, page, strict=True)],
+        "cursor": request.cursor + len(page),
+        "total": len(written),
+        "keys": [key.hex() for key in keys],
     }
 
 

@@ -157,6 +157,14 @@ def _readings() -> _Table:
     ]
 
 
+def _inquiries() -> _Table:
+    from node.api.calls.inquiries import KnowledgeRequest, RemovedRequest
+    from node.requests.handlers.knowledge import knowledge
+    from node.requests.handlers.removals import removed
+
+    return [KnowledgeRequest.answered_by(knowledge), RemovedRequest.answered_by(removed)]
+
+
 def _logs() -> _Table:
     from node.api.calls.logs import ForksRequest, LogRequest
     from node.requests.handlers import logs
@@ -237,6 +245,7 @@ _TABLES: Final[dict[str, Callable[[], _Table]]] = {
     "teamwork": _teamwork,
     "hits": _hits,
     "readings": _readings,
+    "inquiries": _inquiries,
     "logs": _logs,
     "sealed": _sealed,
     "checkpoints": _checkpoints,

@@ -40,6 +40,17 @@ def one_standing(authority: Authority, name: str, *, prefer_open: bool = False) 
     return best[0]
 
 
+def keys_of_one_owner(authority: Authority, name: str) -> list[PublicKey]:
+    """Return the key that `name` means, or all keys that one agency has certified for an owner of exactly that name.
+
+    A person whose key was replaced has several. Raises UsageError as `one_standing` does.
+    """
+    matches = standings_named(authority, name)
+    keys = sorted(best_matching_keys(matches, name))
+    owners = {(standing.agency, standing.name, standing.rank) for standing in matches if standing.key in keys}
+    return keys if len(owners) == 1 else [one_standing(authority, name).key]
+
+
 def best_matching_keys(people: Iterable[Standing], name: str) -> set[PublicKey]:
     """Return the keys that start with these digits or whose owner has this name; all of `people` if none does.
 

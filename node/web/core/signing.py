@@ -28,6 +28,7 @@ class PageSession(Session):
         super().__init__(command="page", home_option=home.path, key_option=shift.path)
         self.memory.unlocked[shift.path] = key, shift.owner
         self.memory.exercise_named = True  # the banner does that
+        self.memory.derived = None if home.source is None else home
         self.is_writing = False  # otherwise it signs only the records of its own reading
         self.has_written = False  # once the action has signed a record or a step, it must not run again
         self.node_passphrase = b""  # of the node's own key, if the form has it

@@ -78,7 +78,7 @@ def test_a_proposal_counts_only_once_it_is_accepted(world: ChangingLedger) -> No
 def test_the_side_of_a_conflict_that_is_not_counted_is_labelled_as_such(world: ChangingLedger) -> None:
     seizure = world.record(world.mia, place="Denov", items=[drug("heroin", 7)])
     for place in ("Boysun", "Muzrabot"):  # the second did not see the first
-        world.write(world.mia, ("step", encode_step(seizure, "amend", {"set": {"place": place}}, {}), (seizure,)))
+        world.write(world.mia, [("step", encode_step(seizure, "amend", {"set": {"place": place}}, {}), (seizure,))])
     assert sorted(found(world, "Boysun") + found(world, "Muzrabot")) == [(seizure, ""), (seizure, "conflict")]
 
 

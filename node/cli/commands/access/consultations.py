@@ -1,20 +1,17 @@
-"""`hamkor consultations`: show who read marked records, when, why, and through which node."""
+"""`hamkor consultations`: show who read marked records, when and why; or who knew about a plate, phone or person."""
 
-from typing import Final
-
+from keys.errors import UsageError
 from node.api.arguments import LIMIT_MAX
-from node.api.calls.readings import ConsultationsRequest, ReadingRow
-from node.api.request import send
+from node.app.auditing.questions import TimeLimits, ask_who_knew, describe_blind_spots, list_readings
 from node.app.core.session import Session
-from node.app.reading.reader import open_reading
-from node.cli.parsing.arguments import Parser, add_own_key, runs
-from node.cli.terminal.output import note, print_json, red, say
-from node.cli.views.gaps import print_cut_notice
+from node.cli.parsing.arguments import Parser, Words, add_own_key, add_why, runs
+from node.cli.parsing.options import add_cursor, add_period
+from node.cli.terminal.output import note, print_json
+from node.cli.terminal.prompter import print_notices
+from node.cli.views.gaps import print_cut_notice, print_page_notice
+from node.cli.views.readings import print_knowledge, print_readings
 from node.text.cut_list import cut_by_option
-from node.text.formatting import abbreviate_list, when
 from node.text.i18n import _
-
-_RECORDS_SHOWN_MAX: Final = 8  # in the line of one reading
 
 
 def declare(parser: Parser) -> None:
@@ -26,38 +23,59 @@ def declare(parser: Parser) -> None:
         metavar="ID_OR_OFFICER",
         help=_("a record (the start of its id), an officer or an account (default: all)"),
     )
-    parser.add_argument("--since", metavar="TIME", help=_("start time: 2026-03-14T22:00, 3d"))
-    parser.add_argument("--until", metavar="TIME", help=_("end time"))
+    parser.add_argument(
+        "--about",
+        dest="target",
+        nargs="+",
+        action=Words,
+        metavar="TARGET",
+        help=_("a plate, phone, name or record: list who wrote, received, acknowledged and read what names it"),
+    )
+    add_period(parser)
     parser.add_argument("--limit", type=int, default=100)
+    add_cursor(parser)
+    add_why(parser)
     add_own_key(parser)
 
 
-def consultations(session: Session, *, about: str | None, since: str | None, until: str | None, limit: int) -> int:
-    """List the readings, newest first. Exits with 1 if none is known here."""
-    with open_reading(session) as node:
-        answer = send(node, ConsultationsRequest(about=about, since=since, until=until, limit=limit))
+def consultations(
+    session: Session,
+    *,
+    about: str | None,
+    since: str | None,
+    until: str | None,
+    limit: int,
+    target: str | None = None,
+    cursor: int = 0,
+) -> int:
+    """List the readings, newest first; or for a target, who knew about it. Exits with 1 if nothing is known here."""
+    period = TimeLimits(since, until)
+    if about and target is not None:
+        raise UsageError("give either {word} or --about, not both", word=about)
+    answer = list_readings(session, about, period, limit=limit) if target is None else None
+    if answer is None:
+        return _print_who_knew(session, target or about or "", period, limit, cursor)
+    if cursor:
+        raise UsageError("--since-cursor needs --about; here, continue with --until TIME")
     status = 0 if answer["rows"] or answer["pending"] else 1
     if session.json:
         print_json(answer)
         return status
-    for pending in answer["pending"]:
-        _print_reading(pending, _("through this node"), red("  " + _("not yet written to the node's log")))
-    for row in answer["rows"]:
-        state = "" if row["status"] == "ok" else red(f"  [{_(row['status'])}]")
-        _print_reading(row, _("through {node}").format(node=f"{row['node']['agency']}/{row['node']['name']}"), state)
+    print_readings(answer)
     print_cut_notice(cut_by_option(answer["rows"], answer.get("total", 0), LIMIT_MAX))
     if status:
         note(_("this node knows of no consultations"))
     return status
 
 
-def _print_reading(row: ReadingRow, node_text: str, state: str) -> None:
-    """Print who read which records, and their purpose on a second line."""
-    reader = row["user"]
-    if officer := row["officer"]:
-        template = "{name} ({account})" if row["signed"] else _("{account}, as {name} without a signature")
-        reader = template.format(account=row["user"], name=officer["name"] or officer["key"][:12])
-    records = abbreviate_list([record["short"] for record in row["records"]], _RECORDS_SHOWN_MAX)
-    records = records or _("searched, and found nothing")
-    say(f"{when(row['time_ms'])}  {reader}  {row['command']}  {records}  {node_text}" + state)
-    say("    " + row["why"].replace("\n", " "))
+def _print_who_knew(session: Session, target: str, period: TimeLimits, limit: int, cursor: int) -> int:
+    answer = ask_who_knew(session, target, period, limit=limit, cursor=cursor)
+    if session.json:
+        readings = [event["reading"] for event in reversed(answer["events"]) if "reading" in event]
+        rows, pending = ([row for row in readings if ("id" in row) == is_entry] for is_entry in (True, False))
+        print_json({**answer, "rows": rows, "pending": pending, "unknown": ["unmarked_readings", "sealed", "erased"]})
+    else:
+        print_knowledge(target, answer)
+        print_page_notice(answer["events"], answer["total"], answer["cursor"])
+        print_notices(describe_blind_spots(answer))
+    return 0 if answer["total"] else 1

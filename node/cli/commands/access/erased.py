@@ -1,15 +1,22 @@
-"""`hamkor erased`: show who erased a text and why, and which nodes have erased it."""
+"""`hamkor erased`: show who erased a text and why, and which nodes have erased it; or list all removals."""
 
 from collections.abc import Iterable
 
+from keys.errors import UsageError
 from node.api.calls.erasures import ErasureAnswer
+from node.api.calls.inquiries import RemovedRequest
 from node.api.calls.records import ErasureOrderRow, ShowAnswer
+from node.api.request import send
 from node.app.core.session import Session
+from node.app.reading.gaps import left_out_notices
+from node.app.reading.reader import open_reading
 from node.app.records.erase import erasure_rows, foreign_steps_text, lost_node_lines, old_node_notices, state_line
-from node.cli.parsing.arguments import Parser, runs
-from node.cli.terminal.output import print_json, say, say_row
+from node.cli.parsing.arguments import Parser, add_why, runs
+from node.cli.parsing.options import add_cursor, add_period
+from node.cli.terminal.output import note, print_json, say, say_row
 from node.cli.terminal.prompter import print_notices
 from node.cli.views.entry_page import entry_head
+from node.cli.views.gaps import print_page_notice
 from node.text.formatting import when, who_of
 from node.text.i18n import _, translate
 from protocol.sentences import GROUND_DESCRIPTIONS
@@ -18,11 +25,29 @@ from protocol.sentences import GROUND_DESCRIPTIONS
 def declare(parser: Parser) -> None:
     """Declare the arguments of `erased`."""
     runs(parser, erased, "hamkor erased 3fa9c1d")
-    parser.add_argument("id", metavar="ID")
+    parser.add_argument("id", nargs="?", metavar="ID", help=_("a record or step (default: list all that was erased)"))
+    parser.add_argument("--all", action="store_true", help=_("also list what was retracted or is void"))
+    add_period(parser)
+    parser.add_argument("--limit", type=int, default=100)
+    add_cursor(parser)
+    add_why(parser)
 
 
-def erased(session: Session, *, id_: str) -> int:
-    """Print the state of a text and the orders to erase it. Exits with 1 unless it is erased."""
+def erased(
+    session: Session,
+    *,
+    id_: str | None,
+    all_: bool = False,
+    since: str | None = None,
+    until: str | None = None,
+    limit: int = 100,
+    cursor: int = 0,
+) -> int:
+    """Print the state of a text and the orders to erase it, or list the removals. Exits with 1 if nothing is erased."""
+    if id_ is None:
+        return _list_removals(session, RemovedRequest(all=all_, since=since, until=until, limit=limit, cursor=cursor))
+    if all_ or since or until or cursor:
+        raise UsageError("these options are for the list; leave out the id {id}", id=id_)
     (row,) = erasure_rows(session, [id_])
     status = 0 if row["state"] == "erased" else 1
     if session.json:
@@ -35,6 +60,31 @@ def erased(session: Session, *, id_: str) -> int:
     if row["state"] == "erased":
         _print_progress(row)
     print_notices(old_node_notices(row))
+    return status
+
+
+def _list_removals(session: Session, request: RemovedRequest) -> int:
+    """Print each removed entry, and below it who removed it and why."""
+    with open_reading(session) as node:
+        answer = send(node, request.with_purpose(session.purpose()))
+    status = 0 if answer["total"] else 1
+    if session.json:
+        print_json(answer)
+        return status
+    for row in answer["rows"]:
+        text = _("{kind} by {who}, {time}").format(kind=_(row["kind"]), who=who_of(row), time=when(row["time_ms"]))
+        say_row(f"{row['short']}  {_(row['status'])}: {text}")
+        for remover in row["by"]:
+            author, ground = remover["author"], remover["ground"]
+            who = _("the council") if author is None else who_of({"author": author})
+            why = ": ".join(filter(None, [ground and translate(GROUND_DESCRIPTIONS[ground]), remover["reason"]]))
+            say(f"  {when(remover['time_ms'])}  {who}  {' '.join(why.split())}")
+    print_page_notice(answer["rows"], answer["total"], answer["cursor"])
+    if status:
+        note(_("no removal is known here"))
+    print_notices(left_out_notices(answer["marked_left_out"]))
+    if request.all:
+        note(_("Retractions of sealed records are not listed. Void entries are not passed on: a node may hold more."))
     return status
 
 

@@ -2,7 +2,7 @@
 
 import subprocess
 from collections.abc import Sequence
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
 from pathlib import Path
 from time import perf_counter
@@ -22,8 +22,10 @@ from ledger.audit.resume_file import MAGIC as JOURNAL_MAGIC
 from ledger.audit.source import BundleSource, StoreSource
 from ledger.audit.state import Options
 from ledger.entries.ledger import other_layout
+from ledger.storage import Reader
 from ledger.storage.layout import FORMAT, FORMAT_ERASED
-from ledger.storage.lmdb_store import open_lmdb, was_copied_open
+from ledger.storage.lmdb_store import open_lmdb, open_untouched, was_copied_open
+from node.app.auditing.answers import can_check_answers, prepare_check
 from node.app.core.file_input import handed, read_file
 from node.app.core.files import write_new
 from node.app.core.session import Session
@@ -36,7 +38,7 @@ from node.cli.views.audit import print_audit
 from node.home import Home
 from node.home.bundle_import import DAMAGED
 from node.home.copies import newest_backup
-from node.home.layout import SETTINGS
+from node.home.layout import SETTINGS, is_untrusted
 from node.reports.audit import audit_csv, audit_page, explain_older_sources
 from node.system.subprocesses import python
 from node.text.i18n import _, noted, translate
@@ -68,6 +70,11 @@ def declare(parser: Parser) -> None:
         metavar="CHECKPOINT",
         help=_("the checkpoint of an earlier audit: its id, or the file with its signed note"),
     )
+    parser.add_argument(
+        "--answers",
+        action="store_true",
+        help=_("also derive every record's state, compare it with the search index, and print its digest"),
+    )
     parser.add_argument("--resume", metavar="FILE", type=Path, help=_("resume an interrupted audit"))
     parser.add_argument("--csv", metavar="FILE", type=Path, help=_("write the findings as a table"))
     parser.add_argument("--html", metavar="FILE", type=Path, help=_("write a printable page"))
@@ -90,10 +97,12 @@ def audit(
     csv: Path | None,
     html: Path | None,
     key: Path | None,
+    answers: bool = False,
 ) -> int:
     """Run `hamkor audit`. Return 0 if the ledger is sound, 1 if faulty, 2 if unreadable, and 130 if interrupted."""
     try:
-        trusted = verify_charter(decode_charter_file(handed(charter, "charter")))
+        charter_file = handed(charter, "charter")
+        trusted = verify_charter(decode_charter_file(charter_file))
         for path in (csv, html):
             if path is not None and path.exists():
                 raise LocalError("{path} exists already; nothing was changed", path=path)
@@ -101,7 +110,7 @@ def audit(
     except HamkorError as error:
         return _report_unreadable(session, error)
     try:
-        report = audit_run.run()
+        report = audit_run.run(charter_file if answers else None)
         explanation = explain_older_sources(report, audit_run.missing, charter)
         if csv is not None:
             write_new(csv, audit_csv(report))
@@ -149,28 +158,19 @@ class _AuditRun:
             )
         self._bar, self._name = ProgressBar(), ""
         self._damaged: dict[str, str] = {}  # source -> the cause of its damage, if that is nobody's fault
+        self._answers: dict[str, dict[str, object]] = {}  # source -> what its report says of answers and its index
         self.missing: dict[str, int] = {}  # source -> how many entries it lacks that another source has
         self._saved = perf_counter()
         reader = None if key is None else _unlock_reader_key(session, key=key)
         self._options = Options(on_all_cores, self._journal, _parse_since(since), self._show_progress, reader)
 
-    def run(self) -> dict[str, object]:
-        """Audit each source, compare them, and return the report as --json prints it."""
+    def run(self, charter_file: bytes | None) -> dict[str, object]:
+        """Audit each source, compare them, and return the report as --json prints it.
+
+        With `charter_file`, the answers are checked too.
+        """
         with ExitStack() as stack:
-            compared: list[Compared] = []
-            for path in self._sources:
-                self._bar.clear()
-                self._bar, self._name = ProgressBar(), f"{path.name}: " if len(self._sources) > 1 else ""
-                if path.is_dir() and was_copied_open(_store_path(path)) and not _can_be_read(_store_path(path)):
-                    raise StorageError(_COPIED)
-                source = _open_source(path, self._charter, stack)
-                try:
-                    audited = audit_source(source, self._charter, self._options)
-                except OSError as error:
-                    raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
-                compared.append(Compared(str(path), audited, source.ids_at))
-                if not audited.report.sound and (why := _why_damaged(path)):
-                    self._damaged[str(path)] = why
+            compared = [self._audit_one(path, charter_file, stack) for path in self._sources]
             # what a damaged source lacks is not a fault
             intact = [source for source in compared if source.name not in self._damaged]
             together = compare(intact) if len(intact) > 1 else Comparison((), (), 0, 0)
@@ -183,9 +183,36 @@ class _AuditRun:
         reports = summary["sources"] if len(compared) > 1 else [summary]
         assert isinstance(reports, list)
         for report in reports:
+            report.update(self._answers.get(report["source"], {}))
             if report["source"] in self._damaged:
                 report["damaged"] = self._damaged[report["source"]]
         return summary
+
+    def _audit_one(self, path: Path, charter_file: bytes | None, stack: ExitStack) -> Compared:
+        """Audit one source, which stays open on `stack` for the comparison."""
+        self._bar.clear()
+        self._bar, self._name = ProgressBar(), f"{path.name}: " if len(self._sources) > 1 else ""
+        if path.is_dir() and was_copied_open(_store_path(path)) and not _can_be_read(_store_path(path)):
+            raise StorageError(_COPIED)
+        with ProgressBar(_("indexed")) as bar, ExitStack() as until_checked:
+            check = charter_file and until_checked.enter_context(prepare_check(path, self._charter, bar.count))
+            source, view = _open_source(path, self._charter, stack)
+            try:
+                audited = audit_source(source, self._charter, self._options)
+            except OSError as error:
+                raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
+            self._bar.clear()
+            if not audited.report.sound and (why := _why_damaged(path)):
+                self._damaged[str(path)] = why
+            elif check and charter_file and can_check_answers(audited.report):
+                checked = check.of_bundle(charter_file) if view is None else check.of_store(view)
+                self._answers[str(path)] = checked.to_json()
+                audited = replace(audited, report=checked.added_to(audited.report))
+            elif check:
+                self._answers[str(path)] = {"answers": None}
+            elif path.is_dir() and Home(path).search_path.exists():
+                self._answers[str(path)] = {"index": "unchecked"}
+        return Compared(str(path), audited, source.ids_at)
 
     def interrupted(self) -> int:
         """Save the progress, say how to resume, and return the exit status."""
@@ -276,8 +303,11 @@ def _why_damaged(path: Path) -> str:
         return DAMAGED if is_damaged(file) else ""
 
 
-def _open_source(path: Path, charter: Charter, stack: ExitStack) -> BundleSource | StoreSource:
-    """Open a home, a store's folder or a bundle for auditing. Raises LocalError, FormatError or HomeError."""
+def _open_source(path: Path, charter: Charter, stack: ExitStack) -> tuple[BundleSource | StoreSource, Reader | None]:
+    """Open a home, a store's folder or a bundle for auditing. Also return a store's view.
+
+    Raises LocalError, FormatError or HomeError.
+    """
     if path.is_dir():
         if newest := newest_backup(path):
             raise HomeError(
@@ -285,13 +315,15 @@ def _open_source(path: Path, charter: Charter, stack: ExitStack) -> BundleSource
                 path=path,
                 newest=newest,
             )
-        storage = open_lmdb(_store_path(path), readonly=True)
-        stack.callback(storage.close)
+        store = _store_path(path)  # a node must be able to start while it is audited
+        storage = stack.enter_context(
+            open_untouched(store) if is_untrusted(path) else closing(open_lmdb(store, readonly=True))
+        )
         view, _settled = stack.enter_context(settled_view(Home(path), storage))  # a home whose node runs may be behind
         layout = view.get("meta", b"format") or b""
         if layout.isdigit() and layout not in (FORMAT, FORMAT_ERASED):
             raise other_layout(layout)  # it would look damaged
-        return StoreSource(view, charter)
+        return StoreSource(view, charter), view
     try:
         file = stack.enter_context(path.open("rb"))
         is_bundle_file = is_bundle(file)
@@ -300,7 +332,7 @@ def _open_source(path: Path, charter: Charter, stack: ExitStack) -> BundleSource
         raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
     if not is_bundle_file:
         raise FormatError("{path} is neither a hamkor bundle nor a node folder", path=path)
-    return BundleSource(file, charter)
+    return BundleSource(file, charter), None
 
 
 def _as_json(compared: Sequence[Compared], together: Comparison, more: tuple[Finding, ...]) -> dict[str, object]:

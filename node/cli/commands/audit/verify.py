@@ -11,6 +11,7 @@ from node.app.core.file_input import handed
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, red, say
+from node.reports.custody import CUSTODY_LIMIT, CUSTODY_TITLE, describe_custody_step
 from node.reports.proof import (
     attested_by,
     chain_lines,
@@ -92,6 +93,8 @@ def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
     say()
     _print_record(view)
     say()
+    if view["custody"]:
+        _print_custody(view)
     for person in view["people"]:
         say(f"{who(person, _)}  {person['key'][:16]}")
         for line in chain_lines(person, _)[1:]:
@@ -142,6 +145,17 @@ def _print_record(view: Mapping[str, Any]) -> None:
         say(f"  {when(step['time_ms'])}  {who(step, _)}  {step_name(step, _)}{state}")
         for line in step_text(step, _).split("\n"):
             say(f"      {line}" if line else "")
+
+
+def _print_custody(view: Mapping[str, Any]) -> None:
+    say(_(CUSTODY_TITLE))
+    for row in view["custody"]:
+        action, *details = (" ".join(line.split()) for line in describe_custody_step(row, _))
+        say(f"  {when(row['time_ms'])}  {who(row, _)}  {action}")
+        for line in details:
+            say(f"      {line}")
+    say(_(CUSTODY_LIMIT))
+    say()
 
 
 def _print_erased(view: Mapping[str, Any]) -> None:

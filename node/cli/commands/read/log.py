@@ -1,14 +1,17 @@
 """`hamkor log`: list entries in the order in which they arrived."""
 
+from keys.errors import UsageError
 from node.api import request
 from node.api.arguments import LIMIT_MAX
 from node.api.calls.logs import FollowLogRequest, LogRequest, LogRow
+from node.app.auditing.questions import TimeLimits, ask_what_key_did
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
-from node.cli.terminal.output import note, print_json
+from node.cli.terminal.output import note, print_json, say
 from node.cli.views.entry_page import entry_line
-from node.cli.views.gaps import print_cut_notice, print_masked_notice
+from node.cli.views.gaps import print_cut_notice, print_masked_notice, print_page_notice, print_unread_notices
+from node.cli.views.readings import print_readings
 from node.client import Node
 from node.text.cut_list import cut_by_option
 from node.text.i18n import _
@@ -21,7 +24,14 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--limit", type=int, default=20)
     parser.add_argument(
         "--since",
+        type=_read_cursor_or_time,
+        metavar="TIME",
+        help=_("with --key: what it wrote and read from this time on (2026-03, 7d); a bare number is a cursor"),
+    )
+    parser.add_argument("--until", metavar="TIME", help=_("end time"))
+    parser.add_argument(
         "--since-cursor",
+        dest="cursor",
         type=int,
         metavar="CURSOR",
         help=_("start at this cursor (with --key: at this seq)"),
@@ -31,8 +41,24 @@ def declare(parser: Parser) -> None:
     add_passphrase(parser)
 
 
-def log(session: Session, *, key: str | None, limit: int, since: int | None, follow: bool) -> int:
-    """Print the newest entries, or those from a cursor on. Exit with 1 if there are none."""
+def log(
+    session: Session,
+    *,
+    key: str | None,
+    limit: int,
+    since: int | str | None,
+    follow: bool,
+    until: str | None = None,
+    cursor: int | None = None,
+) -> int:
+    """Print the newest entries, those from a cursor on, or those of a period. Exit with 1 if there are none."""
+    if isinstance(since, str) or until is not None:
+        if isinstance(since, int):
+            raise UsageError("--since {number} is a cursor; for a year, write {number}-01", number=since)
+        if follow:
+            raise UsageError("--follow shows what is new, and takes no period")
+        return _print_period(session, key or "", TimeLimits(since, until), limit, cursor or 0)
+    since = since if cursor is None else cursor
     # The node refuses both ends of this range, and a request could not hold a much larger number.
     cursor = 0 if since is None else max(-1, min(since, SEQ_MAX + 1))
     newest = since is None and not key
@@ -59,6 +85,34 @@ def log(session: Session, *, key: str | None, limit: int, since: int | None, fol
 
 def _has_entries(node: Node, key: str | None, cursor: int) -> bool:
     return bool(request.send(node, LogRequest(limit=1, key=key or None, cursor=cursor, plain=True))["entries"])
+
+
+def _print_period(session: Session, key: str, period: TimeLimits, limit: int, cursor: int) -> int:
+    """Print what one person wrote and read in a period."""
+    answer = ask_what_key_did(session, key, period, limit=limit, cursor=cursor)
+    readings = answer["readings"]
+    reading_count = readings["total"] + len(readings["pending"])
+    if session.json:
+        print_json(answer)
+    else:
+        say(_("entries written: {count}").format(count=answer["total"]))
+        for entry in answer["entries"]:
+            entry_line(entry)
+        print_masked_notice(answer["entries"])
+        print_page_notice(answer["entries"], answer["total"], answer["cursor"])
+        say(_("readings of marked records: {count}").format(count=reading_count))
+        print_readings(readings)
+        print_cut_notice(cut_by_option(readings["rows"], readings["total"], LIMIT_MAX))
+        print_unread_notices(readings, is_list=True)
+        note(_("Reading an unmarked record leaves no trace, and a reading with a locked key names only an account."))
+    return 0 if answer["total"] or reading_count else 1
+
+
+def _read_cursor_or_time(word: str) -> int | str:
+    try:
+        return int(word)
+    except ValueError:
+        return word
 
 
 def _print_entry(session: Session, entry: LogRow) -> None:

@@ -1,0 +1,98 @@
+"""The questions of an auditor: who knew about something, and what was removed."""
+
+from typing import NotRequired, TypedDict
+
+from node.api.arguments import AnyText, RowLimit, WholeNumber
+from node.api.calls.readings import LoggedReading, ReadingRow
+from node.api.calls.rows import Author, Maskable
+from node.api.request import NodeRequest
+
+
+class NamingRecord(Maskable):
+    """A record that names what was asked about, now or in an earlier version."""
+
+    id: str
+    short: str
+    type: str
+    status: str
+    similar: bool | None  # it has the name in another spelling, so it may be about somebody else
+
+
+class KnowledgeEvent(TypedDict):
+    """Evidence that somebody had or knew one of those records."""
+
+    time_ms: int  # by the clock of whoever signed it
+    what: str  # "wrote", "received", "acknowledged" or "read"
+    records: list[str]  # their short ids
+    who: Author | None  # an officer or a node; None for a reading that names only an account
+    how: str  # "record", a step's name, "checkpoint" (the node had it by then) or "consultation"
+    entry: str | None  # the id of the evidence; None for a reading that is not an entry yet
+    status: str  # of that entry
+    reading: NotRequired[LoggedReading | ReadingRow]
+
+
+class KnowledgeAnswer(TypedDict):
+    records: list[NamingRecord]
+    events: list[KnowledgeEvent]  # oldest first
+    total: int  # of the events
+    cursor: int  # pass this to get the next events
+    marked_left_out: int  # marked records that were not searched, because no purpose was given
+    closed: int  # records that were not searched, because their review is overdue
+    similar: int  # records that were left out, because they only have a similar number
+    searched: NotRequired[int]  # marked records that were searched; the node logs and removes this key
+
+
+class KnowledgeRequest(NodeRequest[KnowledgeAnswer | None]):
+    """List who wrote, received, acknowledged and read the unsealed records that match `words`.
+
+    With `record`, it is that record and those that link to it; the answer is None if there is no such record.
+    """
+
+    op = "knowledge"
+    words: AnyText | None = None  # a query
+    is_name: bool = False  # the words are one person's name
+    record: AnyText | None = None  # the first digits of its id, or of the id of a step on it
+    since: AnyText | None = None  # a time as in a query
+    until: AnyText | None = None
+    cursor: WholeNumber = 0  # how many events to skip
+    limit: RowLimit = 100
+
+
+class Remover(TypedDict):
+    """An order to erase, a retraction, or the act that made an entry void."""
+
+    author: Author | None  # None: the council
+    time_ms: int | None
+    ground: str | None  # of an order to erase
+    reason: str
+
+
+class RemovedRow(Maskable):
+    id: str
+    short: str
+    kind: str
+    record: str  # for a withdrawn comment or file, the id of its record; otherwise `id`
+    status: str  # "erased", "closed" (until a second key agrees), "retracted" or "void"
+    author: Author
+    time_ms: int  # when it was written
+    removed_ms: int
+    by: list[Remover]
+
+
+class RemovedAnswer(TypedDict):
+    rows: list[RemovedRow]  # the latest removal first
+    total: int
+    cursor: int  # pass this to get the next rows
+    marked_left_out: int  # marked records of which it is not said whether they are retracted, for lack of a purpose
+    searched: NotRequired[int]
+
+
+class RemovedRequest(NodeRequest[RemovedAnswer]):
+    """List the texts that were erased or closed. Steps that went with their record are not listed."""
+
+    op = "removed"
+    all: bool = False  # also what is retracted or void
+    since: AnyText | None = None  # a time as in a query, for the time of removal
+    until: AnyText | None = None
+    cursor: WholeNumber = 0  # how many rows to skip
+    limit: RowLimit = 100

@@ -1,0 +1,118 @@
+"""An auditor's questions: who knew about something, who read marked records, and what one officer did in a period."""
+
+import pwd
+import re
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
+from typing import Final
+
+from keys.errors import UsageError
+from keys.translatable import translatable
+from node.api.calls.inquiries import KnowledgeAnswer, KnowledgeRequest
+from node.api.calls.logs import LogAnswer, LogRequest
+from node.api.calls.readings import ConsultationsAnswer, ConsultationsRequest
+from node.api.request import send
+from node.app.core.session import Session
+from node.app.reading.gaps import left_out_notices
+from node.app.reading.reader import open_reading
+from node.app.subjects.identity import read_subject
+from node.text.i18n import _
+from node.text.notices import Notice
+
+_ID_PREFIX: Final = re.compile("[0-9a-fA-F]{4,64}")
+_NAME: Final = re.compile(r"[^\W\d_]{2}(?:[^\W\d_]|[ .'‘’ʻʼ`-])*")
+
+
+@dataclass(frozen=True, slots=True)
+class TimeLimits:
+    """Two times as `find` takes them. Either may be absent."""
+
+    since: str | None = None
+    until: str | None = None
+
+
+def ask_who_knew(session: Session, target: str, period: TimeLimits, *, limit: int, cursor: int = 0) -> KnowledgeAnswer:
+    """Return who knew about a plate, phone, name or record.
+
+    Raises UsageError if the target is none of these, or if only marked records could name it and no purpose is given.
+    """
+    target, subject, answer = target.strip(), read_subject(target), None
+    request = partial(
+        KnowledgeRequest, since=period.since, until=period.until, limit=limit, cursor=cursor, **session.purpose()
+    )
+    with open_reading(session) as node:
+        if _ID_PREFIX.fullmatch(target):
+            answer = send(node, request(record=target))
+        if answer is None and (subject is not None or _NAME.fullmatch(target)):
+            is_name = subject is None or subject.kind == "Person"
+            words = target if subject is None else subject.query
+            answer = send(node, request(words=words, is_name=is_name))
+    is_unknown_id = subject is None and _ID_PREFIX.fullmatch(target)  # even if it has only letters
+    if answer is None or (is_unknown_id and not answer["records"]):
+        hint = translatable("for a plate of an unusual shape, write plate:NUMBER")
+        raise UsageError(
+            "{target} is not a plate, a phone, a name or an unsealed record here", target=target, hint=hint
+        )
+    if not answer["records"] and answer["marked_left_out"]:
+        raise UsageError(
+            "no unmarked record names {target}, and marked records are searched only for a purpose",
+            target=target,
+            hint=translatable("give it with --why TEXT or in HAMKOR_WHY; it is written into the ledger"),
+        )
+    return answer
+
+
+def describe_blind_spots(answer: KnowledgeAnswer) -> list[Notice]:
+    """Say what an answer about who knew cannot include."""
+    counted = (
+        (_("records not searched, because their review is overdue: {count}"), answer["closed"]),
+        (_("records left out, because they only have a similar number: {count}"), answer["similar"]),
+    )
+    return [
+        *left_out_notices(answer["marked_left_out"]),
+        *(Notice(text.format(count=count)) for text, count in counted if count),
+        Notice(_("Reading an unmarked record leaves no trace. Sealed and erased records are not searched.")),
+    ]
+
+
+def list_readings(session: Session, about: str | None, period: TimeLimits, *, limit: int) -> ConsultationsAnswer | None:
+    """Return the readings of a record, or by an officer or account. Return None if `about` is a plate or phone instead.
+
+    Raises UsageError if it is none of these.
+    """
+    with open_reading(session) as node:
+        answer = send(node, ConsultationsRequest(about=about, since=period.since, until=period.until, limit=limit))
+        if not about or answer["rows"] or answer["pending"] or answer.get("is_known", True) or _is_account(about):
+            return answer
+        at_any_time = send(node, ConsultationsRequest(about=about, limit=1))
+    if at_any_time["rows"] or at_any_time["pending"]:  # an account on another machine
+        return answer
+    if (subject := read_subject(about)) is not None and subject.kind != "Person":
+        return None
+    hint = translatable("for a person whom records name, add --about")
+    raise UsageError("{word} is no record, officer, account, plate or phone known here", word=about, hint=hint)
+
+
+def ask_what_key_did(session: Session, name: str, period: TimeLimits, *, limit: int, cursor: int = 0) -> LogAnswer:
+    """Return what an officer or node wrote in a period, oldest first, and under "readings" what the officer read."""
+    with open_reading(session) as node:
+        request = LogRequest(key=name, since=period.since, until=period.until, cursor=cursor, limit=limit)
+        answer = send(node, request.with_purpose(session.purpose()))
+        if "keys" not in answer:
+            raise UsageError(
+                "unknown request {request}; the command and the running node have different versions", request="'log'"
+            )
+        answer["readings"] = send(
+            node,
+            ConsultationsRequest(
+                keys=[bytes.fromhex(key) for key in answer["keys"]], since=period.since, until=period.until, limit=limit
+            ),
+        )
+    return answer
+
+
+def _is_account(name: str) -> bool:
+    with suppress(KeyError, ValueError):
+        return bool(pwd.getpwnam(name))
+    return False

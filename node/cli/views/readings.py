@@ -1,0 +1,72 @@
+"""Prints who read marked records, and who knew about something."""
+
+from typing import Final, cast
+
+from node.api.calls.inquiries import KnowledgeAnswer
+from node.api.calls.readings import ConsultationsAnswer, LoggedReading, ReadingRow
+from node.cli.terminal.output import red, say
+from node.text.formatting import abbreviate_list, when, who_of
+from node.text.i18n import _, noted
+from node.text.labels import step_label, type_label
+
+_RECORDS_SHOWN_MAX: Final = 8  # in the line of one reading
+_EVENTS: Final = {
+    "wrote": noted("wrote {id}"),
+    "received": noted("received {id}"),
+    "acknowledged": noted("acknowledged {id}"),
+    "read": noted("read {id}"),
+}
+
+
+def print_readings(answer: ConsultationsAnswer) -> None:
+    """Print who read which records, each with the purpose on a second line."""
+    for row in (*answer["pending"], *answer["rows"]):
+        records = abbreviate_list([record["short"] for record in row["records"]], _RECORDS_SHOWN_MAX)
+        records = records or _("searched, and found nothing")
+        say(f"{when(row['time_ms'])}  {_name_reader(row)}  {row['command']}  {records}  {_describe_node(row)}")
+        say("    " + row["why"].replace("\n", " "))
+
+
+def print_knowledge(target: str, answer: KnowledgeAnswer) -> None:
+    """Print the records that name a target, and a line for each event."""
+    say(_("records that name {target}: {count}").format(target=target, count=len(answer["records"])))
+    shown_ids = {short for event in answer["events"] for short in event["records"]}
+    for record in (record for record in answer["records"] if record["short"] in shown_ids):
+        parts = (
+            record["short"],
+            type_label(record["type"]),
+            record["marked"],
+            record["similar"] and _("similar spelling"),
+        )
+        say("".join(f"  {part}" for part in parts if part) + _format_status(record["status"]))
+    for event in answer["events"]:
+        time, action = when(event["time_ms"]), _(_EVENTS[event["what"]])
+        action = action.format(id=abbreviate_list(event["records"], _RECORDS_SHOWN_MAX))
+        if (reading := event.get("reading")) is not None:
+            say(f"{time}  {_name_reader(reading)}  {action}  {_describe_node(reading)}")
+            say(f"    {reading['command']}: " + reading["why"].replace("\n", " "))
+        elif event["who"] is not None:
+            how = _("by then, says its checkpoint") if event["how"] == "checkpoint" else ""
+            if event["what"] == "wrote" and event["how"] != "record":
+                how = step_label(event["how"])
+            line = f"{time}  {who_of({'author': event['who']})}  {action}" + (f" ({how})" if how else "")
+            say(line + _format_status(event["status"]))
+
+
+def _name_reader(row: ReadingRow) -> str:
+    if (officer := row["officer"]) is None:
+        return row["user"]
+    template = "{name} ({account})" if row["signed"] else _("{account}, as {name} without a signature")
+    return template.format(account=row["user"], name=officer["name"] or officer["key"][:12])
+
+
+def _describe_node(row: ReadingRow | LoggedReading) -> str:
+    if "node" not in row:
+        return _("through this node") + red("  " + _("not yet written to the node's log"))
+    logged = cast("LoggedReading", row)
+    node = f"{logged['node']['agency']}/{logged['node']['name']}"
+    return _("through {node}").format(node=node) + _format_status(logged["status"])
+
+
+def _format_status(status: str) -> str:
+    return "" if status == "ok" else red(f"  [{_(status)}]")

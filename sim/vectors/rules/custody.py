@@ -1,0 +1,176 @@
+"""Generate `custody.json`: which handovers of an exhibit are complete, and who holds it (SPEC.md 11.4).
+
+The expected values are written out here, not computed.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from protocol.entry import EntryId
+from protocol.team import encode_team, team
+from sim.vectors.fixtures.record_story import RecordStory
+from sim.vectors.fixtures.vector_cast import ROOTS, Case
+
+_POLICE: Final = "mia/mia-hq officer"
+_CUSTOMS: Final = "scc/scc-hq officer"
+_CENTRE: Final = "ncdc/ncdc-hq officer"
+_AS_REGISTERED: Final = {"seal_no": "A 004411", "net_mass_g": "100"}
+
+
+class _CustodyStory(RecordStory):
+    """The story of one exhibit, which `registrar` has registered. Each step is an hour after the one before."""
+
+    def __init__(self, registrar: str = _POLICE) -> None:
+        super().__init__()
+        for who in (_POLICE, _CUSTOMS, _CENTRE):
+            self.ensure_certified(who)
+        self.exhibit = self.at(1).record(registrar, "evidence", exhibit_no="1", object="a bag", **_AS_REGISTERED)
+        self.hours = 1
+        self.takes: dict[EntryId, EntryId | None] = {}  # each `give` -> the `take` that is expected to complete it
+
+    def add_officer(self, name: str, agency: str, unit: str) -> str:
+        """Certify an officer with a name of their own, and return what to call them in this story."""
+        self.entries[name] = []
+        self.hire(agency, name, "officer", agency, unit=unit)
+        return name
+
+    def ensure_certified(self, who: str) -> str:
+        return who if who in self.entries else super().ensure_certified(who)
+
+    def give(self, who: str, to: str, **fields: str) -> EntryId:
+        self.hours += 1
+        give = self.at(self.hours).step(who, self.exhibit, "give", (), to=to, **_AS_REGISTERED | fields)
+        self.takes[give] = None
+        return give
+
+    def take(self, who: str, give: EntryId, *, completes: bool = True, **fields: str) -> EntryId:
+        self.hours += 1
+        take = self.at(self.hours).step(who, self.exhibit, "take", [give], give=give.hex(), **_AS_REGISTERED | fields)
+        if completes:
+            self.takes[give] = take
+        return take
+
+    def expect(
+        self,
+        name: str,
+        *holders: str,
+        doubts: Mapping[EntryId, str] | None = None,
+        differing: Sequence[EntryId] = (),
+        changed: Sequence[EntryId] = (),
+    ) -> Case:
+        """Return a case of all that was signed so far."""
+        return self.bundle(name) | {
+            "record": self.exhibit.hex(),
+            "handovers": {give.hex(): take and take.hex() for give, take in self.takes.items()},
+            "holders": sorted(holders),
+            "doubts": {give.hex(): doubt for give, doubt in (doubts or {}).items()},
+            "differing": sorted(map(bytes.hex, differing)),
+            "changed": sorted(map(bytes.hex, changed)),
+        }
+
+
+def _make_addressee_cases() -> Iterator[Case]:
+    """Yield cases about whose `take` completes a handover."""
+    story = _CustodyStory()
+    yield story.expect("the unit that registers an exhibit holds it", "mia-hq")
+    give = story.give(_POLICE, "scc-hq")
+    for who in (_POLICE, _CENTRE, "scc/scc-south officer", "ncdc/scc-hq officer", "scc/scc-hq node"):
+        story.take(who, give, completes=False)
+    yield story.expect("neither the giver, nor another unit or agency, nor a node takes it", "mia-hq")
+    story.take(_CUSTOMS, give)
+    story.take("scc officer", give, completes=False)
+    yield story.expect("the first take by the addressee completes a handover", "scc-hq")
+    story.revoke("scc", _CUSTOMS, 0)
+    story.takes[give] = story.entries["scc officer"][-1][0].id
+    yield story.expect("a void take completes nothing, and an officer without a unit takes for the agency", "scc")
+
+    story = _CustodyStory()
+    story.take(_CUSTOMS, story.give(_POLICE, " SCC "))
+    yield story.expect("any officer takes what is given to the agency", "scc-hq")
+
+    story = _CustodyStory()
+    give = story.give(_POLICE, "mia-hq")
+    story.take(_POLICE, give, completes=False)
+    yield story.expect("the giver does not take it even for the unit to which it is given", "mia-hq")
+
+    story = _CustodyStory()
+    addressee, other = story.add_officer("Z. Yo‘ldosheva", "scc", "imt-4"), story.add_officer("Z. Yo", "scc", "imt-5")
+    give = story.give(_POLICE, "ЙЎЛДОШЕВА")
+    story.take(other, give, completes=False)
+    story.take(addressee, give)
+    yield story.expect("an officer is named by whole words, in either alphabet", "imt-4")
+
+    story = _CustodyStory()
+    give = story.give(_POLICE, "Central laboratory")
+    story.take(story.add_officer("A. Colleague", "mia", "mia-hq"), give, completes=False)
+    story.take(_CENTRE, give)
+    yield story.expect("any other unit signs for somebody outside the network", "ncdc-hq")
+    story.add_officer("Central Laboratory", "scc", "scc-hq")
+    yield story.expect("a namesake who is certified later reopens nothing", "ncdc-hq")
+
+    story = _CustodyStory()
+    give = story.give(_POLICE, "scc-lab")
+    story.take(_CENTRE, give, completes=False)
+    story.take(_CUSTOMS, give)
+    yield story.expect("only its agency signs for an unknown unit of that agency", "scc-hq")
+
+    story = _CustodyStory()
+    story.write("mia", "team", encode_team(team("imt-4", [ROOTS["mia"].public, ROOTS["scc"].public])))
+    give = story.give(_POLICE, "imt-4")
+    story.take("ncdc/imt-4 officer", give, completes=False)
+    yield story.expect("only agencies that the giver means take for a team", "mia-hq")
+
+
+def _make_holder_cases() -> Iterator[Case]:
+    """Yield cases about counting handovers."""
+    story = _CustodyStory()
+    story.hours = 20
+    story.take(_CUSTOMS, story.give(_POLICE, "scc-hq"))
+    story.hours = 2
+    story.take(_CENTRE, story.give(story.add_officer("A. Early", "scc", "scc-hq"), "ncdc-hq"))
+    yield story.expect("clocks do not decide who holds it", "ncdc-hq")
+    story.hours = 30
+    story.take(_POLICE, story.give(_CENTRE, "mia-hq"))
+    story.give(_POLICE, "scc-hq")
+    yield story.expect("it comes back, and a pending handover leaves it with the giver", "mia-hq")
+
+    story = _CustodyStory()
+    first, second = story.give(_POLICE, "scc-hq"), story.give(_POLICE, "ncdc-hq")
+    doubts = dict.fromkeys((first, second), "given_twice")
+    yield story.expect("pending handovers are in doubt too", "mia-hq", doubts=doubts)
+    story.take(_CUSTOMS, first)
+    story.take(_CENTRE, second)
+    yield story.expect("an exhibit that was given twice has two holders", "ncdc-hq", "scc-hq", doubts=doubts)
+
+    story = _CustodyStory()
+    give = story.give(_CUSTOMS, "ncdc-hq")
+    story.take(_CENTRE, give)
+    yield story.expect("a unit that never held it moves nothing", "mia-hq", doubts={give: "not_held"})
+
+    story = _CustodyStory("ncdc/mia-hq officer")
+    yield story.expect("who claims another agency's unit holds it for their own agency", "ncdc")
+
+
+def _make_condition_cases() -> Iterator[Case]:
+    """Yield cases about seals and masses."""
+    story = _CustodyStory()
+    story.take(_CUSTOMS, story.give(_POLICE, "scc-hq"), seal_no="а-004411", net_mass_g="100.0")
+    yield story.expect("seals and masses are compared by value", "scc-hq")
+    lighter = story.give(_CUSTOMS, "ncdc-hq")
+    story.take(_CENTRE, lighter, net_mass_g="99.5")
+    resealed = story.give(_CENTRE, "mia-hq", net_mass_g="99.5")
+    story.take(_POLICE, resealed, net_mass_g="99.5", seal_no="B 1")
+    yield story.expect("a handover whose sides differ is complete", "mia-hq", differing=[lighter, resealed])
+    changed = story.give(_POLICE, "scc-hq")
+    name = "a give is compared with its unit's latest take"
+    yield story.expect(name, "mia-hq", differing=[lighter, resealed], changed=[changed])
+
+
+def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
+    """Return the description, valid cases and refused cases of `custody.json`."""
+    about = (
+        "SPEC.md 11.4. Bundles of the network in charter.json, each with the exhibit `record`. `handovers`: for each"
+        " `give` the `take` that completes it, or null; `holders`; `doubts` by `give`; `differing`: the `give`s whose"
+        " `take` states another seal or mass; `changed`: those that state another than their unit had recorded."
+    )
+    return about, [*_make_addressee_cases(), *_make_holder_cases(), *_make_condition_cases()], []

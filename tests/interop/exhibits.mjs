@@ -1,0 +1,92 @@
+// Which handovers of an exhibit are complete, and who holds it (SPEC.md 11.4).
+
+import { ownerOf, speakers } from "./authority.mjs";
+import { isInt, isText } from "./codec.mjs";
+
+const LETTERS = Object.entries({
+  a: "аәáâäāə", b: "б", c: "çč", ch: "ч", d: "д", e: "еэéë", f: "ф", g: "гғҝǵğ", h: "ҳһ", i: "иыӣіíîīı", j: "жҷҗҹ",
+  k: "к", l: "л", m: "м", n: "нңńňñ", o: "оўөóöō", p: "п", q: "қ", r: "р", s: "сцşșš", sh: "шщ", t: "т",
+  u: "уӯұүúûüū", v: "в", x: "х", y: "йјý", ya: "я", yo: "ё", yu: "ю", z: "зž", "": "ъь",
+});
+const LATIN = new Map(LETTERS.flatMap(([latin, letters]) => [...letters].map((letter) => [letter, latin])));
+
+/** A name in the form in which names are compared. */
+const fold = (text) => text.replaceAll("´", "'").replaceAll("№", " ").normalize("NFKC").toLowerCase().replaceAll("ß", "ss")
+  .replace(/['‘’ʻʼʽ`]/g, "").replace(/(?<=^|\P{L}|[аеёиоуўэюяыъь])е/gu, "ye").replace(/[\u0300-\u036f]/g, "")
+  .replace(/./gsu, (letter) => LATIN.get(letter) ?? letter).trim();
+const wordsOf = (text) => text.match(/[\p{L}\p{N}_]+/gu) ?? [];
+
+const sealOf = ({ seal_no: seal }) => String(seal || "").toUpperCase()
+  .replace(/[АВЕКМНОРСТУХ]/g, (letter) => "ABEKMHOPCTYX"["АВЕКМНОРСТУХ".indexOf(letter)]).replace(/[^\p{L}\p{N}]/gu, "");
+const massOf = ({ net_mass_g: mass }) => (isInt(mass) || (isText(mass) && /^\d+(\.\d+)?$/.test(mass)) ? Number(mass) : null);
+const massesDiffer = (one, other) => massOf(one) !== null && massOf(other) !== null && massOf(one) !== massOf(other);
+
+/**
+ * What the vectors state of an exhibit. `registrar` and each step's `author` are the certificates under which they were
+ * written. `certificates` has all that count, a key's in ascending precedence, each with its `key`, its `date` (none
+ * for a root key), and `hasEnded` if the key has a cutoff.
+ */
+export function custodyOf(exhibit, registrar, { agencies, teams, certificates }) {
+  const unitOf = ({ unit, agency }) => (unit && [undefined, agency].includes(ownerOf(unit, agencies)) ? unit : "");
+  const placeOf = (certificate) => unitOf(certificate) || certificate.agency;
+  const isCalled = (certificate, name) => (name !== "" && [certificate.agency, unitOf(certificate)].includes(name)) ||
+    (certificate.rank === "officer" && wordsOf(name).length > 0 &&
+      wordsOf(name).every((word) => wordsOf(fold(certificate.name)).includes(word)));
+
+  function mayTake(give, taker) {
+    const name = isText(give.fields.to) ? fold(give.fields.to) : "";
+    const owner = ownerOf(name, agencies);
+    if (taker.rank !== "officer") return false;
+    if (taker.key === give.author.key) return false;
+    if (isCalled(taker, name)) return speakers(give.author.agency, name, agencies, teams).includes(taker.agency);
+    if (owner === taker.agency && !taker.unit) return true;
+    if (owner !== undefined && owner !== taker.agency) return false;
+    if (placeOf(taker) === placeOf(give.author)) return false;
+    return !certificates.some((one) => isCalled(one, name) && (one.date ?? 0) <= give.written);
+  }
+
+  const steps = exhibit.steps.toSorted((a, b) => a.written - b.written);
+  const takes = steps.filter(({ step }) => step === "take");
+  const handovers = steps.filter(({ step }) => step === "give")
+    .map((give) => ({ give, take: takes.find(({ fields, author }) => fields.give === give.id && mayTake(give, author)) }));
+
+  /** The place for which a `give` speaks. */
+  function giverOf({ fields, author }) {
+    const custodian = "after" in fields ? handovers.find(({ take }) => take?.id === fields.after)?.take.author : registrar;
+    if (custodian === undefined || fields.for_unit !== placeOf(custodian)) return placeOf(author);
+    const servesThere = (one) => one.rank === "officer" && placeOf(one) === fields.for_unit;
+    const career = certificates.filter(({ key }) => key === custodian.key);
+    const later = career.slice(career.findIndex(({ certifier, seq }) => certifier === custodian.certifier && seq === custodian.seq) + 1);
+    const hasLeft = career[0].hasEnded || !later.every(servesThere);
+    return hasLeft && certificates.some((one) => servesThere(one) && one.agency === author.agency) ? fields.for_unit : placeOf(author);
+  }
+
+  const givenBy = (place) => handovers.filter(({ give }) => giverOf(give) === place);
+  const completedBy = (place) => givenBy(place).filter(({ take }) => take);
+  const reached = new Set([placeOf(registrar)]);
+  for (const place of reached) for (const { take } of completedBy(place)) reached.add(placeOf(take.author));
+  const arrivals = [placeOf(registrar), ...[...reached].flatMap(completedBy).map(({ take }) => placeOf(take.author))];
+  const received = (place) => arrivals.filter((one) => one === place).length;
+
+  /** The seal and mass that the giver's place had recorded before a `give`, if it has recorded any. */
+  function recordedBefore(give) {
+    const receipts = [{ author: registrar, written: 0, fields: { seal_no: exhibit.field("seal_no"), net_mass_g: exhibit.field("net_mass_g") } },
+      ...takes.filter((one) => handovers.some(({ take }) => take === one))].filter(({ author }) => placeOf(author) === giverOf(give));
+    return (receipts.findLast(({ written }) => written <= give.written) ?? receipts[0])?.fields;
+  }
+
+  const idsOf = (chosen) => chosen.map(({ give }) => give.id).sort();
+  return {
+    handovers: Object.fromEntries(handovers.map(({ give, take }) => [give.id, take?.id ?? null])),
+    holders: [...reached].filter((place) => received(place) > completedBy(place).length).sort(),
+    doubts: Object.fromEntries(handovers.map(({ give }) => [give.id, giverOf(give)])
+      .filter(([, place]) => givenBy(place).length > received(place))
+      .map(([id, place]) => [id, received(place) ? "given_twice" : "not_held"])),
+    differing: idsOf(handovers.filter(({ give, take }) =>
+      take && (sealOf(give.fields) !== sealOf(take.fields) || massesDiffer(give.fields, take.fields)))),
+    changed: idsOf(handovers.filter(({ give }) => {
+      const last = recordedBefore(give);
+      return last && ((last.seal_no && sealOf(last) !== sealOf(give.fields)) || massesDiffer(last, give.fields));
+    })),
+  };
+}
