@@ -17,8 +17,9 @@ from unicodedata import normalize
 
 from keys.errors import UsageError
 from ledger.records.lookalikes import compact_number
+from ledger.search.language.document_numbers import drop_line_number, isolate_document
 from ledger.search.language.labels import split_label
-from ledger.search.language.person_names import NamePair, PersonName, pair_keys, read_person
+from ledger.search.language.person_names import NamePair, PersonName, pair_keys, passport_keys, read_person
 from ledger.search.language.phone_numbers import ascii_digits, dialled_digits, has_exit_code, read_phone, usual_phone
 from ledger.search.language.plate_numbers import plate_readings
 from ledger.search.language.selectors import phones, plain_gaps, plates
@@ -46,7 +47,8 @@ class TargetReading(NamedTuple):
     """All that a text is compared as.
 
     A question or kept target that lacks one of the `main` forms misses what is meant. All `needed` forms must fit into
-    its selector, and `spare` ones take the room that is left.
+    its selector, and `spare` ones take the room that is left. `respelt` ones, for a name's spellings in passports, come
+    last, and get further selectors if they do not fit.
     """
 
     text: str
@@ -55,10 +57,23 @@ class TargetReading(NamedTuple):
     needed: Sequence[str]
     spare: Sequence[str] = ()
     person: PersonName = PersonName()
+    respelt: Sequence[str] = ()
 
     def selector(self) -> Selector:
         """Return the text with as many of its forms as fit."""
-        return Selector(self.text, tuple(dict.fromkeys((*self.needed, *self.spare)))[:SELECTOR_FORMS_MAX])
+        forms = dict.fromkeys((*self.needed, *self.spare, *self.respelt))
+        return Selector(self.text, tuple(forms)[:SELECTOR_FORMS_MAX])
+
+    def selectors(self) -> list[Selector]:
+        """Return its selector, and further ones with the same text for the `respelt` forms that this lacks.
+
+        Each of those ends with the first form. That costs nothing, as a target counts a form once, and it tells
+        released programs that the selector still belongs to its record.
+        """
+        first, size = self.selector(), SELECTOR_FORMS_MAX - 1
+        rest = [form for form in self.respelt if form not in first.forms]
+        batches = (rest[start : start + size] for start in range(0, len(rest), size))
+        return [first, *(Selector(self.text, (*batch, first.forms[0])) for batch in batches)]
 
 
 def read_selector(typed: str) -> Selector:
@@ -84,15 +99,16 @@ def read_selectors(typed: str, choose: Callable[[str, Sequence[str]], Iterable[s
     person = reading.person
     if len(reading.needed) > SELECTOR_FORMS_MAX:
         texts = [_write_pair(pair, person.year) for pair in person.pairs]
-        selectors = [read_target(text).selector() for text in (choose(reading.text, texts) if choose else texts)]
+        readings = [*map(read_target, choose(reading.text, texts) if choose else texts)]
     else:
-        selectors = [reading.selector()]
-    used_forms = {form for selector in selectors for form in selector.forms}
+        readings = [reading]
+    used_forms = {form for chosen in readings for form in chosen.selector().forms}
     given_up = [pair for pair in person.pairs if _make_person_forms(pair, person.year)[0] not in used_forms]
     for variant in () if given_up else person.variants:
         if not used_forms.issuperset(_make_person_forms(variant, person.year)):
             with suppress(UsageError):  # the joined words may be no name by themselves
-                selectors.append(read_target(_write_pair(variant, person.year)).selector())
+                readings.append(read_target(_write_pair(variant, person.year)))
+    selectors = [selector for chosen in readings for selector in chosen.selectors()]
     return unique_selectors([*selectors, *(find_numbers(reading.text) if person.pairs else ())])
 
 
@@ -117,6 +133,19 @@ def unique_selectors(selectors: Iterable[Selector]) -> list[Selector]:
     return unique
 
 
+def group_by_text(selectors: Iterable[Selector]) -> list[list[Selector]]:
+    """Return each selector together with its further ones. They are kept, shown and dropped as one."""
+    groups: dict[str, list[Selector]] = {}
+    for selector in selectors:
+        groups.setdefault(selector.text, []).append(selector)
+    return [*groups.values()]
+
+
+def list_texts(selectors: Iterable[Selector]) -> list[str]:
+    """Return the texts of selectors to show, each once."""
+    return [*dict.fromkeys(selector.text for selector in selectors)]
+
+
 def forms_of(typed: str) -> frozenset[str]:
     """Return all forms of all that a text names; none if it is no target."""
     try:
@@ -134,8 +163,8 @@ def list_compared(selector: Selector) -> Sequence[TargetMeaning] | None:
         reading = read_target(selector.text)
     except UsageError:
         return None
-    is_right = set(reading.main) <= set(selector.forms) <= {*reading.needed, *reading.spare}
-    return reading.compared if is_right else None
+    is_right = set(reading.main) <= set(selector.forms) <= {*reading.needed, *reading.spare, *reading.respelt}
+    return reading.compared if is_right or selector in reading.selectors()[1:] else None
 
 
 def read_target(typed: str) -> TargetReading:
@@ -146,7 +175,7 @@ def read_target(typed: str) -> TargetReading:
         if reading := _read_plate(text, plain):
             return reading
         person = read_person(plain)
-        if reading := _read_name(text, person) or _read_phone_or_number(text, plain):
+        if reading := _read_name(text, person) or _read_listed_value(text, plain):
             return reading
         if person.year and person.has_initials:
             raise UsageError(
@@ -169,7 +198,9 @@ def _read_name(text: str, person: PersonName) -> TargetReading | None:
     names = (f"{surname.typed} + {given_name.typed}".upper() for surname, given_name in person.pairs)
     compared = [TargetMeaning("person", name, person.year) for name in names]
     needed = list(dict.fromkeys(form for pair_forms in forms for form in pair_forms))
-    return TargetReading(text, compared, [pair_forms[0] for pair_forms in forms], needed, spare, person)
+    keys = dict.fromkeys(key for pair in person.pairs for key in passport_keys(pair))
+    respelt = [f"1 person {key} {person.year}" for key in keys]
+    return TargetReading(text, compared, [pair_forms[0] for pair_forms in forms], needed, spare, person, respelt)
 
 
 def _make_person_forms(pair: NamePair, year: str) -> list[str]:
@@ -188,6 +219,25 @@ def _read_plate(text: str, plain: str) -> TargetReading | None:
     forms = [f"1 number {plate}" for plate in readings]
     compared = [TargetMeaning("plate", plate) for plate in readings[:2]]
     return TargetReading(text, compared, forms[:1], forms[:2], _make_literal_forms(value) + _make_literal_forms(plain))
+
+
+def _read_listed_value(text: str, plain: str) -> TargetReading | None:
+    """Read a plate, phone or number without what a list has beside it.
+
+    Earlier versions took the whole text for one number. Those forms stay, for the targets that they have kept.
+    """
+    whole, bare = _read_phone_or_number(text, plain), drop_line_number(plain)
+    kind, value = split_label(bare)
+    if kind in ("", "number") and (document := isolate_document(value)):
+        forms, (numbers, is_certain) = _make_literal_forms(document), read_phone(document)
+        as_phone = [f"1 phone {number}" for number in numbers[:is_certain]]  # as the same digits alone are read
+        reading: TargetReading | None = TargetReading(text, [TargetMeaning("number", document)], forms, forms, as_phone)
+    elif bare != plain:
+        reading = _read_plate(text, bare) or _read_phone_or_number(text, bare)
+    else:  # unknown letters beside a passport may or may not be part of the number
+        passports = [form for number in _PASSPORT.findall(value) for form in _make_literal_forms(number)]
+        return whole and whole._replace(spare=[*whole.spare, *passports])
+    return reading and reading._replace(spare=[*reading.spare, *(whole.selector().forms if whole else ())])
 
 
 def _read_phone_or_number(text: str, plain: str) -> TargetReading | None:

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
 from ledger.hits.clerk import OFFICER_QUOTA
+from ledger.hits.forms import group_by_text
 from ledger.hits.letters import day_of
 from ledger.hits.papers import Circles, HitMessages, OwnTarget
 from protocol.hit import KEEP, Progress, Selector, TargetBody
@@ -53,9 +54,15 @@ class NamedSelectors(NamedTuple):
 
 
 def batch_selectors(selectors: Sequence[Selector], *, of_record: bool = False) -> list[tuple[Selector, ...]]:
-    """Split selectors into those of each target."""
-    size = 1 if of_record and len(selectors) <= _SINGLY_MAX else SELECTORS_PER_TARGET_MAX
-    return [tuple(selectors[start : start + size]) for start in range(0, len(selectors), size)]
+    """Split selectors into those of each target. A selector's further ones go with it."""
+    groups, batches = group_by_text(selectors), list[tuple[Selector, ...]]()
+    size = 1 if of_record and len(groups) <= _SINGLY_MAX else SELECTORS_PER_TARGET_MAX
+    for group in groups:
+        if batches and len(batches[-1]) + len(group) <= size:
+            batches[-1] += tuple(group)
+        else:
+            batches.append(tuple(group))
+    return batches
 
 
 def list_standing(papers: HitMessages, now_ms: int) -> list[OwnTarget]:
@@ -126,12 +133,12 @@ def follow_record(
     changes = withdraw(papers, standing, lambda _, selector: not first_forms.isdisjoint(selector.forms), room, why)
     # What the record has never named was misread, or came from a correction that has been erased.
     starts_again = any(named.entered_ms.keys().isdisjoint(selector.forms) for selector in changes.removed)
-    for selector in named.selectors if named.has_changed or starts_again else ():
-        form = selector.forms[0]
+    for group in group_by_text(named.selectors) if named.has_changed or starts_again else ():
+        form = group[0].forms[0]
         ended_ms = max((papers.until_ms(target) for target in targets if form in target.masks), default=0)
         is_due = starts_again or named.entered_ms.get(form, 0) >= ended_ms
         if is_due and not any(form in target.masks for target in standing):
-            changes.added.append(selector)
+            changes.added += group
     latest = targets[-1]
     body = replace(latest.body, why=latest.body.why if why is None else why)
     batches = batch_selectors(changes.added, of_record=True)

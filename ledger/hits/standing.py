@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
+from ledger.hits.forms import list_texts
 from ledger.hits.papers import HitMessages, OwnTarget
 from protocol.entry import EntryId
 from protocol.hit import Inquirer, Inquiry, Progress
@@ -94,4 +95,4 @@ def find_time_fault(papers: HitMessages, target: OwnTarget, agency: str, now_ms:
 
 def _list_selector_texts(target: OwnTarget, mask: int) -> tuple[str, ...]:
     """Return the texts of the target's selectors whose bits are set in `mask`."""
-    return tuple(selector.text for index, selector in enumerate(target.body.selectors) if mask >> index & 1)
+    return tuple(list_texts(selector for index, selector in enumerate(target.body.selectors) if mask >> index & 1))

@@ -11,12 +11,15 @@ A query is cut into clues. A record's weight is the sum of the clues that it mat
 
 Records that match only one word are returned if nothing matches better. Places, drugs and short numbers alone are not
 enough.
+
+If no record has all the words, the alerts in force that lack only one of them come before everything else, whatever
+their weight. Nobody must read "not on record" because one word of a wanted person's description is different.
 """
 
 import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from itertools import pairwise
+from itertools import combinations, pairwise
 from typing import Final, NamedTuple
 
 from ledger.records.lookalikes import compact_number
@@ -26,6 +29,7 @@ from ledger.search.language.fragments import fragment_terms, name_tokens
 from ledger.search.language.gazetteer import concepts, is_kind
 from ledger.search.language.selectors import phone_written, plates
 from ledger.search.query import Query, all_of, any_of, find_name_words, parse_query, split_query
+from protocol.ids import EntryId
 
 _NUMBER_WEIGHT, _INITIAL_WEIGHT, _WORD_WEIGHT, _CONTEXT_WEIGHT = 5, 3, 2, 1
 _CLUES_MAX: Final = 7  # counting those that occur in some record; their combinations cost at most 127 searches
@@ -50,6 +54,7 @@ class PartialMatch(NamedTuple):
     words: tuple[str, ...]
     weight: int
     weak: bool
+    is_near_alert: bool = False
 
 
 class _Clue(NamedTuple):
@@ -62,13 +67,18 @@ class _Clue(NamedTuple):
 
 
 def find_partial_matches(
-    text: str, query: Query, full_matches: Sequence[Hit], limit: int, find: Callable[[Query, int], list[Hit]]
+    text: str,
+    query: Query,
+    full_matches: Sequence[Hit],
+    limit: int,
+    find: Callable[[Query, int], list[Hit]],
+    find_alerts: Callable[[Query], list[Hit]] = lambda _query: [],
 ) -> list[PartialMatch]:
     """Return up to `limit` records that match part of the query `text`, best first.
 
     `query` is the parsed text, and `full_matches` are its results, which are left out. `find` runs a query with a
-    limit. Phrases and filters still apply, except plate: and phone:. If no word occurs anywhere, the words are read as
-    typed with the other keyboard layout.
+    limit, and `find_alerts` returns its alerts in force. Phrases and filters still apply, except plate: and phone:. If
+    no word occurs anywhere, the words are read as typed with the other keyboard layout.
     """
     typed_words, selectors = split_query(text)
     words = [word for word, phrase in typed_words if not phrase]
@@ -80,14 +90,18 @@ def find_partial_matches(
         if name in ("plate", "phone")
     ]
 
-    def search(clues: Sequence[_Clue], most: int = 1) -> list[Hit]:
-        """Return up to `most` records that match all of these clues, and the query's phrases and filters."""
+    def narrow(clues: Sequence[_Clue]) -> Query:
+        """Return the query for all of these clues, with the original's phrases and filters."""
         term = all_of([*required_terms, *(clue.term for clue in clues)])
         ordered_clues = sorted(clues, key=lambda clue: clue.places.start)
         name_words = find_name_words(clue.text for clue in ordered_clues)
-        return find(replace(query, exact="", coarse=term, name_words=name_words), most)
+        return replace(query, exact="", coarse=term, name_words=name_words)
 
-    clues = [clue for clue in (*_find_clues(words), *numbers) if clue.term and search([clue])]
+    def search(clues: Sequence[_Clue], most: int = 1) -> list[Hit]:
+        return find(narrow(clues), most)
+
+    typed_clues = [*_find_clues(words), *numbers]
+    clues = [clue for clue in typed_clues if clue.term and search([clue])]
     if not clues and not full_matches:
         words = list(map(other_keyboard, words))
         clues = [clue for clue in _find_clues(words) if clue.term and search([clue])]
@@ -99,17 +113,45 @@ def find_partial_matches(
         groups += [(clue,), *filter(search, extended_groups)]
     fits: list[PartialMatch] = []
     seen_ids = {hit.id for hit in full_matches}
+    near_alerts: list[PartialMatch] = []
+    if all(hit.is_earlier for hit in full_matches):
+        near_alerts = [*_find_near_alerts(typed_clues, lambda group: find_alerts(narrow(group)), seen_ids)]
     for group in sorted(groups, key=_rank_group, reverse=True):
         strong, weight = _rank_group(group)
         all_words = sum(len(clue.places) for clue in group) >= len(words)
-        if len(fits) >= limit or (not strong and not all_words and (full_matches or (fits and not fits[0].weak))):
+        has_better = full_matches or any(not fit.weak for fit in (*near_alerts[:1], *fits[:1]))
+        if len(near_alerts) + len(fits) >= limit or (not strong and not all_words and has_better):
             continue
         if all_words or group[0].weight > _CONTEXT_WEIGHT:
             matched_words = tuple(clue.text for clue in sorted(group, key=lambda clue: clue.places.start))
             hits = [hit for hit in search(group, limit + len(seen_ids)) if hit.id not in seen_ids]
             seen_ids.update(hit.id for hit in hits)
             fits += [PartialMatch(replace(hit, alike=False), matched_words, weight, not strong) for hit in hits]
-    return fits[:limit]
+    return [*near_alerts, *fits][:limit]
+
+
+def _find_near_alerts(
+    clues: Sequence[_Clue], find_alerts: Callable[[Sequence[_Clue]], list[Hit]], seen_ids: set[EntryId]
+) -> Iterator[PartialMatch]:
+    """Yield the alerts that lack at most one of the clues, and add their ids to `seen_ids`."""
+    for group in _leave_one_out(clues):
+        strong, weight = _rank_group(group)
+        matched_words = tuple(clue.text for clue in group)
+        for hit in find_alerts(group):
+            if hit.id not in seen_ids:
+                seen_ids.add(hit.id)
+                yield PartialMatch(replace(hit, alike=False), matched_words, weight, not strong, is_near_alert=True)
+
+
+def _leave_one_out(clues: Sequence[_Clue]) -> list[tuple[_Clue, ...]]:
+    """Return the groups that lack at most one of a query's words and numbers, the heaviest first."""
+    single = [clue for clue in clues if clue.weight != _INITIAL_WEIGHT]
+    short_names = [clue for clue in single if not clue.term and len(clue.text) == 2 and clue.text.isalpha()]  # Ли, Ан
+    single = [clue._replace(term=_make_term(f'"{clue.text}"')) if clue in short_names else clue for clue in single]
+    whole = tuple(clue for clue in single if clue.term)
+    groups = [whole, *combinations(whole, len(whole) - 1)] if len(single) > 1 and whole else []
+    groups = [group for group in groups if group]
+    return sorted(groups, key=_rank_group, reverse=True)
 
 
 def _rank_group(group: Sequence[_Clue]) -> tuple[bool, int]:

@@ -1,11 +1,12 @@
 """Selects the records that match a query as they stand now: not by an earlier value, nor by a mix of two names."""
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
+from typing import Final, Literal, NamedTuple
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
-from ledger.search.index import Index
+from ledger.search.index import MATCHED_MAX, Hit, Index
 from ledger.search.one_name import NameCheck
 from ledger.search.operations import step_operations
 from ledger.search.query import Query, wanted_authors
@@ -16,14 +17,35 @@ from protocol.limits import SEQ_MAX
 DocumentReader = Callable[[Iterable[bytes]], Iterable[Document]]
 
 
+class NameVerdict(NamedTuple):
+    """Where a record has the name in a query: in what it says now, only in an earlier or proposed value, or nowhere.
+
+    "mixed" means that the words belong to different people. `steps` are those that have an earlier name.
+    """
+
+    place: Literal["present", "earlier", "mixed"]
+    steps: tuple[EntryId, ...] = ()
+
+    def apply(self, hit: Hit) -> Hit | None:
+        """Return a match of the index as it is to be listed, or None if it is not."""
+        if self.place == "earlier" and not hit.is_earlier:
+            return replace(hit, matched=self.steps, is_earlier=True)
+        return None if self.place == "mixed" else hit
+
+
+PRESENT: Final = NameVerdict("present")
+MIXED: Final = NameVerdict("mixed")
+
+
 def select_records(ledger: Ledger, index: Index, query: Query | None, now_ms: int) -> list[EntryId]:
     """Return the ids of the records that match, newest first; without a query, of all records."""
     if query is None:
         return index.newest_ids(SEQ_MAX)
     authors = wanted_authors(query, ledger.authority)
-    ids = [hit.id for hit in index.find(replace(query, earlier=False), SEQ_MAX, now_ms=now_ms, authors=authors)]
-    mixed = find_mixed_names(ledger, index, query, ids)
-    return [record for record in ids if record not in mixed]
+    query = replace(query, earlier=False)
+    ids = [hit.id for hit in index.find(query, SEQ_MAX, now_ms=now_ms, authors=authors)]
+    verdicts = judge_names(ledger, index, query, ids)
+    return [record for record in ids if record not in verdicts]
 
 
 def select_seizures(ledger: Ledger, index: Index, query: Query, now_ms: int) -> list[EntryId]:
@@ -40,25 +62,43 @@ def without_mixed_names(
     if not query.name_words:
         return query
     seizures = index.counted(query, now_ms=now_ms, authors=authors, marked_only=False)
-    return replace(query, excluded=find_mixed_names(ledger, index, query, seizures))
+    return replace(query, excluded=frozenset(judge_names(ledger, index, replace(query, earlier=False), seizures)))
 
 
-def find_mixed_names(
-    ledger: Ledger, index: Index, query: Query, records: Iterable[bytes], read: DocumentReader | None = None
-) -> frozenset[bytes]:
-    """Return those of the records that have the query's words only in the names of different people.
+def judge_names(
+    ledger: Ledger,
+    index: Index,
+    query: Query,
+    records: Iterable[bytes],
+    read: DocumentReader | None = None,
+    earlier: Collection[bytes] = (),
+) -> dict[bytes, NameVerdict]:
+    """Return the verdict on each of these matches of a query, except those for which it is PRESENT.
 
-    A caller that needs the records' documents too passes a function to `read` them, so that they are read only once.
+    `earlier` are those of them that the index has found only by an earlier value. A query that wants no earlier values
+    gets MIXED for them. A caller that needs the documents too passes a function to `read` them, so they are read once.
     """
     if not query.name_words:
-        return frozenset()
-    check, mixed = NameCheck(query.name_words, is_name=query.is_name), set[bytes]()
-    if not query.is_name:
+        return {}
+    check = NameCheck(query.name_words, is_name=query.is_name)
+    present = (record for record in records if record not in earlier)
+    verdicts: dict[bytes, NameVerdict] = {}
+    for record, has_steps in _find_mixed_now(ledger, index, check, present, read):
+        may_be_earlier = has_steps and query.earlier
+        verdicts[record] = _judge_versions(ledger, index, check, record, mixes_now=True) if may_be_earlier else MIXED
+    return verdicts | {record: _judge_versions(ledger, index, check, record, mixes_now=False) for record in earlier}
+
+
+def _find_mixed_now(
+    ledger: Ledger, index: Index, check: NameCheck, records: Iterable[bytes], read: DocumentReader | None
+) -> Iterator[tuple[bytes, bool]]:
+    """Yield the records whose present fields and remarks mix names, each with whether it has steps."""
+    if not check.is_name:
         doubtful = []
         for record, packed, has_steps in index.several_names(records):
             is_mixed = check.judge_packed(packed)
             if is_mixed and not has_steps:  # a remark may have the whole name
-                mixed.add(record)
+                yield record, False
             elif is_mixed is not False:
                 doubtful.append(record)
         records = doubtful
@@ -66,25 +106,20 @@ def find_mixed_names(
     for document in documents:
         fields = document.fields()
         if check.mixes_names(fields):
-            steps = step_operations(ledger, index.steps_of(document.record))
+            steps = [*step_operations(ledger, index.steps_of(document.record))]
             remarks = [dict(step.fields) for step in steps if step.step not in ("amend", "accept")]
             if not remarks or check.mixes_names(fields, [*remarks]):
-                mixed.add(document.record)
-    return frozenset(mixed)
+                yield document.record, bool(steps)
 
 
-def find_mixed_earlier_names(ledger: Ledger, index: Index, query: Query, records: Iterable[EntryId]) -> set[EntryId]:
-    """Return those of the records whose earlier or proposed values have the words only in different people's names."""
-    if not query.name_words:
-        return set()
-    check = NameCheck(query.name_words, is_name=query.is_name)
-    return {record for record in records if check.always_mixed_names(_list_versions(ledger, index, record))}
-
-
-def _list_versions(ledger: Ledger, index: Index, record: EntryId) -> list[Mapping[str, Value]]:
-    """Return the fields that each entry of a record has set or proposed. Of a remark, return its own fields."""
-    operations = step_operations(ledger, [record, *index.steps_of(record)])
-    return [
-        changed if operation.step and isinstance(changed := operation.fields.get("set"), dict) else operation.fields
-        for operation in operations
-    ]
+def _judge_versions(ledger: Ledger, index: Index, check: NameCheck, record: bytes, *, mixes_now: bool) -> NameVerdict:
+    """Judge a record that lacks the name now by the fields that each of its entries has set or proposed."""
+    versions: dict[EntryId, Mapping[str, Value]] = {}
+    for operation in step_operations(ledger, [EntryId(record), *index.steps_of(EntryId(record))]):
+        changed = operation.fields.get("set") if operation.step else None
+        versions[operation.id] = changed if isinstance(changed, dict) else operation.fields
+    has_mixed = mixes_now or any(map(check.mixes_names, versions.values()))
+    if has_mixed and check.mixes_names_throughout([*versions.values()]):
+        return MIXED
+    steps = [entry for entry, fields in versions.items() if entry != record and check.has_whole_name(fields)]
+    return NameVerdict("earlier", tuple(steps[-MATCHED_MAX:]))

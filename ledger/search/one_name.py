@@ -10,8 +10,9 @@ from functools import cache, lru_cache
 from itertools import takewhile
 from typing import Final
 
-from ledger.search.language.folding import Remembered, fold, words_of
-from ledger.search.language.sounds import sounds
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.name_words import is_surname
+from ledger.search.language.same_name import NameAgreement, compare_words
 from protocol.codec import Value
 
 _PEOPLE_FIELDS: Final = ("suspects", "persons", "targets", "owner", "holder")  # each element is another person
@@ -22,8 +23,6 @@ _BETWEEN_TEXTS: Final = "\x1f"
 _BEFORE_OTHER_TEXTS: Final = "\x1d"
 _OTHER_CHARS_MAX: Final = 2000  # a record with more text is read in full
 _CACHED_NAMES_MAX: Final = 4096
-_CACHED_WORDS_MAX: Final = 4096
-_SOUNDS: Final = Remembered(sounds, _CACHED_WORDS_MAX)  # one search makes several checks, and texts share most words
 _CLAUSE_END: Final = re.compile(r"[,;:()/\n]|(?<=\w\w)[.!?]")
 _CONJUNCTIONS: Final = frozenset({"va", "hamda", "bilan", "i", "s", "and", "with"})  # they part two names
 _SURNAME_ENDINGS: Final = ("ov", "ev", "ova", "eva")
@@ -34,13 +33,13 @@ class NameCheck:
     """Judges records by the folded words of one query.
 
     Only the words that occur in a person's name are judged, as the others may be about anything. With `is_name`, all
-    the words are known to be one name, and all are judged.
+    the words are known to be one name in its plain form, and all are judged. A field that names Karimova Aziza is then
+    not about Karimov Aziz, although a running text with those words may be.
     """
 
     def __init__(self, words: Sequence[str], *, is_name: bool = False) -> None:
         self._words = words
-        self._is_name = is_name
-        self._sounds = [frozenset(sounds(word)) for word in words]
+        self.is_name = is_name
         self._find_in_word = cache(self._compare_word)
         self._find_in_person = lru_cache(_CACHED_NAMES_MAX)(self._compare_person)
         self._are_apart = cache(self._judge_people)
@@ -71,34 +70,50 @@ class NameCheck:
         `remarks` are the fields of its comments and replies.
         """
         people = _list_people(fields)
-        if len(people) < 2 and not self._is_name:
+        if len(people) < 2 and not self.is_name:
             return False
         in_people = [self._find_in(_words_in(person)) for person in people]
         in_names = frozenset[str]().union(*in_people)
-        are_all_judged = not self._is_name or in_names.issuperset(self._words)  # other texts could add none
+        if self.is_name:
+            targets = _list_texts(fields.get("targets"))  # they are typed freely, and may be declined
+            in_people = [
+                words if person in targets else words - self._find_relatives(person, words)
+                for person, words in zip(people, in_people, strict=True)
+            ]
+        are_all_judged = not self.is_name or in_names.issuperset(self._words)  # other texts could add none
         if are_all_judged and self._is_harmless(in_names, in_people):
             return False
         other_values = [value for name, value in fields.items() if name not in _NAME_FIELDS]
         texts = _list_texts([*other_values, *remarks])
         clauses = [words_of(fold(clause)) for text in texts for clause in _CLAUSE_END.split(text)]
-        judged = in_names.union(*map(self._find_in, clauses)) if self._is_name else in_names
+        judged = in_names.union(*map(self._find_in, clauses)) if self.is_name else in_names
         return not self._is_harmless(judged, in_people) and not any(
             self._has_together(clause, judged) for clause in clauses
         )
 
-    def always_mixed_names(self, versions: Sequence[Mapping[str, Value]]) -> bool:
-        """Return whether one version of a record mixes names, and none has the whole name.
+    def mixes_names_throughout(self, versions: Sequence[Mapping[str, Value]]) -> bool:
+        """Return whether the words are of different people even if all versions of a record are taken together.
 
         `versions` are the fields that its entries have set, and those of its remarks.
         """
         people = [person for fields in versions for person in _list_people(fields)]
         other_values = [value for fields in versions for name, value in fields.items() if name not in _NAME_FIELDS]
-        return any(map(self.mixes_names, versions)) and self.mixes_names({"persons": people}, other_values)
+        return self.mixes_names({"persons": people}, other_values)
+
+    def has_whole_name(self, fields: Mapping[str, Value]) -> bool:
+        """Return whether these fields have several of the words, and not only in the names of different people."""
+        return len(self._find_in(_words_in(dict(fields)))) > 1 and not self.mixes_names(fields)
+
+    def _find_relatives(self, person: Value, words: Set[str]) -> set[str]:
+        """Return those of the words that are a surname which the person has only in the other gender."""
+        written = _words_in(person)
+        best = {word: max(compare_words(word, other) for other in written) for word in words if is_surname(word)}
+        return {word for word, agreement in best.items() if NameAgreement.DIFFERENT < agreement < NameAgreement.SAME}
 
     def _is_harmless(self, judged: Set[str], in_people: Sequence[Set[str]]) -> bool:
         """Return whether the judged words are too few to be mixed, or are whole names one after another."""
         words = [word for word in self._words if word in judged]
-        if len(words) < 2 or (not self._is_name and all(word.endswith(_SURNAME_ENDINGS) for word in words)):
+        if len(words) < 2 or (not self.is_name and all(word.endswith(_SURNAME_ENDINGS) for word in words)):
             return True  # with several surnames, somebody looks for a record that has all these people
         starts = {0}  # where a name may begin, because the words before it are whole names
         for end in range(2, len(words) + 1):
@@ -120,13 +135,8 @@ class NameCheck:
         return frozenset[str]().union(*filter(None, map(self._find_in_word, text_words)))
 
     def _compare_word(self, text_word: str) -> frozenset[str]:
-        """Return the query's words with which this one begins, or that sound like it."""
-        keys = _SOUNDS[text_word] if text_word.isalpha() else ()
-        return frozenset(
-            word
-            for word, word_keys in zip(self._words, self._sounds, strict=True)
-            if text_word.startswith(word) or not word_keys.isdisjoint(keys)
-        )
+        """Return the query's words with which this one begins, or that are the same name."""
+        return frozenset(word for word in self._words if text_word.startswith(word) or compare_words(word, text_word))
 
 
 def pack_names(fields: Mapping[str, Value], *, with_other_texts: bool = True) -> str:

@@ -5,7 +5,8 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from ledger.records.lookalikes import compact_number
-from ledger.search.language.folding import coarse, words_of
+from ledger.search.language.folding import coarse, fold, words_of
+from ledger.search.language.same_name import compare_words
 from node.text.field_lines import lines_of
 from node.text.labels import is_bookkeeping, label
 
@@ -19,15 +20,19 @@ _CODED: Final = frozenset({"items", "region", "regions", "links", "handling"})  
 def matched_text(query: str, fields: Mapping[str, Any], line: str) -> str:
     """Return "field: sentence" for the first sentence with a word or the number of `query` that `line` lacks, or ""."""
     words = words_of(_SELECTOR.sub(" ", query))
-    names = [coarse(word) for word in words if word.isalpha() and len(word) >= _LETTERS_MIN]
+    names = [fold(word) for word in words if word.isalpha() and len(word) >= _LETTERS_MIN]
     number = compact_number("".join(word for word in words if not word.isalpha() or len(word) < _LETTERS_MIN))
     number = "" if number.isalpha() else number[-_PHONE_DIGITS:]
-    names = [name for name in names if name not in coarse(line)]
+    names = [name for name in names if not _has_word(line, name)]
     number = "" if number in compact_number(line) else number
     for field, value in fields.items() if names or number else ():
         if field in _CODED or field.endswith("_at") or is_bookkeeping(field):
             continue
         for sentence in (part for _name, text in lines_of(value, "") for part in _SENTENCE_END.split(text)):
-            if (number and number in compact_number(sentence)) or any(name in coarse(sentence) for name in names):
+            if (number and number in compact_number(sentence)) or any(_has_word(sentence, name) for name in names):
                 return f"{label(field)}: {sentence}"
     return ""
+
+
+def _has_word(text: str, word: str) -> bool:
+    return coarse(word) in coarse(text) or any(compare_words(word, written) for written in words_of(fold(text)))

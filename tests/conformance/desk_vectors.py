@@ -20,7 +20,7 @@ from ledger.hits.letters import round_bytes
 from ledger.hits.papers import Circles, HitMessage
 from ledger.hits.turns import DeskTurn
 from ledger.search.language.labels import split_label
-from ledger.search.language.person_names import rank_sounds
+from ledger.search.language.person_names import list_passport_sounds, rank_sounds
 from ledger.search.language.plate_numbers import read_plate
 from protocol.desk import DeskBody
 from protocol.entry import EntryId
@@ -50,6 +50,7 @@ ABOUT = (
     "SPEC.md 20.3, 20.4. A case that `is` a phone, number or person has the `forms` that what was `typed` must have, "
     "none if refused, and `more` that it may have. What SPEC.md leaves open is given: the `value` without its label, "
     "the `countries` in which a national number is valid, the `plate` that is meant, and the `sounds` of both names. "
+    "With their `passport_sounds`, a person has `further` selectors for what is neither in `forms` nor in `more`. "
     "In a scene, `desks` and `people` hold from their step on. An entry is `given` or `erased`. At a `turn` "
     "that agency's desk holds all entries so far, and `writes` these, in any order and with their rows in any order; "
     "with `lacks_entries` it knows of more (rule 3); "
@@ -67,13 +68,16 @@ TYPED = {
     "number": ("01 a 777 bc", "01 а 777 вс", "АВЕ 1 КМН", "орс 1 тух", "№ AB-123/4567", "ＡＢ１２", "A12", "ABCD",
                "A1" * 12, "A1" * 12 + "B", "01 Ж 777", "AB № 1234567", "IMEI 35-209900-176148-1", "O1A777BC",
                "01 KG 123 ABC", "AB№1234567",
-               "01 123 ABC", "10 123 ABC"),
+               "01 123 ABC", "10 123 ABC", "2. AB7654321", "2) XY-1234", "17 AB 7654321", "UZB FA1234567",
+               "FA 1234567 UZB", "KG 1234567"),
     "person": ("Karimov Olim", "Олим Каримов", "Каримов Алим Рустамович", "Xo‘jayev Jo‘ra", "Ходжаев Джура",
                "Khodzhaev Dzhura", "Qodirov G‘ulom", "Кадыров Гулям", "Семёнов Пётр", "Mahmoud Ahmed",
                "Yo‘ldoshev Elyor", "Шукуров Чори", "Цой Виктор", "Urinov Murod", "Abdullayeva Nodira",
                "Зелинский Евгений", "Şahin Cemal", "Toshpo‘latov Soxibjon", "Ali Ali-Zade",
                "Olim Akmal o‘g‘li Karimov", "гражданин Таджикистана Сафаров Умед", "Asan uulu Bakyt",
-               "Ahmad Shah Noorzai", "Toshpolatov Ali"),
+               "Ahmad Shah Noorzai", "Toshpolatov Ali", "Фёдоров Олег", "Федоров Олег", "GULIAMOV SARDOR",
+               "SHCHERBAKOVA NATALIA", "Ахметов Максат", "AKHMETOV MAXAT", "Воробьёв Фёдор", "Саъдиев Бахтиёр",
+               "Cаидов Рустам"),
 }  # fmt: skip
 
 
@@ -88,6 +92,8 @@ def selectors() -> Iterator[Case]:
                 case |= {"forms": list(reading.needed), "more": list(reading.selector().forms[len(reading.needed) :])}
                 if kind == "person":
                     case |= {"sounds": [rank_sounds(word) for word in reading.person.pairs[0]], "year": 1985}
+                    case["passport_sounds"] = [list_passport_sounds(word) for word in reading.person.pairs[0]]
+                    case["further"] = [list(selector.forms) for selector in reading.selectors()[1:]]
                 elif kind == "phone":
                     case["countries"] = [str(parse(one.value).country_code) for one in reading.compared]
                 else:

@@ -2,7 +2,7 @@
 
 import { check, encode, hex } from "./codec.mjs";
 import { Desk, roundSize } from "./desk.mjs";
-import { numberForms, personForms, phoneForms } from "./forms.mjs";
+import { furtherSelectors, numberForms, personForms, phoneForms } from "./forms.mjs";
 import { readHit } from "./hits.mjs";
 
 const unhex = (digits) => Buffer.from(digits, "hex");
@@ -52,4 +52,8 @@ export function readDeskCase(one) {
   if (one.is === "scene") play(one.steps);
   else if (one.is === "round") check(roundSize(Array(one.kept).fill({ kept: true })) === one.bytes, "another size");
   else check(FORMS[one.is](one).join() === one.forms.join(), "other forms");
+  if (one.is === "person") {
+    const further = furtherSelectors(one.sounds, one.passport_sounds, one.year, [...one.forms, ...one.more]);
+    check(JSON.stringify(further) === JSON.stringify(one.further), "other further selectors");
+  }
 }

@@ -1,7 +1,8 @@
 """Folds spellings to one form: case, apostrophes, and Uzbek in Latin and Cyrillic letters.
 
 `fold("Қашқадарё")` and `fold("Qashqadaryo")` are equal. The rules are those of the Uzbek alphabets; Russian words
-fold by the same letters, so a Russian name finds itself however it is typed, but not its Uzbek form.
+fold by the same letters, so a Russian name finds itself however it is typed, but not its Uzbek form. A stray letter
+from the other alphabet is read as what it looks like: «Саидов» may begin with a Latin C.
 """
 
 import re
@@ -29,6 +30,12 @@ _LETTERS: Final = str.maketrans(_CYRILLIC | _LATIN) | _STRESS
 _QWERTY: Final = "qwertyuiop[]asdfghjkl;'zxcvbnm,.`QWERTYUIOP{}ASDFGHJKL:ZXCVBNM<>~"
 _JCUKEN: Final = "йцукенгшщзхъфывапролджэячсмитьбюёЙЦУКЕНГШЩЗХЪФЫВАПРОЛДЖЯЧСМИТЬБЮЁ"
 _YE: Final = re.compile(r"(?<![^\W\d_аеёиоуўэюяыъь])е")  # at the start of a word and after a vowel or a sign
+_LATIN_TWINS, _CYRILLIC_TWINS = "ABCEHKMOPTXYËƏaceopxykëə", "АВСЕНКМОРТХУЁӘасеорхукёә"  # they look the same
+_TO_CYRILLIC: Final = str.maketrans(_LATIN_TWINS, _CYRILLIC_TWINS)
+_TO_LATIN: Final = str.maketrans(_CYRILLIC_TWINS, _LATIN_TWINS)
+_LETTER_RUN: Final = re.compile(r"[^\W\d_]+")
+_CYRILLIC_LETTER: Final = re.compile("[\u0400-\u052f]")
+_HARD_SIGN: Final = re.compile(r"""(?<!\S)([A-Za-z']+)"(?=[A-Za-z']+[,.]?(?!\S))""")
 _PASSES_MAX: Final = 4  # one is enough for any text without rare marks
 REMEMBERED_MAX: Final = 64  # the longest cached key: letters of a word, or bytes of a text
 _FOLDED_MAX: Final = 1 << 14  # cached words
@@ -109,8 +116,27 @@ def _fold_once(text: str) -> str:
     """Normalise a text, lower its case, drop apostrophes, and transliterate it to plain Latin letters."""
     # NFKC would turn these into a space with a mark, and into "No".
     spaced = text.replace("\u00b4", "'").replace("№", " ")
-    folded = _APOSTROPHES.sub("", normalize("NFKC", spaced).casefold())
+    plain = _LETTER_RUN.sub(_unify_alphabet, _APOSTROPHES.sub("", normalize("NFKC", spaced)))
+    folded = _APOSTROPHES.sub("", plain.casefold())
     return folded if folded.isascii() else _YE.sub("ye", folded).translate(_LETTERS)
+
+
+def _unify_alphabet(letters: re.Match[str]) -> str:
+    """Return a word in one alphabet, if its few letters from the other one look like letters of that."""
+    word = letters[0]
+    cyrillic, latin = _CYRILLIC_LETTER.findall(word), _CYRILLIC_LETTER.sub("", word)
+    if not cyrillic or not latin:
+        return word
+    if len(latin) <= len(cyrillic) and all(letter in _LATIN_TWINS for letter in latin):
+        return word.translate(_TO_CYRILLIC)
+    if len(cyrillic) <= len(latin) and all(letter in _CYRILLIC_TWINS for letter in cyrillic):
+        return word.translate(_TO_LATIN).replace("ë", "yo").replace("Ë", "Yo")  # as in Fёdorov
+    return word
+
+
+def mend_hard_signs(text: str) -> str:
+    """Return a text with an apostrophe for each quotation mark that stands for ъ, as in the passport of Yakh"yaev."""
+    return _HARD_SIGN.sub(r"\1'", text) if '"' in text else text
 
 
 def other_keyboard(word: str) -> str:

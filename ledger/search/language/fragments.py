@@ -16,7 +16,7 @@ from typing import Final
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import Remembered, coarse, fold
 from ledger.search.language.selectors import phone_written, plates
-from ledger.search.language.sounds import sounds
+from ledger.search.language.sounds import passport_sound, sounds
 
 _TAIL_START: Final = re.compile(r"(?:(?<=\d)(?=\D)|(?<=\D)(?=\d))(?=.{3})")
 _TO_SHAPE: Final = bytes.maketrans(b"023456789bcdefghijklmnopqrstuvwxyz", b"1" * 9 + b"a" * 25)
@@ -80,4 +80,5 @@ def initial_tokens(text: str) -> list[str]:
 def name_tokens(surname: str, first_name: str) -> list[str]:
     """Return the tokens for a surname with the initial of a first name. Джасур has two initials: D and J."""
     initials = dict.fromkeys(coarse(start)[:1] for start in (first_name, first_name[:1]))
-    return [f"zqf{key}0{initial}" for key in sounds(fold(surname)) for initial in initials]
+    keys = dict.fromkeys([*sounds(fold(surname)), passport_sound(fold(surname))])
+    return [f"zqf{key}0{initial}" for key in keys for initial in initials]

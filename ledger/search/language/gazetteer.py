@@ -16,16 +16,14 @@ from functools import cache, lru_cache
 from pathlib import Path
 from typing import Any, Final
 
+from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import Remembered, coarse, fold, words_of
 
 _WORDS_MAX: Final = 5  # in one name
-_WORD_MIN: Final = 5  # shorter words are not searched for an ending
+_WORD_MIN: Final = 4  # shorter words are not searched for an ending
 _FORMS_MAX: Final = 1 << 16  # words whose form is cached
 _COARSE_MIN: Final = 5  # shorter names are not compared coarsely
-_UZBEK: Final = ("dagi", "gacha", "ning", "dan", "ga", "ka", "qa", "da", "ni", "lik")  # cases, folded
-_RUSSIAN: Final = ("oy", "om", "ey", "em", "ov", "yu", "ye", "ya", "a", "e", "i", "u")  # cases of nouns, folded
-# letters that must remain without the ending
-_STEM_MIN: Final = {**dict.fromkeys(_UZBEK, 4), **dict.fromkeys(_RUSSIAN, 5)}
+_DERIVED: Final = re.compile(r"(.{4,})lik|(.{5,})ov")  # termizlik, опиатов
 _ADJECTIVE: Final = tuple(
     "sk" + ending for ending in ("aya", "iy", "oy", "uyu", "ogo", "omu", "om", "im", "oye", "oe", "iye", "ie", "ix")
 )
@@ -136,15 +134,10 @@ _FORMS: Final = Remembered(_find_known_form, _FORMS_MAX)
 
 
 def _guess_stems(word: str) -> Iterable[str]:
-    """Yield a word's possible stems without one ending, the likeliest first."""
-    for ending, stem_min in _STEM_MIN.items():
-        stem = word.removesuffix(ending)
-        if stem != word and len(stem) >= stem_min:
-            yield stem
-    for ending in _RUSSIAN:
-        stem = word.removesuffix(ending)
-        if stem != word and len(stem) >= _STEM_MIN[ending]:
-            yield from (stem + nominative for nominative in ("a", "ya", "i"))
+    """Yield a word's possible plain forms. One of three letters needs a clear ending: «Папа» is not the town of Pop."""
+    yield from (form for form in plain_forms(word) if len(form) >= _WORD_MIN or len(word) > len(form) + 1)
+    if derived := _DERIVED.fullmatch(word):
+        yield derived[1] or derived[2]
 
 
 def concepts(words: str | Sequence[str]) -> list[str]:
@@ -166,9 +159,9 @@ def named(words: Sequence[str]) -> Iterator[tuple[int, int, Sequence[str]]]:
     starts = _index_first_words()
     name_end = 0  # where the last name ended
     for start, form in enumerate(forms):
-        if form is None or start < name_end or form not in starts:
+        if form is None or start < name_end:
             continue
-        longest, names = starts[form]
+        longest, names = starts.get(form, (0, {}))
         end = start + 1
         while end < start + longest and end < len(forms) and forms[end] is not None:
             end += 1
@@ -176,6 +169,16 @@ def named(words: Sequence[str]) -> Iterator[tuple[int, int, Sequence[str]]]:
             if (name_concepts := names.get(tuple(forms[start:name_end]))) is not None:
                 yield start, name_end, name_concepts
                 break
+        else:
+            if name_concepts := _name_declined(form):
+                yield start, start + 1, name_concepts
+
+
+@cache
+def _name_declined(form: str) -> tuple[str, ...]:
+    """Return the concepts of a word that is listed only as part of longer names, and is declined there: «кокаина»."""
+    listed = (_index_names().get(stem, {}).get((stem,)) for stem in _guess_stems(form) if len(stem) > _WORD_MIN)
+    return next(filter(None, listed), ())
 
 
 def is_kind(word: str) -> bool:

@@ -5,7 +5,7 @@
     Ahmad Shah Noorzai                                          Noorzai + Ahmad, also spelled Noorzai + AhmadShah
 
 Titles, countries, initials and the father's name are left out. Where it is unclear which of the remaining words are
-meant, each plausible pair is returned. Two texts may name one person if their `name_keys` have one in common.
+meant, each plausible pair is returned. `hit` compares people by the keys of these pairs.
 """
 
 import re
@@ -16,10 +16,10 @@ from typing import Final, Literal, NamedTuple
 from unicodedata import normalize
 
 from ledger.search.language import name_words
-from ledger.search.language.folding import fold
+from ledger.search.language.folding import fold, mend_hard_signs
 from ledger.search.language.labels import split_label
 from ledger.search.language.name_words import is_given_name, is_surname
-from ledger.search.language.sounds import respellings, sounds
+from ledger.search.language.sounds import passport_sound, respellings, sounds, spell_hard_signs, without_russian_g
 
 _YEAR: Final = re.compile(r"(?<!\d)(?:19|20)\d\d(?!\d)")
 _APOSTROPHE: Final = "['`´‘’ʻʼʽ]"
@@ -28,7 +28,6 @@ _O_WITH_MARK: Final = re.compile(rf"o{_APOSTROPHE}|ў", re.IGNORECASE)
 _INITIAL: Final = re.compile(r".|y[aoue]|[^aeiouy]{2}|dzh")
 _PERSIAN_SPELLING: Final = re.compile("oo|^moh.m|hoss")
 _ARTICLE: Final = re.compile(r"^abd[ueo]l(?=[^aeiouyl])")  # Abdulrahman is pronounced, and often written, Abdurahman
-_RUSSIAN_G: Final = re.compile("(?<=ibra)g|^g(?=asan|use[iy]n|amid|abib)")  # Ибрагимов is Ibrohimov
 _TEXT_CHARS_MAX: Final = 400
 _LETTERS_MAX: Final = 40
 _UNMARKED_WORDS_MAX: Final = 4  # more words than this, without a surname among them, are a sentence
@@ -70,7 +69,7 @@ def read_person(text: str) -> PersonName:
         return PersonName()
     text = split_label(normalize("NFKC", text.replace("´", "'").replace("№", " "))).value
     years = _YEAR.findall(text)
-    runs, has_initials = _split_into_runs(_TOKEN.findall(text))
+    runs, has_initials = _split_into_runs(_TOKEN.findall(mend_hard_signs(text)))
     pairs, variants = list[NamePair](), list[NamePair]()
     for run in _select_runs([_join_parts(run) for run in runs]):
         run_pairs, run_variants = _pair_up(run)
@@ -78,16 +77,6 @@ def read_person(text: str) -> PersonName:
         variants += [*run_variants, *(variant for pair in run_pairs for variant in _respell(pair, run))]
     year = years[0] if len(years) == 1 else ""
     return PersonName(tuple(dict.fromkeys(pairs)), tuple(dict.fromkeys(variants)), year, has_initials)
-
-
-def name_keys(text: str) -> frozenset[str]:
-    """Return the keys by which the name in a text is compared, without its year; none unless it has two names.
-
-    >>> sorted(name_keys("Алим Акмалович Каримов") & name_keys("KARIMOV Olim"))
-    ['alim karimau']
-    """
-    person = read_person(text)
-    return frozenset(key for pair in (*person.pairs, *person.variants) for key in pair_keys(pair))
 
 
 def pair_keys(pair: NamePair, *, all_sounds: bool = False) -> list[str]:
@@ -102,6 +91,20 @@ def pair_keys(pair: NamePair, *, all_sounds: bool = False) -> list[str]:
     return list(dict.fromkeys(" ".join(sorted(both)) for both in combined))
 
 
+def passport_keys(pair: NamePair) -> list[str]:
+    """Return the keys that join a pair with its spellings in passports, and that are not among its `pair_keys`."""
+    surname_sounds, given_sounds = ([*list_passport_sounds(word), *rank_sounds(word)[:2]] for word in pair)
+    usual = pair_keys(pair)
+    keys = dict.fromkeys(" ".join(sorted(both)) for both in product(surname_sounds, given_sounds))
+    return [key for key in keys if key not in usual]
+
+
+def list_passport_sounds(word: NameWord) -> list[str]:
+    """Return the sounds that a word has however a passport spells it. Only a word with ъ has two."""
+    spellings = [word.folded, *(spell_hard_signs(word.typed) if word.stem is None else ())]
+    return [passport_sound(spelling[:_LETTERS_MAX]) for spelling in spellings]
+
+
 def rank_sounds(word: NameWord) -> list[str]:
     """Return the sounds of a word, the likeliest first.
 
@@ -111,7 +114,7 @@ def rank_sounds(word: NameWord) -> list[str]:
     if _PERSIAN_SPELLING.search(word.folded):
         return list(dict.fromkeys((all_sounds[0], all_sounds[-1], *all_sounds)))
     spellings = [fold(_O_WITH_MARK.sub("u", word.typed)), *respellings(word.typed)] if word.stem is None else []
-    spellings.append(_RUSSIAN_G.sub("h", word.folded))
+    spellings.append(without_russian_g(word.folded))
     as_pronounced = [sounds(spelling[:_LETTERS_MAX])[0] for spelling in spellings if spelling.isalpha()]
     return list(dict.fromkeys((all_sounds[0], *as_pronounced, *all_sounds)))
 

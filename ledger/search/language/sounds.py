@@ -15,6 +15,8 @@
 | Mahmoud, Noor, Ahmed, Cemal       | a second key, as Mahmud, Nur, Ahmad, Jemal |
 
 A word has several keys if it may be several names. Two words are alike if they have a key in common.
+
+Kept targets of `hit` are made of these keys, so `sounds` must not change. `passport_sound` adds one more key.
 """
 
 import re
@@ -47,6 +49,25 @@ _AS_PRONOUNCED: Final = str.maketrans(
 _NASAL: Final = str.maketrans(dict.fromkeys("ңňńñ", "ng"))
 _MARKED: Final = re.compile("[şșšçčžəәңňńñ]")
 _LETTERS: Final = re.compile(r"[^\W\d_]+")
+_RUSSIAN_G: Final = re.compile("(?<=ibra)g|^g(?=asan|use[iy]n|amid|abib)")
+_TRANSLITERATIONS: Final = tuple(  # each removes a difference between the rules for passports and driving licences
+    (re.compile(written), plain)
+    for written, plain in (
+        ("sh?ch|chtch", "sh"),  # щ
+        ("ou", "u"),  # this and the next three are the French style of old Russian passports
+        ("tch", "ch"),
+        ("gu(?=[ei])", "g"),
+        ("(?<=..)ine$", "in"),
+        ("t[sc](?!h)|cz|c(?![hk])", "s"),  # ц
+        ("ks(?!h)|x", "kh"),  # MAXAT is Максат, and Baxtiyor is Бахтиёр
+        ("(?<=[^aeiouy])ie(?=i[au])", ""),  # ъ, which is IE under ICAO
+        ("yo|(?<![^aeiouy])io", "e"),  # ё
+        ("(?<=[^aeiouy])i(?=[au])", "y"),  # я and ю after a consonant
+        ("sk(?:aia|oi|y)$", "skiy"),
+    )
+)
+_ANY_TRANSLITERATION: Final = re.compile("|".join(written.pattern for written, _plain in _TRANSLITERATIONS))
+_HARD_SIGN_WORD: Final = re.compile(r"\b([^\W\d_]{0,40}[аеиоуэ])ъ([^\W\d_]+)", re.IGNORECASE)
 _AZERBAIJANI: Final = re.compile(r"([hqg])h?([aeiou].+(?:[oe]va?|li|zade))")
 
 
@@ -82,6 +103,34 @@ def sounds(word: str) -> tuple[str, ...]:
         spellings.append(f"{spellings[1][: o_positions[1]]}u{word[o_positions[1] + 1 :]}")
     spellings += [word.replace("yo", "ye"), _PASSPORT.sub(lambda match: _PASSPORTS[match[0]], word)]
     return tuple(dict.fromkeys(map(_make_key, dict.fromkeys(spellings))))
+
+
+def passport_sound(word: str) -> str:
+    """Return the key that a folded word shares with its forms in passports, and with its spelling with е for ё.
+
+    >>> passport_sound(fold("Щербакова")) == passport_sound("shcherbakova")
+    True
+    """
+    return sounds(unify_transliteration(word))[0]
+
+
+def unify_transliteration(word: str) -> str:
+    """Return a folded word in the spelling that `passport_sound` takes its key from. Most words stay as they are."""
+    for written, plain in _TRANSLITERATIONS if _ANY_TRANSLITERATION.search(word) else ():
+        word = written.sub(plain, word)
+    return word
+
+
+def spell_hard_signs(text: str) -> list[str]:
+    """Return the folded ICAO spellings of the words that have ъ after a vowel: Саъдиев is SAIEDIEV."""
+    if "ъ" not in text and "Ъ" not in text:
+        return []
+    return [f"{fold(before)}ie{fold(after)}" for before, after in _HARD_SIGN_WORD.findall(text)]
+
+
+def without_russian_g(word: str) -> str:
+    """Return a folded name with h where Russian writes г for it: Ибрагимов is Ibrohimov."""
+    return _RUSSIAN_G.sub("h", word)
 
 
 def respellings(text: str) -> list[str]:

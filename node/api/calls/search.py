@@ -33,6 +33,7 @@ class SearchMatch(EntryView):
     fits: NotRequired[list[str]]  # the words of the query that it matches
     fit: NotRequired[int | None]  # their weight
     weak: NotRequired[bool | None]  # it shares a single word
+    near_alert: NotRequired[bool]  # nothing has all the words, and this alert in force lacks only one of them
 
 
 class FindAnswer(SealedCoverage):

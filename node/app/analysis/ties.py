@@ -227,4 +227,4 @@ def _named_in(record: EntryView, mentions: Iterable[Mention], sought: Subject | 
     if sought is None or any(sought.compare(other) >= Likeness.NAME_ONLY for other in named):
         return named
     is_namesakes = any(other.key == sought.key for other in subjects)
-    return named | {sought: False} if sought.occurs_in(text) and not is_namesakes else {}
+    return named | {sought: False} if sought.is_mentioned_in([record["fields"]]) and not is_namesakes else {}

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 from keys.errors import BusyError, UsageError
 from keys.translatable import translatable
-from ledger.hits.forms import forms_of, list_compared, read_selectors
+from ledger.hits.forms import forms_of, group_by_text, list_compared, read_selectors
 from node.api.calls.hits import DesksRequest, HitAgencyRow, HitsAnswer, HitTargetRow
 from node.api.calls.operating import PeersRequest
 from node.api.request import send
@@ -71,7 +71,7 @@ def describe_compared(selectors: Sequence[Selector]) -> list[str]:
         "plate": _("plate: {value}"),
         "number": _("number: {value}"),
     }
-    meanings = [list_compared(selector) or () for selector in selectors]
+    meanings = [list_compared(selector) or () for selector, *_further in group_by_text(selectors)]
     if len(meanings) > list_limits.COMPARED_TARGETS:
         meanings.sort(key=lambda group: not any(meaning.kind == "person" for meaning in group))
     lines = [
@@ -163,7 +163,7 @@ def _make_report(
     elif not is_complete:
         advice.append(Notice(_("Not all agencies have answered. Later answers will appear in your news.")))
     elif not any(map(has_call, rows)) and rows[0]["mode"] != "silent" and not time_faults:
-        is_known_here = on_record.has_alert or any(row.get("kept_here") for row in rows)
+        is_known_here = on_record.has_alert or on_record.near_alerts or any(row.get("kept_here") for row in rows)
         all_clear = _("No agency reported a match. An agency may have reasons not to report one.")
         advice.append(Notice(_("No desk reported a match, but see above.") if is_known_here else all_clear))
     if any(map(has_call, rows)):

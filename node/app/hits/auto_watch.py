@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 from keys.errors import HamkorError, UsageError
+from ledger.hits.forms import list_texts
 from ledger.hits.record_targets import read_record, reason_for_mark
 from ledger.records.handling import handling_level
 from node.api.calls.hits import DesksRequest
@@ -53,7 +54,7 @@ def keep_record_targets(session: Session, node: Node, type_name: str, records: S
             if named.selectors:
                 why, phone = reason_for_mark(handling_level(record.fields.get("handling"))), callback_phone(session)
                 targets_by_readers[record.readers] += pack_targets(named.selectors, mode, why, phone, record.id)
-            selector_texts += [selector.text for selector in named.selectors]
+            selector_texts += list_texts(named.selectors)
             unread += named.unread
     if not selector_texts:
         return (

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from keys.errors import LocalError, UsageError
 from keys.translatable import translatable
-from ledger.hits.forms import forms_of
+from ledger.hits.forms import forms_of, list_texts
 from ledger.hits.keeping import TargetChanges, count_room, list_standing, withdraw
 from ledger.hits.papers import OwnTarget
 from node.api.calls.hits import ID_DIGITS_MIN, HitApprovalRow, HitTargetRow
@@ -87,7 +87,7 @@ def drop_targets(session: Session, node: Node, kept: KeptTargets) -> WriteResult
     """Stop keeping what the words name, if the person confirms it: a whole target by its id, or else one selector."""
     changes = _plan_drop(session, node, kept)
     is_masked = any(row.get("masked") for row in kept.rows)
-    if rest := [selector.text for new in changes.write for selector in new.body.selectors]:
+    if rest := list_texts(selector for new in changes.write for selector in new.body.selectors):
         notify(
             Notice(
                 _("The rest will be watched for another 180 days, from today: {what}").format(
@@ -111,9 +111,11 @@ def _plan_drop(session: Session, node: Node, kept: KeptTargets) -> TargetChanges
         forms_of(kept.words),
         {bytes.fromhex(row["id"]) for row in kept.rows},
     )
+    selectors = (selector for target in papers.targets.values() for selector in target.body.selectors)
+    named_texts = {selector.text for selector in selectors if not forms.isdisjoint(selector.forms)}
 
     def is_named(selector: Selector) -> bool:
-        return selector.text == kept.words or not forms.isdisjoint(selector.forms)
+        return selector.text == kept.words or selector.text in named_texts
 
     def is_wanted(target: OwnTarget, selector: Selector) -> bool:
         return target.id not in ids or (any(map(is_named, target.body.selectors)) and not is_named(selector))

@@ -7,6 +7,7 @@ what to write.
 from collections.abc import Collection, Sequence
 
 from keys.errors import HamkorError, UsageError
+from ledger.hits.forms import list_texts
 from ledger.hits.keeping import TargetChanges, count_room
 from node.api.calls.hits import DesksRequest, HitsAnswer, HitsRequest
 from node.api.request import send
@@ -55,7 +56,8 @@ def describe_changes(changes: TargetChanges, *, is_marked: bool = False) -> list
     """Say which selectors are kept from now on, and which no longer. Those of a marked record are only counted."""
 
     def listed(selectors: Sequence[Selector]) -> str:
-        return str(len(selectors)) if is_marked else abbreviate_list([selector.text for selector in selectors])
+        texts = list_texts(selectors)
+        return str(len(texts)) if is_marked else abbreviate_list(texts)
 
     notices = []
     if changes.removed:

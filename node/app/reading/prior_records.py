@@ -57,7 +57,7 @@ def _describe_verdict(value: str, records: Sequence[SearchMatch]) -> str:
     summary = _summarize(records)
     if any("fits" not in record for record in records):
         return _("{what}: KNOWN: {told}").format(what=value, told=summary)
-    if any(not record["weak"] for record in records):
+    if any(not record["weak"] or "near_alert" in record for record in records):
         return _("{what}: PARTIAL MATCH: {told}").format(what=value, told=summary)
     return "; ".join(filter(None, (_("{what}: not known here").format(what=value), summary)))
 

@@ -8,17 +8,18 @@ from typing import Final, NamedTuple
 
 from ledger.search.language import name_words
 from ledger.search.language.folding import fold, words_of
+from ledger.search.language.same_name import NameAgreement, compare_names
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import EntryView
 from node.api.calls.search import SearchMatch
 from node.app.core.session import Session
 from node.app.reading.all_matches import require_all
+from node.app.reading.near_alerts import find_near_alerts
 from node.app.records.find import SearchResult, search
 from node.app.subjects.associates import Associate, count_associates, describe_subject
 from node.app.subjects.events import RecordEvent, describe_event, event_time_ms
 from node.app.subjects.identity import Likeness, Mention, Subject, mentions_in, read_subject
 from node.client import Node
-from node.text.field_lines import lines_of
 from node.text.i18n import _
 from node.text.labels import code_label
 from node.text.record_state import event_and_writing_days, is_alert_in_force, sender_name
@@ -67,7 +68,7 @@ class Dossier:
     subject: Subject
     search: SearchResult  # says what could not be searched
     description: str  # such as "white Chevrolet Cobalt"
-    alerts: Sequence[SubjectEvent]  # those in force
+    alerts: Sequence[SubjectEvent]  # those in force; if nothing else is on record, also those that differ in one word
     events: Sequence[SubjectEvent]  # the latest first
     named_in: Sequence[SearchMatch]  # the standing records that have the subject in a field
     own_records: Sequence[SearchMatch]  # those of them that describe it, the latest first
@@ -86,7 +87,15 @@ def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
         return None
     search_result = search(session, node, subject.query, limit=MATCHES_MAX, partly=False, links=True)
     require_all(search_result.answer)
-    return _build_dossier(words, subject, search_result)
+    dossier = _build_dossier(words, subject, search_result)
+    if dossier is None or dossier.subject.kind != "Person":
+        return dossier
+    if any(event.likeness > Likeness.SIMILAR for event in dossier.events):
+        return dossier
+    # The screen will say that the person is not on record, although a namesake is.
+    near = [*search_result.matches, *find_near_alerts(node, dossier.subject.text, session)]
+    alerts = {row["id"]: SubjectEvent(row, Likeness.SIMILAR) for row in near if is_alert_in_force(row)}
+    return replace(dossier, alerts=[*alerts.values()])
 
 
 def names_person(words: str, records: Iterable[EntryView]) -> bool:
@@ -130,10 +139,9 @@ def _build_dossier(words: str, subject: Subject, search_result: SearchResult) ->
 def _is_recorded_name(words: str, subject: Subject, mentions: _Mentions) -> bool:
     """Return whether a record's field names this person, and the search has no other words than such a name."""
     texts = [mention.text for mention in chain(*mentions.values()) if _is_same_name(subject, mention.subject)]
-    known_words = {*words_of(fold(" ".join(texts))), *name_words.FILLERS}
-    return bool(texts) and all(
-        word in known_words or not word.isalpha() or not word[1:] for word in words_of(fold(words))
-    )
+    known_words = [*{*words_of(fold(" ".join(texts)))}]
+    typed = [word for word in words_of(fold(words)) if word.isalpha() and word[1:] and word not in name_words.FILLERS]
+    return bool(texts) and all(compare_names([word], known_words) == NameAgreement.SAME for word in typed)
 
 
 def _is_same_name(subject: Subject, other: Subject) -> bool:
@@ -147,8 +155,7 @@ def _judge(subject: Subject, match: SearchMatch, mentions: Sequence[Mention]) ->
     if likeness != Likeness.OTHER or any(_is_same_name(subject, other) for other in others):
         return likeness
     # The index also finds values that were corrected away, and words from the names of two different people.
-    entries = (match, *match.get("remarks", ()))
-    if any(subject.occurs_in(text) for entry in entries for _name, text in lines_of(entry["fields"], "")):
+    if subject.is_mentioned_in(entry["fields"] for entry in (match, *match.get("remarks", ()))):
         return Likeness.IN_TEXT
     return Likeness.SIMILAR if match.get("alike") and subject.kind != "Person" else Likeness.OTHER
 

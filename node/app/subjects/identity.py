@@ -5,24 +5,30 @@ two has no year, they may be namesakes, and whoever shows the match must say so.
 """
 
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 from enum import IntEnum
-from functools import lru_cache
+from functools import lru_cache, reduce
+from itertools import product
 from typing import Final, NamedTuple
 
 from ledger.records.field_values import names
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import substance_of
 from ledger.search.language.name_words import is_given_name, is_surname
-from ledger.search.language.person_names import name_keys, read_person
+from ledger.search.language.person_names import read_person
+from ledger.search.language.same_name import NameAgreement, compare_names
 from ledger.search.language.selectors import phone_written, phones, plate_key, plates
+from ledger.search.language.sounds import respellings, spell_hard_signs
 from ledger.search.one_name import OWN_NAME_FIELDS
 from node.api.calls.rows import Fields
 from node.text.entities import entities_in
+from node.text.field_lines import lines_of
 
 _NUMBER_FILTER: Final = re.compile(r"(?:(plate|phone):)?([^:]*)", re.IGNORECASE)
 _PHONE_LETTERS: Final = re.compile(r"[\d\s()+.-]+")
+_YO_OR_YE: Final = re.compile("y[oe]")  # ё and е are one letter
+_NAME_WORDS_MAX: Final = 5  # that are looked for in a text
 _CACHED_NAMES_MAX: Final = 16  # the records of one person repeat a few names, which are slow to read
 
 
@@ -38,7 +44,7 @@ class Likeness(IntEnum):
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """A plate, phone or person. Two are equal if they differ only in script, spaces or the order of words."""
+    """A plate, phone or person. Two are equal if they differ only in script, spaces, ё or the order of words."""
 
     kind: str  # "Vehicle", "Phone" or "Person"
     key: str
@@ -64,17 +70,35 @@ class Subject:
         """Return whether a text mentions it. One word, such as a patronymic, may stand among those of a name."""
         if self.kind != "Person":
             return self.key in (*plates(text), *phones(text), *text.upper().split())
-        parts, words = self.key.split(), words_of(fold(text))
+        parts, words = words_of(fold(self.name))[:_NAME_WORDS_MAX], words_of(fold(text))
         windows = (words[start : start + len(parts) + 1] for start in range(len(words)))
-        # Uzbek and Russian add endings to a name.
-        return any(all(any(word.startswith(part) for word in window) for part in parts) for window in windows)
+        return any(compare_names(parts, window) >= NameAgreement.WRITTEN_DECLINED for window in windows)
+
+    def is_mentioned_in(self, records: Iterable[Fields]) -> bool:
+        """Return whether a record or its remarks mention it, apart from the fields that name a person in plain form.
+
+        There «Каримова Азиза» is a woman. In a text or an alert's target, she may be Каримов Азиз in the accusative.
+        """
+        for fields in records:
+            people = [text for _field, kind, _tie, text in entities_in(fields) if kind == self.kind == "Person"]
+            relatives = [text for text in people if not self._has_words_of(text)]
+            for _name, line in lines_of(fields, ""):
+                if self.occurs_in(reduce(lambda rest, relative: rest.replace(relative, ""), relatives, line)):
+                    return True
+        return False
+
+    def _has_words_of(self, text: str) -> bool:
+        """Return whether each word of its name is in a text in the same form, in any spelling."""
+        written = words_of(fold(text))
+        return all(compare_names([part], written) == NameAgreement.SAME for part in words_of(fold(self.name)))
 
     def compare(self, other: "Subject") -> Likeness:
         if self.kind != other.kind or (self.year and other.year and self.year != other.year):
             return Likeness.OTHER
         if self.key == other.key:
             return Likeness.SAME if self.kind != "Person" or (self.year and other.year) else Likeness.NAME_ONLY
-        sounds_alike = self.kind == "Person" and not name_keys(self.name).isdisjoint(name_keys(other.name))
+        readings = product(_list_readings(self.name), _list_readings(other.name)) if self.kind == "Person" else ()
+        sounds_alike = any(compare_names(ours, theirs) == NameAgreement.SAME for ours, theirs in readings)
         return Likeness.SIMILAR if sounds_alike else Likeness.OTHER
 
 
@@ -133,7 +157,19 @@ def _read_name(text: str, year: str = "") -> Subject:
     """Return the person in a text. One whose text has no surname and given name, such as a nickname, is that text."""
     person = read_person(text)
     name = " ".join(word.typed for word in person.pairs[0]) if person.pairs else text
-    return Subject("Person", " ".join(sorted(words_of(fold(name)))), year or person.year, name)
+    words = words_of(_YO_OR_YE.sub("e", fold(name)))
+    return Subject("Person", " ".join(sorted(words)), year or person.year, name)
+
+
+@lru_cache(_CACHED_NAMES_MAX)
+def _list_readings(name: str) -> list[tuple[str, str]]:
+    """Return each folded surname and given name that a name may be read and spelt as."""
+    person = read_person(name)
+    pairs = (*person.pairs, *person.variants)
+    spellings = (
+        [[word.folded, *respellings(word.typed), *spell_hard_signs(word.typed)] for word in pair] for pair in pairs
+    )
+    return [reading for surnames, given_names in spellings for reading in product(surnames, given_names)]
 
 
 def _is_fragment(plate: str) -> bool:

@@ -34,10 +34,10 @@ def answer_lines(row: HitTargetRow, answers: Sequence[AgencyAnswer], *, indent: 
     return lines
 
 
-def on_record_lines(matches: Sequence[SearchMatch]) -> list[str]:
+def on_record_lines(matches: Sequence[SearchMatch], heading: str = "") -> list[str]:
     """Return the lines for the records that name a target: every alert in force, and the first few others."""
     first_matches = matches[: max(list_limits.ON_RECORD_ROWS, sum(map(is_alert_in_force, matches)))]
-    lines = [f"  {_('On record')}:"] if matches else []
+    lines = [f"  {heading or _('On record')}:"] if matches else []
     for match in first_matches:
         parts = (state_word(match), type_label(match["type"]), event_and_writing_days(match)[0], summary_text(match))
         style = red if is_alert_in_force(match) else str

@@ -17,7 +17,7 @@ from ledger.records.view import short_id
 from ledger.search.index import Hit, Index, MatchKind, PlacedMatch, Total
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, find_alike_pairs
 from ledger.search.marked_records import record_marks
-from ledger.search.matches import DocumentReader, find_mixed_earlier_names, find_mixed_names, without_mixed_names
+from ledger.search.matches import MIXED, PRESENT, DocumentReader, NameVerdict, judge_names, without_mixed_names
 from ledger.search.query import Query
 from protocol.body import parse_step
 from protocol.codec import Value
@@ -48,19 +48,19 @@ class Searched:
         self, query: Query, limit: int, authors: Authors, after: int, read: DocumentReader | None = None
     ) -> list[Hit]:
         """Return the matches of `Index.find`, without those that must stay hidden or that only mix two names."""
-        fetch_limit, is_visible = limit, dict[EntryId, bool]()
+        fetch_limit, verdicts = limit, dict[bytes, NameVerdict]()
         while True:
             hits = self._search.find(query, fetch_limit, now_ms=self._now_ms(), authors=authors, after=after)
-            new_ids = [hit.id for hit in hits if hit.id not in is_visible]
+            new_ids = [hit.id for hit in hits if hit.id not in verdicts]
             hidden = self._find_hidden(query, new_ids)
             allowed_ids = [id_ for id_ in new_ids if id_ not in hidden]
-            mixed = find_mixed_names(self._ledger, self._search, query, allowed_ids, read)
             earlier_ids = {hit.id for hit in hits if hit.is_earlier}.intersection(allowed_ids)
-            mixed |= find_mixed_earlier_names(self._ledger, self._search, query, earlier_ids)
-            is_visible |= {id_: id_ not in hidden and id_ not in mixed for id_ in new_ids}
-            visible = [hit for hit in hits if is_visible[hit.id]]
-            if len(visible) >= limit or len(hits) < fetch_limit:
-                return visible[:limit]
+            verdicts |= {id_: MIXED if id_ in hidden else PRESENT for id_ in new_ids}
+            verdicts |= judge_names(self._ledger, self._search, query, allowed_ids, read, earlier_ids)
+            visible = [listed for hit in hits if (listed := verdicts[hit.id].apply(hit))]
+            has_all_present = any(hit.is_earlier for hit in hits[-1:])  # the index lists earlier values last
+            if len(hits) < fetch_limit or sum(has_all_present or not hit.is_earlier for hit in visible) >= limit:
+                return sorted(visible, key=lambda hit: hit.is_earlier)[:limit]
             fetch_limit *= 2
 
     def match_kinds(self, query: Query, authors: Authors, after: int = -1) -> dict[int, MatchKind]:
@@ -72,10 +72,12 @@ class Searched:
             hidden = self._find_hidden(query, [*ids.values()])
             allowed_ids = [id_ for id_ in ids.values() if id_ not in hidden]
             earlier_ids = {id_ for number, id_ in ids.items() if kinds[number].is_earlier} - hidden
-            left_out = find_mixed_names(self._ledger, search, query, allowed_ids) | hidden
-            left_out |= find_mixed_earlier_names(self._ledger, search, query, earlier_ids)
-            for number in (number for number, id_ in ids.items() if id_ in left_out):
-                del kinds[number]
+            verdicts = judge_names(self._ledger, search, query, allowed_ids, earlier=earlier_ids)
+            for number, id_ in ids.items():
+                if id_ in hidden or verdicts.get(id_) == MIXED:
+                    del kinds[number]
+                elif id_ in verdicts:
+                    kinds[number] = MatchKind.EARLIER_ALIKE if kinds[number].is_alike else MatchKind.EARLIER
         return kinds
 
     def _may_hide(self, query: Query) -> bool:

@@ -23,7 +23,7 @@ from protocol import list_limits
 from protocol.limits import SEQ_MAX
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Callable, Iterable, Iterator
 
     from ledger.records.document import Document
     from ledger.records.state import RecordState
@@ -63,8 +63,9 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     if after >= 0:
         hits += _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})
     partial_fits: dict[EntryId, PartialMatch] = {}
-    room = request.limit - len(hits)
-    fits = find_partial_matches(request.words, query, hits, room + 1, search) if request.partly and room > 0 else []
+    room, in_force = request.limit - len(hits), partial(_find_alerts_in_force, current_states, search)
+    has_room = request.partly and room > 0
+    fits = find_partial_matches(request.words, query, hits, room + 1, search, in_force) if has_room else []
     for fit in fits[:room]:
         hits.append(fit.hit)
         partial_fits[fit.hit.id] = fit
@@ -82,6 +83,8 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
             continue
         if (partial_fit := partial_fits.get(hit.id)) is not None:
             row.update({"fits": list(partial_fit.words), "fit": partial_fit.weight, "weak": partial_fit.weak})
+            if partial_fit.is_near_alert:
+                row["near_alert"] = True
         rows.append(row)
     answer: FindAnswer = {
         "format": 1,
@@ -99,6 +102,14 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     if fits and len(fits) > room:
         answer["more_partial"] = True
     return answer
+
+
+def _find_alerts_in_force(states: CurrentStates, search: Callable[[Query, int], list[Hit]], query: Query) -> list[Hit]:
+    """Return the alerts that match a query by their present words, and have not ended."""
+    hits = search(replace(query, unexpired_alerts=True, earlier=False), SEQ_MAX)
+    alerts = [state for _entry, state in states.with_entries(hit.id for hit in hits)]
+    in_force = {alert.id for alert in alerts if not alert.cause and alert.fields.get("kind") != "cancel"}
+    return [hit for hit in hits if hit.id in in_force]
 
 
 def _newly_ended_alerts(

@@ -8,7 +8,7 @@ from typing import Final, cast
 from keys.errors import UsageError
 from keys.signing import PublicKey
 from ledger.hits.clerk import OFFICER_QUOTA, DeskWorker
-from ledger.hits.forms import forms_of
+from ledger.hits.forms import forms_of, list_texts
 from ledger.hits.keeping import list_standing
 from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.standing import TargetStatus, find_time_fault, get_target_status, list_target_statuses
@@ -98,12 +98,13 @@ class _TargetView:
     def texts(self, target: OwnTarget) -> list[str]:
         """Return the texts of a target's selectors. Forms that do not follow from a text are added to it."""
         if self.is_masked(target):
-            return [MASK] * len(target.body.selectors)
+            return [MASK] * len(list_texts(target.body.selectors))
         misread = self.records.misread(target)
-        return [
+        texts = (
             f"{selector.text} [{'; '.join(selector.forms)}]" if selector in misread else selector.text
             for selector in target.body.selectors
-        ]
+        )
+        return [*dict.fromkeys(texts)]
 
     def filter_by_words(self, targets: Iterable[TargetStatus], words: str) -> tuple[list[TargetStatus], int]:
         """Return the targets for which `words` is a selector, the telephone words of an asker, or the start of an id.
@@ -179,11 +180,9 @@ class _TargetView:
             if other is target or other.readers != target.readers or other.masks.keys().isdisjoint(target.masks):
                 continue
             if target.author == self.key or not self.records.mark(other):
-                texts = [
-                    selector.text
-                    for selector in target.body.selectors
-                    if not other.masks.keys().isdisjoint(selector.forms)
-                ]
+                texts = list_texts(
+                    selector for selector in target.body.selectors if not other.masks.keys().isdisjoint(selector.forms)
+                )
                 rows.append(
                     {
                         "id": other.id.hex(),

@@ -304,12 +304,13 @@ def _merge_matches(plain: list[SearchMatch], decrypted: list[SearchMatch]) -> li
     return list(merge(plain, separate_matches, key=_match_rank))
 
 
-def _match_rank(match: SearchMatch) -> tuple[bool, bool, int, bool, int]:
+def _match_rank(match: SearchMatch) -> tuple[bool, int, int, bool, int]:
     """Return a sort key that puts full matches first, and then the better partial matches.
 
     Among equals, present values come before earlier ones, and then the newest comes first.
     """
-    return "fits" in match, bool(match.get("weak")), -(match.get("fit") or 0), "only_in" in match, -match["arrival"]
+    strength = -1 if match.get("near_alert") else int(bool(match.get("weak")))
+    return "fits" in match, strength, -(match.get("fit") or 0), "only_in" in match, -match["arrival"]
 
 
 def _merge_states(request: Request, plain: StatesAnswer, sealed: SealedResult) -> StatesAnswer:

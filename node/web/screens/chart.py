@@ -7,7 +7,9 @@ from typing import Final
 
 from starlette.responses import Response
 
+from node.api.calls.search import SearchMatch
 from node.app.analysis.ties import KINDS, ChartChoice, TieChart, load_chart, shortest_path, subject_named
+from node.app.reading.near_alerts import find_near_alerts
 from node.app.subjects.associates import count_associates
 from node.app.subjects.events import describe_event
 from node.app.subjects.identity import Subject
@@ -52,6 +54,7 @@ def chart(call: PageCall) -> Response:
         token=call.part("token"),
         choice=choice,
         graph=graph,
+        near_alerts=[] if graph.points else _load_near_alerts(call, choice),
         start=start,
         selected=selected if selected in points else None,
         path_from=path_from,
@@ -111,6 +114,12 @@ def add_to_case(call: PageCall) -> Response:
 def _load(call: PageCall, choice: ChartChoice) -> TieChart:
     with call.reading() as node:
         return load_chart(call.session, node, choice)
+
+
+def _load_near_alerts(call: PageCall, choice: ChartChoice) -> list[SearchMatch]:
+    words = choice.query or next((subject.text for subject in choice.followed if subject.kind == "Person"), "")
+    with call.reading() as node:
+        return find_near_alerts(node, words, call.session)
 
 
 def _load_visible(call: PageCall) -> tuple[TieChart, list[str]]:

@@ -19,6 +19,7 @@ from node.app.core.results import WriteResult
 from node.app.forms.defaults import answer_menu, implied_answers
 from node.app.forms.points import describe_point
 from node.app.forms.questions import Answers, Question, summarize_answers
+from node.app.reading.near_alerts import find_near_alerts
 from node.app.reading.prior_records import known_as
 from node.app.records.addressees import ADDRESSED
 from node.app.records.correct import current_answers
@@ -237,10 +238,12 @@ def _look_up(call: PageCall, about: str, text: str) -> _KnownSubject | None:
     """Return what is on record about a plate, phone or person, or None if the text is too short to look for."""
     with call.reading() as node:
         records = known_as(call.session, about, text, node)
-        if not records:
-            return None if records is None else _KnownSubject("", "", ())
-        alerts = find_alerts_about(call.session, node, about, text)
-    return _KnownSubject(records, f"/found/{call.shift.searches.add(text)}", alerts)
+        if records is None:
+            return None
+        alerts = find_alerts_about(call.session, node, about, text) if records else []
+        if about == "name" and not alerts:
+            alerts = find_near_alerts(node, text.replace('"', " ").replace(":", " "), call.session)
+    return _KnownSubject(records, f"/found/{call.shift.searches.add(text)}" if records else "", alerts)
 
 
 def _parse_form(call: PageCall, questions: Sequence[Question]) -> tuple[Answers, FormLines]:

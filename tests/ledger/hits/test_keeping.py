@@ -13,6 +13,7 @@ from protocol.hit import KEEP, SILENT, OrderBody, Selector, TargetBody
 from tests.support.hit_world import DAY_MS, Desks
 
 A, B, C = "01A111AA", "01A222AA", "01A333AA"
+NAME = "Фёдоров Олег 1980"  # it needs a further selector
 RECORD = EntryId(bytes(range(32)))
 
 
@@ -122,3 +123,19 @@ def test_a_misread_target_of_a_record_is_replaced_and_a_new_mark_reaches_it() ->
     unit.follow("marked AMBER")
     (target,) = list_standing(unit.papers, unit.desks.now_ms)
     assert (target.body.selectors, target.body.why) == ((read_selector(text),), "marked AMBER")
+
+
+def test_a_further_selector_comes_and_goes_with_its_name() -> None:
+    unit = Unit()
+    unit.write_record([read_selector("01A777BC")])
+    unit.change("01A777BC", NAME)
+    assert unit.kept() == [["01A777BC"], [NAME, NAME]]
+    unit.change("01A777BC")
+    assert unit.kept() == [["01A777BC"]]
+
+
+def test_a_name_that_was_kept_without_a_further_selector_and_dropped_does_not_return() -> None:
+    unit = Unit()
+    unit.write_record([read_selector("01A777BC"), read_selector(NAME)])
+    unit.drop(NAME)
+    assert unit.change("01A777BC", NAME, "01A888BC").added == [read_selector("01A888BC")]

@@ -253,3 +253,25 @@ def test_a_plate_with_many_records_keeps_its_older_alert_and_facts(units: Units,
     assert "shown: 25 of 27" in screen
     assert "Search the tanks" in screen.partition('id="subject"')[0]
     assert "Kamaz" in part(screen, "facts")
+
+
+@pytest.mark.live
+def test_a_wanted_man_is_shown_by_any_spelling_and_before_not_on_record(units: Units, window: Window) -> None:
+    units.write("karimov", *SEIZURE, "suspects=Юсупов Азиз 1987")
+    sister = units.write("karimov", *SEIZURE, "suspects=Юсупова Азиза 1987")
+    alert = units.write("karimov", "alert", "send", "--to=imt-4", "--target=Юсупов Азиз 1987", "Задержать, опасен")
+    for words in ("Юсупов Азиз 1978", "IUSUPOV AZIZ 1987", "Юсупов Анвар 1987"):
+        assert f'/r/{alert[:20]}">' in search(window, words).partition("<main")[2], words
+    chart = window.get(window.send("/links", {"query": "Юсупов Анвар 1987"}))
+    assert "Similar alerts in force" in chart
+    told = units.write("karimov", "alert", "send", "--to=imt-4", "Следить за Юсуповым Азизом")
+    events = caveats(search(window, "Юсупов Азиз 1987"))
+    assert (events[alert[:7]], events[told[:7]], sister[:7] in events) == ("", "only in the text", False)
+
+
+@pytest.mark.live
+def test_a_suspects_line_shows_a_declined_or_a_near_alert(units: Units, window: Window) -> None:
+    units.write("karimov", "alert", "send", "--to=imt-4", "Задержать Щеглова Якова, вооружён")
+    for name, caveat in (("Щеглов Яков", "similar spelling"), ("Щеглов Захар", "matches «Щеглов»")):
+        line = window.post("/new/seizure/line", {"name": "suspects", "text": name, "finished": "1"}).json["html"]
+        assert re.search(f"вооружён.*{caveat}", unescape(line)), name

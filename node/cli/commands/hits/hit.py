@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import IndexBehindError, UsageError
-from ledger.hits.forms import forms_of, unique_selectors
+from ledger.hits.forms import forms_of, list_texts, unique_selectors
 from node.app.core.session import Session
 from node.app.core.typed_text import text_of
 from node.app.hits.ask import ask_agencies, describe_compared, read_typed_target
@@ -44,7 +44,9 @@ def declare(parser: Parser) -> None:
         help=_("your purpose; your desk can read it, and so can anyone who watches the same target"),
     )
     parser.add_argument("--file", type=Path, help=_("a list or table with one target per row; - is standard input"))
-    parser.add_argument("--column", metavar="NAME", help=_("the column to use, by its heading or number"))
+    parser.add_argument(
+        "--column", metavar="NAME", help=_("the column to use, by its heading or number; several are joined with +")
+    )
     modes = parser.add_mutually_exclusive_group()
     for flag, mode, text in (
         (
@@ -71,15 +73,17 @@ def hit(session: Session, *, options: HitOptions) -> int:
         raise UsageError("--wait must be 0 to {most} seconds", most=_WAIT_S_MAX)
     compared = describe_compared(selectors)
     if not session.json:
-        say(abbreviate_list([selector.text for selector in selectors]))
+        say(abbreviate_list(list_texts(selectors)))
         say_lines(line for text in compared for line in hanging_lines("  ", text, 4))
     mode, phone, wait_s = options.mode, options.phone, options.wait
     report = ask_agencies(session, selectors, mode=mode, phone=phone, wait_s=wait_s, searches=True)
     if session.json:
         extra_keys = {"compared": compared, "on_record": report.on_record.matches}
+        extra_keys["near_alerts"] = report.on_record.near_alerts
         print_json({"ids": report.ids, "rows": report.rows, "no_desk": report.no_desk, **extra_keys})
     else:
         say_lines(on_record_lines(report.on_record.matches))
+        say_lines(on_record_lines(report.on_record.near_alerts, _("Similar alerts in force")))
         say_lines(answer_lines(report.rows[0], report.answers) if report.rows else [])
         print_notices([*report.warnings, *report.on_record.notices])
         for notice in report.advice:

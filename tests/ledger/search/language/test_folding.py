@@ -8,11 +8,12 @@ from hypothesis import strategies as st
 
 from ledger.search.index_terms import SearchText, hyphened, index_words
 from ledger.search.language import folding, gazetteer
-from ledger.search.language.folding import Remembered, coarse, fold, words_of
+from ledger.search.language.folding import Remembered, coarse, fold, mend_hard_signs, words_of
 from ledger.search.language.fragments import fragment_tokens, initial_tokens
 from ledger.search.language.gazetteer import concept_token, concepts, region_codes, region_of
+from ledger.search.language.same_name import word_keys
 from ledger.search.language.selectors import numbers, phone_index_keys, phone_key, phones, plate_key, plates
-from ledger.search.language.sounds import respellings, sounds
+from ledger.search.language.sounds import respellings, spell_hard_signs
 
 LATIN = {
     "a": "а", "b": "б", "d": "д", "f": "ф", "g": "г", "h": "ҳ", "i": "и", "j": "ж", "k": "к", "l": "л", "m": "м",
@@ -63,10 +64,11 @@ def test_words_of_many_entries_are_those_of_each(entries: list[list[str]]) -> No
     for texts, (exact, rough) in zip(entries, found, strict=True):
         assert words_of(exact)[: len(words_of(fold(" ".join(texts))))] == words_of(fold(" ".join(texts)))
         parts = [word for text in texts for word in (*words_of(fold(text)), *words_of(fold(text.replace("-", ""))))]
-        parts += [word for text in texts for word in respellings(text)]
+        parts += [word for text in texts for word in (*respellings(text), *spell_hard_signs(text))]
+        parts += [word for text in texts for word in words_of(fold(mend_hard_signs(text)))]
         tokens = {part for token in re.findall(r"zq[ptn]\S+", exact) for part in fragment_tokens(token)}
         tokens |= {token for text in texts for token in initial_tokens(text)}
-        assert set(rough.split()) <= {key for word in parts for key in sounds(word)} | tokens
+        assert set(rough.split()) <= {key for word in parts for key in word_keys(word)} | tokens
 
 
 @given(st.one_of(
@@ -84,8 +86,11 @@ def test_text_is_found_by_what_it_names(text: str) -> None:
     tokens |= {f"zqt{key}" for key in phone_index_keys(text)} | {f"zqp{plate.lower()}" for plate in plates(text)}
     tokens |= {f"zqn{number.lower()}" for number in numbers(text)}
     assert set(exact.removeprefix(fold(text)).split()) == tokens
-    keys = {key for word in words if word.isalpha() for key in sounds(word) if key != word or len(word) <= 5}
-    keys |= {key for name in (*hyphened(text), *respellings(text)) for key in sounds(name)}
+    keys = {key for word in words if word.isalpha() for key in word_keys(word) if key != word or len(word) <= 5}
+    keys |= {key for name in (*hyphened(text), *respellings(text)) for key in word_keys(name)}
+    keys |= {key for name in spell_hard_signs(text) for key in word_keys(name)}
+    if '"' in text:  # it may stand for ъ
+        keys |= {key for name in words_of(fold(mend_hard_signs(text))) for key in word_keys(name)} & set(rough.split())
     keys |= {*initial_tokens(text), *(part for token in tokens for part in fragment_tokens(token))}
     assert set(rough.split()) == keys - {""}
 

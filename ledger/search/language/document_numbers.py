@@ -1,0 +1,54 @@
+"""Tells the number of a passport from what stands beside it in a list: the line's number, a country or a label."""
+
+import re
+from typing import Final
+
+from ledger.records.lookalikes import compact_number
+from ledger.search.language.folding import fold
+from ledger.search.language.name_words import COUNTRY
+
+_LINE_NUMBER: Final = re.compile(r"(?:[№#] ?)?\d{1,4} ?(?:[.)]{1,2} (?!.*\d\. )|[.)](?=[^\W\d]))")
+_DATE: Final = re.compile(r"\b\d\d[./]\d\d[./](?:19|20)\d\d\b")
+_WORD: Final = re.compile(r"[^\W_]+(?:['‘’ʻʼ`][^\W_]+)*")
+_WORDS_MAX: Final = 12
+_CODES: Final = "uzb|kaz|kgz|tjk|tkm|rus|afg|pak|irn|tur|chn|aze|ukr|blr|ind"
+_BESIDE: Final = re.compile(  # a folded word that is no part of the number
+    rf"{_CODES}|uz|kz|kg|tj|tm|ru|af|ruz|rf|rk|rt|kr|p|gr|ot|vidan|berilgan|issued|of|no|nr|id|karta|kartasi|card"
+    r"|(?:zagran|bio)?pass?port\w{0,4}|(?:zagranichn|biometri|xorij|respubli|grajdan|fuqaro|udostoveren|lichnost)\w*"
+    r"|do[ck]ument\w?|hujjat\w?|guvohnoma\w{0,2}|seri\w{1,5}|nomer|raqami?|number"
+)
+_WITH_SERIES: Final = re.compile(r"[A-Z]{1,2}\d{7,8}")
+_WITHOUT_SERIES: Final = re.compile(r"\d{7,14}")
+_JOINED_CODE: Final = re.compile(rf"\b({_CODES})(?=[a-z]{{2}}\d{{7}}\b)", re.IGNORECASE)
+
+
+def drop_line_number(text: str) -> str:
+    """Return a line of a list without the "2." or "2)" at its start."""
+    number = _LINE_NUMBER.match(text)
+    return text[number.end() :] if number else text
+
+
+def isolate_document(text: str) -> str | None:
+    """Return the number of a document that has only labels, countries, a date or a line's number beside it; else None.
+
+    >>> isolate_document("2 паспорт UZB FA 1234567"), isolate_document("KG 1234567")  # there KG is the series
+    ('FA1234567', None)
+    """
+    words = _WORD.findall(_DATE.sub(" ", _JOINED_CODE.sub(r"\1 ", text)))
+    if len(words) > _WORDS_MAX or "+" in text or sum(map(str.isdigit, text)) < 7:
+        return None
+    words = [word for word in words if fold(word) not in ("nomer", "raqami", "number")]  # серия AA номер 1234567
+    spans = [(start, end) for start in range(len(words)) for end in range(len(words), start, -1)]
+    for shape in (_WITH_SERIES, _WITHOUT_SERIES):
+        for start, end in spans:
+            number, beside = compact_number("".join(words[start:end])), [*words[:start], *words[end:]]
+            if shape.fullmatch(number) and all(_is_beside(word, has_series=shape is _WITH_SERIES) for word in beside):
+                return None if number == compact_number(text) else number
+    return None
+
+
+def _is_beside(word: str, *, has_series: bool) -> bool:
+    """Return whether a word is surely no part of the number. A series shows where the number begins, so more is."""
+    folded = fold(word)
+    is_code_or_line = re.fullmatch(r"[A-Z]{3}|\d{1,4}", word) is not None
+    return bool(_BESIDE.fullmatch(folded) or COUNTRY.fullmatch(folded)) or (has_series and is_code_or_line)

@@ -1,0 +1,60 @@
+"""The words of a query that a record need not have: prepositions, and the names of record types."""
+
+from collections.abc import Sequence
+from functools import cache
+from typing import Final
+
+from ledger.search.language.case_endings import plain_forms
+from ledger.search.language.folding import fold
+
+# As they are typed, since folded «по» or «на» may be a Latin name or a part of a plate.
+_PREPOSITIONS: Final = frozenset(
+    "в во на у из с со к ко от до по за при для о об под над около возле через близ "  # noqa: SIM905
+    "in at on from to of near with for about".split()
+)
+_POSTPOSITIONS: Final = frozenset(fold("bilan uchun haqida bo‘yicha orqali yaqinida yonida").split())
+_TYPE_NAMES: Final = {  # the index has the code of each record's type among its words
+    "alert": "оповещение оповещения ориентировка ogohlantirish alerts",
+    "asset": "оборудование jihoz equipment",
+    "case": "дело дела делу ish file",
+    "document": "документ hujjat documents",
+    "evidence": "вещдок вещественное доказательство ashyoviy dalil exhibit exhibits",
+    "inject": "вводная mashg‘ulot hodisasi exercise event",
+    "intel": "разведсообщение razvedka xabari intelligence report",
+    "location": "место joy locations",
+    "operation": "операция operatsiya operations",
+    "person": "лицо лица shaxs persons",
+    "phone": "телефон telefon phones",
+    "retention": "правило хранения saqlash qoidasi rule",
+    "rfi": "вопрос запрос savol so‘rov question questions",
+    "roster": "график дежурств navbatchilik jadvali duty",
+    "seizure": "изъятие изъятия изъятий изъятии musodara seizures",
+    "sitrep": "донесение обстановке vaziyat hisoboti situation report",
+    "sop": "порядок действий tartib procedure",
+    "vehicle": "транспортное средство автомобиль transport vositasi avtomobil vehicles",
+}
+
+
+def drop_prepositions(words: Sequence[tuple[str, bool]]) -> list[tuple[str, bool]]:
+    """Return a query's (word, is it a phrase) without prepositions. Initials and the letters of a plate stay."""
+    is_all_capitals = all(word == word.upper() for word, _is_phrase in words)
+    kept: list[tuple[str, bool]] = []
+    for index, (word, is_phrase) in enumerate(words):
+        following = words[index + 1][0] if index + 1 < len(words) else ""
+        may_be_initial = word != word.lower() and index > 0 and not is_all_capitals
+        is_before_word = len(following) > 3 and fold(following)[:2].isalpha()
+        is_preposition = word.lower() in _PREPOSITIONS and is_before_word and not may_be_initial
+        if is_phrase or not (is_preposition or (kept and fold(word) in _POSTPOSITIONS)):
+            kept.append((word, is_phrase))
+    return kept
+
+
+def types_named(word: str) -> list[str]:
+    """Return the record types in whose name a folded word occurs, in any case or in the Uzbek plural."""
+    forms = {form.removesuffix("lar") for form in (word, *plain_forms(word))}
+    return [code for code, names in _fold_type_names().items() if not forms.isdisjoint(names)]
+
+
+@cache
+def _fold_type_names() -> dict[str, list[str]]:
+    return {code: fold(names).split() for code, names in _TYPE_NAMES.items()}

@@ -1,0 +1,21 @@
+"""Finds the alerts in force that nearly match a search, to show them before "not on record"."""
+
+from node.api.arguments import LIMIT_MAX
+from node.api.calls.search import FindRequest, SearchMatch
+from node.api.request import send
+from node.app.core.session import Session
+from node.client import Node
+from node.text.record_state import is_alert_in_force
+
+
+def find_near_alerts(node: Node, words: str, session: Session | None = None) -> list[SearchMatch]:
+    """Return the alerts in force that have all of these words, or else all but one.
+
+    Whatever says "not on record" without a search for partial matches shows these first. Marked alerts are searched
+    only for the purpose of a `session`.
+    """
+    if len(words.split()) < 2:
+        return []
+    request = FindRequest(words=words, limit=LIMIT_MAX, partly=True, unexpired_alerts=True)
+    matches = send(node, request.with_purpose(session.purpose()) if session else request)["hits"]
+    return [match for match in matches if is_alert_in_force(match) and ("fits" not in match or "near_alert" in match)]
