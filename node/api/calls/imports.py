@@ -51,6 +51,8 @@ class ImportedRecordRow(TypedDict):
     record: bytes
     status: RecordStatus
     import_id: NotRequired[str]  # if it was found by that
+    is_absent: NotRequired[bool]  # it is retracted only because its source had lost its row
+    is_untouched: NotRequired[bool]  # no step has changed it, so a step on it has nothing to replace
 
 
 class ImportedRecordsRequest(NodeRequest[list[ImportedRecordRow]]):

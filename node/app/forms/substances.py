@@ -24,21 +24,72 @@ _GREEK: Final = str.maketrans({"α": "alpha", "β": "beta", "γ": "gamma", "δ":
 _GENITIVES: Final = {"а": "", "ы": "а", "я": "й"}  # «400 г гашиша», «марихуаны», «опия»
 _BRACKETED: Final = re.compile(r"([^()]+)\(([^()]+)\)")
 _QUALIFIERS: Final = re.compile(r"^(?:other|non[ -]specified|illicit|liquid|raw) ", re.IGNORECASE)  # as UNODC has them
-_CONJUNCTION: Final = re.compile(r"[,;+&]| (?:and|va|и|ва) ")
+_CONJUNCTION: Final = re.compile(r"[,;+&/\n]| (?:and|va|и|ва) ")
+_NAME_WORDS_MAX: Final = 4
+# The patterns below are for folded words.
+_ENDING: Final = re.compile(r"(?<=.{3})(?:ya|yem|om|oy|(?<![aeiou])ni|ning|dan|[aiyus])$")
+_DESCRIBING: Final = re.compile(  # words that leave a drug what it is; any other may make it a different one
+    r"(?:narkoti|sredstv|veshestv|psixotrop|silnodeystv|preparat|lekarstv|visushen|nevisushen|sushen|sux|izmelch"
+    r"|rastiteln|proisxojd|poroshk|tabletirov|pressovan|kristallich|giyo[hx]vand|vosita|modda|dori|quritil|quruq"
+    r"|maydalan|kuchli|gidroxlorid|hydrochlorid|narcotic|psychotropic)[a-z]*"
+    r"|n|s|v|ns|pv|vide|sir(?:oy|aya|es|ets)|xom|turidagi|drugs?|substances?|dried|dry|fresh|raw|pressed|ground|hcl"
+    r"|sul(?:f|ph)ate?|type|unspecified"
+)
+_CHEMICAL: Final = re.compile(  # the parts of a longer chemical name
+    r"\d+[a-z]{0,2}|[a-z]|para|meta|orth?o|al(?:f|ph)a|beta|nor|iso|izo|cis|trans"
+    r"|[a-z]*(?:yl|[tnrpz]il|fluoro?|ftor|chloro?|xlor|bromo?|oxy|oksi|nitro|hydro|gidro|thio)"
+)
+_DERIVED: Final = re.compile(r"(.{3,}?)(?:o?soderja[a-z]*|(?:n|ov|yn)(?:aya|iy|oye|iye|oy)|li|simon)")  # «гашишная»
 
 
 def known_substance(name: str) -> str | None:
-    """Return the code of a listed drug, or None. The name may have a remark in brackets, or a word such as "other".
+    """Return the code of a listed drug, or None. The name may have a remark in brackets, or words such as "dried".
 
     >>> [known_substance(name) for name in ("Cannabis herb (marijuana)", "гашиш (смола)", "heroin (opium)")]
     ['cannabis', 'hashish', None]
     """
     if code := substance_of(name) or substance_of(_QUALIFIERS.sub("", name)):
         return code
-    if (bracketed := _BRACKETED.fullmatch(name)) is None:
-        return None
-    codes = {known_substance(part.strip()) for part in bracketed.groups()} - {None, "other"}
-    return codes.pop() if len(codes) == 1 else None
+    if bracketed := _BRACKETED.fullmatch(name):
+        codes = {known_substance(part.strip()) for part in bracketed.groups()} - {None, "other"}
+        outer, inner = (fold(part.strip()) for part in bracketed.groups())
+        is_longer_name = outer.endswith(inner) and not known_substance(bracketed[1].strip())
+        return codes.pop() if len(codes) == 1 and not is_longer_name else None
+    listed, other_words = _drugs_within(name) if len(name) <= _NAME_CHARS_MAX and "_" not in name else ([], [])
+    return listed[0] if len(listed) == 1 and all(map(_DESCRIBING.fullmatch, other_words)) else None
+
+
+def _drugs_within(name: str) -> tuple[list[str], list[str]]:
+    """Return the listed drugs that are whole words of a name, and its other words, folded."""
+    words, codes, other_words, start = words_of(fold(name)), [], [], 0
+    while start < len(words):
+        for end in range(min(len(words), start + _NAME_WORDS_MAX), start, -1):
+            if code := _codes_by_words().get(tuple(map(_stem, words[start:end]))):
+                codes.append(code)
+                break
+        else:
+            other_words.append(words[start])
+        start = end
+    return list(dict.fromkeys(codes)), other_words
+
+
+def _stem(word: str) -> str:
+    """Return a folded word without the ending of its case: «героина», «опия», geroinni."""
+    return _ENDING.sub("", word)
+
+
+def _drugs_meant(name: str) -> list[str]:
+    """Return the listed drugs that a name may stand for. A longer chemical name stands for none of them."""
+    codes, other_words = _drugs_within(name)
+    if (
+        len(codes) == 1
+        and all(map(_CHEMICAL.fullmatch, other_words))
+        and any(word[2:].isalpha() for word in other_words)
+    ):
+        return []
+    codes = codes or [concept for concept in concepts(other_words) if concept in substance_codes()]
+    stems = [match[1] for match in map(_DERIVED.fullmatch, other_words) if match]
+    return list(dict.fromkeys([*codes, *filter(None, (_codes_by_words().get((_stem(stem),)) for stem in stems))]))
 
 
 def own_code(name: str) -> str | None:
@@ -63,16 +114,17 @@ def own_code(name: str) -> str | None:
 def substance_code(text: str, choose: Choose, *, typed: bool) -> str | None:
     """Return the code for a drug's name; None if the text cannot be a name.
 
-    A person who has `typed` it is asked about similar drugs. A file is asked about only if the name differs from a
-    listed one by a single letter. Raises UsageError if the text names several drugs.
+    A person who has `typed` it is asked about similar drugs. A file is asked about only if the name contains a listed
+    one, or differs from one by a single letter. Raises UsageError if the text names several drugs.
     """
     if not text or len(text) > _NAME_CHARS_MAX:
         return None
     if code := known_substance(text):
         return code
+    meant = [] if "_" in text and _CODE.fullmatch(text) else _drugs_meant(text)  # a code that a record has stays
     if len({known_substance(part.strip()) for part in _CONJUNCTION.split(text)} - {None}) > 1:
         raise UsageError("{text} names several drugs; give each its own amount", text=repr(text))
-    new_code, slips = own_code(text), _one_letter_away(text)
+    new_code, slips = own_code(text), [*meant, *_one_letter_away(text)]
     similar_codes = list(dict.fromkeys([*slips, *(_similar(text, _SIMILARITY_MIN) if typed else ())]))
     if new_code is None or not similar_codes:
         return new_code
@@ -141,6 +193,11 @@ def _one_letter_away(name: str) -> list[str]:
             if max(len(spelling), len(folded)) - equal_letters <= 1:
                 codes.append(code)
     return list(dict.fromkeys(codes))
+
+
+@cache
+def _codes_by_words() -> dict[tuple[str, ...], str]:
+    return {tuple(map(_stem, words_of(spelling))): code for spelling, code in _codes_by_spelling().items()}
 
 
 @cache

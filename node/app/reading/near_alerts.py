@@ -1,9 +1,8 @@
 """Finds the alerts in force that nearly match a search, to show them before "not on record"."""
 
-from node.api.arguments import LIMIT_MAX
 from node.api.calls.search import FindRequest, SearchMatch
-from node.api.request import send
 from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
 from node.client import Node
 from node.text.record_state import is_alert_in_force
 
@@ -16,6 +15,6 @@ def find_near_alerts(node: Node, words: str, session: Session | None = None) -> 
     """
     if len(words.split()) < 2:
         return []
-    request = FindRequest(words=words, limit=LIMIT_MAX, partly=True, unexpired_alerts=True)
-    matches = send(node, request.with_purpose(session.purpose()) if session else request)["hits"]
+    request = FindRequest(words=words, partly=True, unexpired_alerts=True)
+    matches = find_all(node, request.with_purpose(session.purpose()) if session else request)["hits"]
     return [match for match in matches if is_alert_in_force(match) and ("fits" not in match or "near_alert" in match)]

@@ -309,14 +309,14 @@ def target_of(
 
             raise no_such(node, request.prefix)
         if "record" in answer:
-            target = _to_target(answer)
+            target = to_target(answer)
         elif sealed:
             raise UsageError(sealed)
         else:
             from node.app.reading.sealed import sealed_target
 
             decrypted, decrypted_view, readers = sealed_target(session, node, answer["sealed"])
-            target = replace(_to_target(cast("RecordAnswer", decrypted)), mine=decrypted_view, readers=readers)
+            target = replace(to_target(cast("RecordAnswer", decrypted)), mine=decrypted_view, readers=readers)
     if types and target.type not in types:
         raise UsageError(
             "{id} is of type {type}; this works only for {types}", id=prefix, type=target.type, types=", ".join(types)
@@ -347,10 +347,10 @@ def find_target(node: Node, prefix: str) -> Target:
         )
     if "record" not in answer:
         raise UsageError("{id} is sealed, and an unencrypted link would reveal it", id=prefix)
-    return _to_target(answer)
+    return to_target(answer)
 
 
-def _to_target(answer: RecordAnswer) -> Target:
+def to_target(answer: RecordAnswer) -> Target:
     end_cause = public_cause_in(answer)
     follows = [
         earlier["id"] for earlier in answer.get("follows", ()) if earlier["author"]["agency"] == answer["agency"]

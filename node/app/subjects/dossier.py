@@ -1,7 +1,7 @@
 """Gathers what is on record about one plate, phone or person: alerts, facts, events and associates."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import chain
 from typing import Final, NamedTuple

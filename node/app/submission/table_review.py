@@ -11,6 +11,7 @@ from pathlib import Path
 
 from keys.errors import UsageError
 from node.app.core.session import Session
+from node.app.tables.column_formats import same_name
 from node.app.tables.column_maps import Map, position_of
 from node.app.tables.headers.header_names import names_by_field
 from node.app.tables.import_file import import_records, preview_import
@@ -19,7 +20,6 @@ from node.app.tables.importing.options import ImportOptions, ImportResult
 from node.app.tables.importing.preview import FieldPreview, ImportPreview
 from node.app.tables.importing.preview_text import guess_notice, warning_notices
 from node.app.tables.propose_map import Guess
-from node.app.tables.table_rows import same_name
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +79,7 @@ def review_table(session: Session, table: DroppedTable) -> TableReview:
         ]
         if fields or f"#{index + 1}" in unread
     ]
-    other_warnings = warning_notices(replace(preview, fields=()))  # only outliers are warned of by field
+    other_warnings = warning_notices(replace(preview, fields=(), differences=()))  # outliers are warned of by field
     outliers = [notice for notice in warning_notices(preview) if notice not in other_warnings]
     return TableReview(preview, guesses, columns, [notice.text for notice in (*map(guess_notice, guesses), *outliers)])
 

@@ -8,7 +8,7 @@ A workbook's number cells have no format: they neither follow that of the text c
 """
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from decimal import Decimal
 from typing import Final
@@ -22,11 +22,15 @@ from node.text.i18n import _
 from node.text.labels import amount_text
 
 ORDERS: Final = ("dmy", "mdy")
+NO_NUMBER: Final = (  # in place of a plate or a serial number
+    "б/н", "б\\н", "б.н.", "б/н.", "бн", "б/номера", "без номера", "без номеров", "без гос. номера", "без госномера",
+    "b/n", "raqamsiz", "рақамсиз", "no plate", "no plates",
+)  # fmt: skip
 _EMPTY: Final = frozenset((
     "-", "--", "—", "–", "?", "n/a", "#n/a", "null", "none", "нет", "нет данных", "не имеется", "отсутствует", "yo‘q",
     "yo'q", "yo`q", "yoʻq", "yo’q", "yoq", "йўқ", "неизвестно", "не известно", "неизвестен", "не установлен",
     "не установлены", "не установлено", "noma’lum", "noma'lum", "noma‘lum", "nomalum", "aniqlanmagan", "номаълум",
-    "#н/д", "unknown", "not known", "not available", "data not available", "not applicable",
+    "#н/д", "unknown", "not known", "not available", "data not available", "not applicable", *NO_NUMBER,
 ))  # fmt: skip
 _EMPTY_CHARS_MAX: Final = max(map(len, _EMPTY))
 _SPACES: Final = re.compile(r"[ '’\u00a0\u202f\u2009]")
@@ -45,15 +49,21 @@ _SPAN: Final = re.compile(r"(.*[ ,]\d{1,2}:\d{2}) ?([-\u2013\u2014]) ?(\d{1,2}):
 _WEST_HOURS_MAX: Final = 12  # the most that a time zone is behind UTC
 _SCIENTIFIC: Final = re.compile(r"\d([.,]\d+)?E[+-]?\d+", re.IGNORECASE)  # a number that was too wide for its column
 _SMALL_FLOAT: Final = re.compile(r"\d(\.\d{1,17})?e-0\d", re.ASCII)  # as programs write it, with all its digits
+_CLOCK_NUMBER: Final = re.compile(r"(2[0-3]|[01]?\d)(?:[.,]([0-5]\d?)|([0-5]\d))?", re.ASCII)
 _SERIAL_DATE: Final = re.compile(r"[1-9]\d{4}([.,]\d+)?")  # days since 1900, or since 1904
 
 
 def cleaned(text: str) -> str:
     """Return a cell without surrounding spaces, and without the guard that keeps it from being run as a formula."""
-    if type(text) is NumberCell:
+    if isinstance(text, NumberCell):
         return text
     text = text.replace("\u00a0", " ").strip(" \t\r\n\ufeff\u200b")
     return unguard_cell(text) if "'" in text or "=" in text else text
+
+
+def same_name(name: str) -> str:
+    """Normalise a column's name for comparison."""
+    return " ".join(cleaned(name).casefold().split())
 
 
 def is_empty(text: str) -> bool:
@@ -93,7 +103,7 @@ class Column:
     def see(self, text: str) -> None:
         """Drop the formats that do not fit this value. A value that fits no format is ignored."""
         if self.kind == "number":
-            if text.isdigit() or type(text) is NumberCell or _SMALL_FLOAT.fullmatch(text):
+            if text.isdigit() or isinstance(text, NumberCell) or _SMALL_FLOAT.fullmatch(text):
                 return
             if simple := _ONE_READING.fullmatch(text):
                 fitting_formats = {simple[1]}
@@ -123,7 +133,7 @@ class Column:
         if self.kind == "date":
             if _PLAIN_DATE.fullmatch(text):
                 return text
-        elif type(text) is NumberCell:
+        elif isinstance(text, NumberCell):
             return str(text)
         elif (simple := _ONE_READING.fullmatch(text)) and simple[1] in self.ways:
             return text.replace(",", ".")
@@ -206,11 +216,14 @@ class Column:
         }
 
 
-def is_total(cells: Sequence[str], width: int) -> bool:
-    """Return whether a row holds totals: a label that says so, and otherwise only numbers. `width` is the header's."""
-    values = [cleaned(cell) for cell in cells if cell.strip()]
-    words = [cell for cell in values if all(number_in(cell, mark) is None for mark in _NUMBER_BY_SEPARATOR)]
-    return len(words) == 1 and is_total_label(words[0]) and 1 < len(values) < max(3, width)
+def clock_time(text: str) -> str:
+    """Return a time of day that was typed as a number, with a colon; "" if the text is no such number.
+
+    >>> [clock_time(text) for text in ("22.4", "9,05", "22", "930", "22.75")]
+    ['22:40', '9:05', '22:00', '9:30', '']
+    """
+    match = _CLOCK_NUMBER.fullmatch(text)
+    return f"{match[1]}:{match[2] or match[3] or '':0<2}" if match else ""
 
 
 def is_total_label(text: str) -> bool:

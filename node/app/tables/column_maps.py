@@ -37,6 +37,8 @@ _OPTIONS: Final = {
     "country": str,
     "places": dict,
     "unknown_regions": bool,
+    "data_lines": list,
+    "skip_lines": list,
 }
 _SOURCE_KEYS: Final = frozenset({"column", "columns", "with", "value", "values", "default", "split", "grams"})
 
@@ -139,6 +141,7 @@ def _are_valid_options(options: object) -> bool:
         and options.get("decimal", ".") in (".", ",")
         and options.get("dates", "dmy") in ORDERS
         and all(isinstance(text, str) for text in (*options.get("ignore", ()), *options.get("places", {}).values()))
+        and all(type(line) is int for line in (*options.get("data_lines", ()), *options.get("skip_lines", ())))
     )
 
 

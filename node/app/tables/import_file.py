@@ -6,7 +6,7 @@ and confirm or change the map, which is remembered for the next table with the s
 
 from collections import deque
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
@@ -32,6 +32,7 @@ from node.app.tables.import_rows import (
 )
 from node.app.tables.importing.change_map import ask_for_change
 from node.app.tables.importing.complete_map import ask_about_places, complete_map, decide_unread_numbers
+from node.app.tables.importing.guards import import_turn, wide_change_error
 from node.app.tables.importing.header_rows import find_header, with_one_header
 from node.app.tables.importing.json_rows import as_sheet, is_exported_json, is_json, object_rows
 from node.app.tables.importing.map_choice import (
@@ -52,8 +53,9 @@ from node.app.tables.importing.signing import retract_records
 from node.app.tables.own_exports import exported_objects, exported_rows, is_export, with_records
 from node.app.tables.propose_map import Guess, likeliest
 from node.app.tables.read_workbook import SheetChoiceError, forget_workbook
+from node.app.tables.rows.header_columns import FROM
 from node.app.tables.sheet import Row, Sheet, sheet_of
-from node.app.tables.table_rows import FROM, ImportedRow, Table
+from node.app.tables.table_rows import ImportedRow, Table
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.entry import EntryId
@@ -96,7 +98,7 @@ def import_records(session: Session, path: Path, file_name: str, options: Import
 
     `path` is read several times. `file_name` is shown, and stored with each record so that the import can be undone.
     """
-    with _opened(session, path, file_name, options, may_ask=True) as source:
+    with _scripts_turn(session, options), _opened(session, path, file_name, options, may_ask=True) as source:
         if isinstance(source, RowSource):
             return import_source(session, source, options)
         return _import_table(session, source, options)
@@ -112,9 +114,10 @@ def import_with_map(session: Session, path: Path, file_name: str, options: Impor
         raise no_fields_error(column_map.name)
     _check_options(options, column_map)
     try:
-        sheet = _open_sheet(path, file_name, column_map, options, may_ask=False)
-        table = Table(sheet, column_map, options.type, by_0_1=has_rows_of_0_1(session))
-        return _import_unseen(session, table.with_map(decide_unread_numbers(table, is_users_map=True)), options)
+        with _scripts_turn(session, options):
+            sheet = _open_sheet(path, file_name, column_map, options, may_ask=False)
+            table = Table(sheet, column_map, options.type, by_0_1=has_rows_of_0_1(session))
+            return _import_unseen(session, table.with_map(decide_unread_numbers(table, is_users_map=True)), options)
     finally:
         forget_workbook()
 
@@ -136,8 +139,14 @@ def retract_import(session: Session, file_name: str, *, is_dry_run: bool) -> lis
         if not agreed(question, default=False):
             return []
     if not is_dry_run:
-        retract_records(session, reader, records, undo_reason(file_name))
+        with import_turn(session):
+            retract_records(session, reader, records, undo_reason(file_name))
     return list(map(EntryId, records))
+
+
+def _scripts_turn(session: Session, options: ImportOptions) -> AbstractContextManager[None]:
+    """Return the turn that a script has from its first look at the ledger. A person takes it only to sign."""
+    return import_turn(session, is_needed=not (can_ask() or options.dry_run))
 
 
 # -- opening a file -----------------------------------------------------------------------------------
@@ -184,6 +193,8 @@ def _users_map(options: ImportOptions) -> Map | None:
 
 def _check_options(options: ImportOptions, users_map: Map | None) -> None:
     """Raise UsageError if the options for following a source are incomplete."""
+    if options.expect is not None and options.source is None:
+        raise UsageError("the name of the source is missing", hint=translatable("--expect requires --source NAME"))
     if options.whole and options.source is None:
         raise UsageError("the name of the source is missing", hint=translatable("--whole requires --source NAME"))
     if options.source is None:
@@ -229,7 +240,9 @@ def _origin_sheet(file_name: str, sheet: str) -> str | None:
 def _rows_of(table: Table) -> RowSource:
     sheet = None if FROM in table.names else _origin_sheet(table.sheet.name, table.sheet.sheet)
     has_key = bool(table.map.option("key"))
-    return RowSource(with_records(table), table.rows, table.sheet.name, sheet, has_key, table.columns_by_field())
+    return RowSource(
+        with_records(table), table.rows, table.sheet.name, sheet, has_key, table.columns_by_field(), table.sources()
+    )
 
 
 # -- the dialogue about a table -----------------------------------------------------------------------
@@ -246,7 +259,7 @@ def _import_unseen(session: Session, table: Table, options: ImportOptions) -> Im
     """Import a table by a map that needs no confirmation."""
     builder = PreviewBuilder(table, with_values=options.dry_run)
     options = replace(options, type=table.type)
-    return import_source(session, _rows_of(table), options, builder, header=table.names, total_line=table.total)
+    return import_source(session, _rows_of(table), options, builder, header=table.names)
 
 
 def _import_table(session: Session, opened: _OpenTable, options: ImportOptions) -> ImportResult:
@@ -259,7 +272,15 @@ def _import_table(session: Session, opened: _OpenTable, options: ImportOptions) 
     if not is_asking:
         refuse_doubtful_guesses(choice.guesses)
     table, plan, preview = _preview_and_ask(session, table, choice, options)
-    needs_a_look = is_asking and (table.map != choice.map or preview.counts.hidden or preview.hidden_read_columns)
+    if not options.dry_run and (error := wide_change_error(plan)):  # before a confirmation that would be in vain
+        raise error
+    new_sources = tuple(
+        source for source in table.map.sources if source in choice.map.sources or not source.field.endswith(".unit")
+    )
+    is_changed = replace(table.map, sources=new_sources) != choice.map  # the unit is asked for each time
+    needs_a_look = is_asking and (
+        is_changed or preview.counts.hidden or preview.hidden_read_columns or preview.differences
+    )
     is_confirmed = choice.is_confirmed and not needs_a_look
     while not (is_confirmed or options.dry_run or _confirm(session, preview, options)):
         if (changed_map := ask_for_change(table)) is None:
@@ -268,9 +289,7 @@ def _import_table(session: Session, opened: _OpenTable, options: ImportOptions) 
         plan, preview = _plan_table(session, table, (), options, may_ask=True)
         show_preview(preview)
     are_reasons_shown = is_asking and not (is_confirmed or options.dry_run)
-    result = sign_plan(
-        session, plan, preview, header=table.names, total_line=table.total, are_reasons_shown=are_reasons_shown
-    )
+    result = sign_plan(session, plan, preview, header=table.names, are_reasons_shown=are_reasons_shown)
     if not options.dry_run and not choice.is_users_map and (result.refused or not is_confirmed):
         was_asked = is_asking or (choice.is_remembered and not choice.guesses)
         remember_map(session, opened.header, table, was_asked=was_asked, has_refused_rows=bool(result.refused))
@@ -293,7 +312,10 @@ def _preview_and_ask(
     answered = table if guesses else ask_about_guesses(table, choice.guesses)
     if not (choice.is_users_map or choice.is_remembered or session.yes):
         answered = ask_about_vague_columns(answered)
-    answered = complete_map(session, answered, is_users_map=choice.is_users_map)
+    is_all_known = preview.counts.known > 0 and not plan.may_lack_unit
+    answered = complete_map(
+        session, answered, is_users_map=choice.is_users_map, asks_unit=not is_all_known, last_unit=choice.last_unit
+    )
     if answered.regions is not None and not (choice.is_users_map or session.yes):
         if answered is not table:  # other columns may have other places
             _look_for_unclear_places(answered)

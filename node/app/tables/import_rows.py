@@ -7,20 +7,22 @@ from itertools import islice
 from typing import Final
 
 from keys.errors import HamkorError, UsageError
-from keys.translatable import translatable
 from node.api.calls.imports import ImportedByOldVersionRequest
 from node.api.request import send
-from node.app.core.interaction import Unranked, agreed, can_ask, choose, notify
+from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
 from node.app.tables.importing.checked_rows import RowChecker
+from node.app.tables.importing.guards import check_changes, import_turn
 from node.app.tables.importing.options import ImportOptions, ImportResult
 from node.app.tables.importing.plan import ImportPlan, RowSource
 from node.app.tables.importing.preview import ImportPreview, PreviewBuilder
 from node.app.tables.importing.preview_text import (
+    left_out_notices,
     preview_notices,
     problem_notice,
     sample_notices,
     set_aside_notice,
+    total_notice,
     warning_notices,
 )
 from node.app.tables.importing.refused_rows import save_refused_rows
@@ -47,10 +49,10 @@ __all__ = [
 ]
 
 _NOTICES_MAX: Final = 20  # about refused rows, and about those that are withheld or changed
+_LEFT_OUT_SHOWN_MAX: Final = 8  # at a terminal, where the rest of the preview must stay in sight
 _BLOCK_BYTES: Final = 1 << 20
 _TITLE_ROWS_MAX: Final = 100  # rows that are not records, such as a title and the header
 _SAMPLES: Final = 3  # records that are shown before anything is signed
-_RETRACTED_SHARE_MAX: Final = 0.05  # of a source; more must be confirmed, since the file may have been cut off
 
 
 def import_rows(
@@ -67,7 +69,8 @@ def import_rows(
 
     `header` is for the table of refused rows. `total_line` is the line of a row of totals that was skipped, or 0.
     """
-    return import_source(session, RowSource(rows, row_count, file_name), options, header=header, total_line=total_line)
+    result = import_source(session, RowSource(rows, row_count, file_name), options, header=header)
+    return replace(result, notices=(*result.notices, *[total_notice(total_line)] * bool(total_line)))
 
 
 def import_source(
@@ -77,12 +80,11 @@ def import_source(
     builder: PreviewBuilder | None = None,
     *,
     header: Sequence[str] = (),
-    total_line: int = 0,
 ) -> ImportResult:
     """Import rows without asking for a confirmation. A dry run shows the preview; otherwise only warnings are shown."""
     plan, preview = plan_rows(session, source, options, builder or PreviewBuilder())
     show_preview(preview, is_whole=options.dry_run and not session.json)
-    return sign_plan(session, plan, preview, header=header, total_line=total_line)
+    return sign_plan(session, plan, preview, header=header)
 
 
 def plan_rows(
@@ -91,6 +93,10 @@ def plan_rows(
     """Decide what becomes of each row, and describe that. See `ImportPlan` for `may_ask`."""
     if source.row_count > ROWS_MAX:
         raise _too_many_rows(source.file_name)
+    if options.whole and not source.row_count:
+        raise UsageError(
+            "nothing was written: {file} has no rows, so it is not the whole source", file=source.file_name
+        )
     plan = ImportPlan(session, source, options, may_ask=may_ask, observe=builder.observe)
     return plan, builder.build(plan)
 
@@ -100,6 +106,7 @@ def show_preview(preview: ImportPreview, *, is_whole: bool = True) -> None:
     sample_count = 1 if can_ask() else _SAMPLES  # more would push the columns off the screen
     for notice in [
         *(preview_notices(preview, sample_count=sample_count) if is_whole else ()),
+        *left_out_notices(preview, rows_max=_LEFT_OUT_SHOWN_MAX if can_ask() else _NOTICES_MAX),
         *warning_notices(preview),
     ]:
         notify(notice)
@@ -111,7 +118,6 @@ def sign_plan(
     preview: ImportPreview,
     *,
     header: Sequence[str] = (),
-    total_line: int = 0,
     are_reasons_shown: bool = False,
 ) -> ImportResult:
     """Carry out a plan whose preview has been shown. A person is first asked about changed rows and retractions.
@@ -121,16 +127,16 @@ def sign_plan(
     options = plan.options
     if not options.dry_run:
         _ask_about_lookalikes(session, plan)
-        _confirm_retractions(session, plan)
+        check_changes(session, plan)
     if options.refused is not None:
-        save_refused_rows(options.refused, header, plan.refused_rows)
-    written, counts = carry_out(session, plan), plan.counts()
+        save_refused_rows(options.refused, header, plan.refused_rows, is_secret=bool(options.readers))
+    with import_turn(session, is_needed=can_ask() and not options.dry_run):  # a script has had it from the start
+        written, counts = carry_out(session, plan), plan.counts()
     if not options.dry_run:  # another import may have written some rows meanwhile
         counts = replace(counts, new=written, known=counts.known + counts.new - written)
     reasons = [] if are_reasons_shown else reason_notices(plan.problems, counts.refused)
     notices = [*_set_aside_notices(plan), *reasons, *_refused_file_notices(plan)]
-    if total_line:
-        notices.append(Notice(_("line {line} is a total of other rows, and was left out").format(line=total_line)))
+    notices += [total_notice(row.line) for row in preview.left_out if row.kind == "total"][-1:]
     return ImportResult(
         rows=counts.rows,
         new=counts.new,
@@ -141,6 +147,8 @@ def sign_plan(
         notices=tuple(notices),
         counts=counts,
         set_aside=plan.rows_set_aside(),
+        left_out=preview.left_out,
+        left_out_counts=preview.left_out_counts,
         warnings=tuple(warning_notices(preview)),
     )
 
@@ -159,22 +167,6 @@ def _ask_about_lookalikes(session: Session, plan: ImportPlan) -> None:
     )
     if choice < 2:
         plan.decide_lookalikes(are_corrections=choice == 0)
-
-
-def _confirm_retractions(session: Session, plan: ImportPlan) -> None:
-    """Raise UsageError if much of a source would be retracted, and nobody agrees to that."""
-    count = len(plan.retracted)
-    if count <= _RETRACTED_SHARE_MAX * plan.origin_size or session.yes:
-        return
-    question = _("Retract {count} of the {total} records of this source?").format(count=count, total=plan.origin_size)
-    if not can_ask() or not agreed(question, default=False):
-        raise UsageError(
-            "nothing was written: {count} of the {total} rows of the source are missing from {file}",
-            hint=translatable("if that is correct, add --yes"),
-            count=count,
-            total=plan.origin_size,
-            file=plan.file_name,
-        )
 
 
 def _set_aside_notices(plan: ImportPlan) -> list[Notice]:

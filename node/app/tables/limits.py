@@ -14,3 +14,5 @@ SMALL_UNPACKED_BYTES: Final = 16 << 20  # up to here, any ratio is allowed
 # A sheet takes 32 bytes for each cell of the rectangle from A1 to its last value, whether the cell is empty or not.
 SPARE_CELLS_MAX: Final = 2_000_000
 CELLS_PER_VALUE_MAX: Final = 10
+HTML_BYTES_MAX: Final = 64 << 20  # a page is held in memory
+HTML_CELLS_MAX: Final = 3_000_000  # at about 80 bytes each

@@ -8,7 +8,7 @@ from typing import Final, Literal
 
 from node.app.forms.amounts import GRAMS
 from node.app.forms.substances import own_code
-from node.app.tables.column_formats import is_total_label
+from node.app.tables.column_formats import is_total_label, same_name
 from node.app.tables.column_maps import AMOUNT, SUBSTANCE, UNIT, FieldSource, Map
 from node.app.tables.headers.column_samples import Samples, fits
 from node.app.tables.headers.header_names import (
@@ -24,7 +24,6 @@ from node.app.tables.headers.header_names import (
     unit_named,
 )
 from node.app.tables.rows.row_fields import is_clock_time
-from node.app.tables.table_rows import same_name
 from protocol.schema import type_schema
 
 PLACE: Final = "place"

@@ -7,10 +7,11 @@ loaded before `workbooks/scan.py` has checked it.
 
 import re
 import subprocess
+import weakref
 import zipfile
 import zlib
 from array import array
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from datetime import date, datetime, timedelta
 from decimal import Decimal
@@ -20,7 +21,7 @@ from mmap import ACCESS_READ, MADV_DONTNEED, mmap
 from pathlib import Path
 from shutil import copyfileobj
 from tempfile import TemporaryFile
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from keys.errors import UsageError
 from keys.translatable import translatable
@@ -31,13 +32,20 @@ from node.app.tables.workbooks.xlsx import sheet_members
 from node.system.subprocesses import python
 
 if TYPE_CHECKING:
-    from python_calamine import CalamineSheet, CalamineWorkbook
+    from python_calamine import CalamineSheet, CalamineWorkbook, SheetMetadata
 
 
 class NumberCell(str):
     """The text of a cell that holds a number. It has one value, however the text cells around it write numbers."""
 
     __slots__ = ()
+
+
+class FormattedNumber(NumberCell):
+    """A number cell whose format shows a word, such as its unit. See `format_word`."""
+
+    __slots__ = ("word",)
+    word: str
 
 
 class SheetChoiceError(UsageError):
@@ -50,6 +58,7 @@ class UnusualError(Exception):
     """The workbook is not laid out as spreadsheet programs write it, so it cannot be split."""
 
 
+_Loaded = TypeVar("_Loaded")
 _UNUSUAL_ERRORS: Final = (UnusualError, zipfile.BadZipFile, zlib.error, ValueError)
 _PART_BYTES: Final = 1 << 22  # of a sheet's XML; about 10,000 rows
 _LARGE_BYTES: Final = 1 << 25  # a sheet with this much XML takes 100 MB if it is loaded whole
@@ -165,12 +174,11 @@ class _Workbook:
         self.large_book: LargeBook | None = None
         self._whole: CalamineWorkbook | None = None
         self._sheets: dict[str, CalamineSheet] = {}
+        self._is_repacked = False
         with self.reporting_errors():
             with suppress(*_UNUSUAL_ERRORS):
                 self.large_book = LargeBook(path) if self.scan.is_xlsx and _is_large(path) else None
-            if self.scan.loads_all_sheets:
-                self._try_loading(0)
-            sheets = (self.large_book or self._whole_book()).sheets_metadata
+            sheets = self.large_book.sheets_metadata if self.large_book else self._repacking(self._list_sheets)
         self.sheet_indexes = {sheet.name: index for index, sheet in enumerate(sheets)}
         self.visible_sheets = [sheet.name for sheet in sheets if sheet.visible == SheetVisibleEnum.Visible]
 
@@ -180,12 +188,44 @@ class _Workbook:
     def whole_sheet(self, name: str) -> "CalamineSheet":
         """Return a sheet, which is parsed only once: parsing takes seven times as long as reading its rows."""
         if name not in self._sheets:
-            index = self.sheet_indexes[name]
-            if self.scan.shared_text_bytes * self.layout(name).value_count > _MEMORY_BYTES // 2:
-                self._try_loading(index)
             with self.reporting_errors():
-                self._sheets[name] = self._whole_book().get_sheet_by_index(index)
+                self._sheets[name] = self._repacking(lambda: self._load_sheet(name))
         return self._sheets[name]
+
+    def _list_sheets(self) -> "list[SheetMetadata]":
+        if self.scan.loads_all_sheets:
+            self._try_loading(0)
+        return list(self._whole_book().sheets_metadata)
+
+    def _load_sheet(self, name: str) -> "CalamineSheet":
+        if self.scan.shared_text_bytes * self.layout(name).value_count > _MEMORY_BYTES // 2:
+            self._try_loading(self.sheet_indexes[name])
+        return self._whole_book().get_sheet_by_index(self.sheet_indexes[name])
+
+    def _repacking(self, load: Callable[[], _Loaded]) -> _Loaded:
+        """Return what `load` does. If calamine refuses the file, try once more with a copy that is packed anew.
+
+        An archive describes each of its files twice. Some programs let the two differ, which only calamine minds.
+        """
+        from python_calamine import CalamineError
+
+        try:
+            return load()
+        except CalamineError:
+            if self._is_repacked or not zipfile.is_zipfile(self._path):
+                raise
+        copy = TemporaryFile()  # noqa: SIM115  # it is closed with the workbook
+        weakref.finalize(self, copy.close)
+        with (
+            zipfile.ZipFile(self._path) as archive,
+            zipfile.ZipFile(copy, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as repacked,
+        ):
+            for name in dict.fromkeys(archive.namelist()):
+                with archive.open(name) as source, repacked.open(name, "w") as target:
+                    copyfileobj(source, target)
+        copy.flush()
+        self._path, self._whole, self._is_repacked = Path(f"/proc/self/fd/{copy.fileno()}"), None, True
+        return load()
 
     def _whole_book(self) -> "CalamineWorkbook":
         from python_calamine import CalamineWorkbook
@@ -214,7 +254,9 @@ class _Workbook:
         try:
             yield
         except BaseException as error:
-            is_calamines = isinstance(error, CalamineError | OSError | OverflowError | ValueError)
+            is_calamines = isinstance(
+                error, (CalamineError, OSError, OverflowError, EOFError, RuntimeError, *_UNUSUAL_ERRORS)
+            )
             if is_calamines or type(error).__name__ == "PanicException":
                 raise UsageError("{file} cannot be read as a table: {why}", file=self._file_name, why=error) from None
             raise
@@ -226,6 +268,8 @@ def _cell_to_text(cell: object) -> str:
         return cell
     if isinstance(cell, float):  # a spreadsheet keeps and shows only fifteen digits
         return NumberCell(f"{Decimal(f'{cell:.15g}'):f}")
+    if type(cell) is int:  # xls has whole numbers of their own
+        return NumberCell(cell)
     if isinstance(cell, datetime):
         rounded = cell + timedelta(microseconds=500_000)  # times are stored as inexact fractions of a day
         return rounded.strftime(

@@ -1,7 +1,7 @@
 """Reads a table as rows of text, whichever program saved it.
 
-It reads CSV in the usual encodings and with the usual separators, and xlsx, xls and ods. A workbook's numbers and dates
-are unambiguous, and come as `1250.5` or `2026-03-14 22:40:00`. `column_formats.py` interprets the values.
+It reads CSV in the usual encodings and with the usual separators, xlsx, xls and ods, and HTML. A workbook's numbers and
+dates are unambiguous, and come as `1250.5` or `2026-03-14 22:40:00`. `column_formats.py` interprets the values.
 """
 
 import csv
@@ -16,16 +16,23 @@ from typing import BinaryIO, Final, NamedTuple, TextIO
 
 from keys.errors import LocalError, UsageError
 from keys.translatable import translatable
-from node.app.tables.limits import CELL_CHARS_MAX, COLUMNS_MAX, ROW_CHARS_MAX
+from node.app.tables.limits import CELL_CHARS_MAX, COLUMNS_MAX, HTML_BYTES_MAX, ROW_CHARS_MAX
 from node.app.tables.read_workbook import chosen_sheet, layout_of, rows_of
 from node.app.tables.text_encoding import table_encoding
-from node.app.tables.workbooks.layout import SheetLayout, long_cell_message
+from node.app.tables.workbooks.layout import BeyondLimitError, SheetLayout, long_cell_message
 from node.app.tables.workbooks.scan import COMPOUND_MAGIC, ZIP_MAGIC
 from node.text.i18n import _, translate
 
 _BLOCK_BYTES: Final = 1 << 20
 _SEPARATORS: Final = (",", ";", "\t", "|")
 _SAMPLE_ROWS: Final = 200
+_MARKUP_BYTES: Final = 4096
+_START: Final = rb"(?is)[\xef\xbb\xbf\xff\xfe\s]*+"
+_HTML: Final = re.compile(
+    _START + rb"<(?:[!?]|(?:html|head|meta|title|style|body|div|table|p|h\d|center|font|b|br)[\s>/])"
+)
+_OTHER_DOCUMENT: Final = re.compile(_START + rb"(?:%PDF-|\{\\rtf|MIME-Version:|<\?xml(?!.*<html))")
+_CHARSET: Final = re.compile(rb"(?i)charset\s*=\s*[\"']?([\w-]{1,30})")
 _EXPORT: Final = re.compile(r"\ufeff?id([,;])type\1time_ms")  # an export, whose long texts would mislead detection
 _SEP: Final = re.compile(r"\ufeff?\"?sep=(.)\"?\s*")  # the line that tells Excel the separator
 
@@ -48,7 +55,8 @@ class Sheet:
     separator: str = ""
     sheet: str = ""  # of a workbook
     two_headers: tuple[Row, ...] = ()  # (the upper row, the lower row, the row that replaces both)
-    loaded: tuple[tuple[int, list[str]], ...] = ()  # the lines and cells of a JSON file, which is read only once
+    loaded: tuple[tuple[int, list[str]], ...] = ()  # the lines and cells of JSON or HTML, which is read only once
+    html_layout: SheetLayout | None = None
 
     def rows(self) -> Iterator[Row]:
         """Return all non-empty rows; each call reads from the start. Raises UsageError or LocalError."""
@@ -57,12 +65,17 @@ class Sheet:
         rows = (row for row in all_rows if row.problem or any(map(str.strip, row.cells)))
         if not self.two_headers:
             return rows
-        upper, lower, joined = (row.cells for row in self.two_headers)  # they may be repeated on each page
-        return (Row(row.line, joined) if row.cells == upper else row for row in rows if row.cells != lower)
+        upper, lower, joined = self.two_headers
+        return (joined if row.line == upper.line else row for row in rows if row.line != lower.line)
+
+    @property
+    def is_json(self) -> bool:
+        """Whether the rows are the objects of a JSON file. All of them are data."""
+        return bool(self.loaded) and self.html_layout is None
 
     def layout(self) -> SheetLayout:
         """Return what is hidden, merged or in error. A CSV file has none of that."""
-        return layout_of(self.path, self.sheet) if self.sheet else SheetLayout()
+        return layout_of(self.path, self.sheet) if self.sheet else self.html_layout or SheetLayout()
 
 
 def is_workbook(path: Path) -> bool:
@@ -74,6 +87,12 @@ def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", she
     """Open the table in a file. Settings that are not given are detected. Raises LocalError or UsageError."""
     if is_workbook(path):
         return Sheet(path, name, sheet=chosen_sheet(path, name, sheet))
+    start = _read_start(path, _MARKUP_BYTES).replace(b"\0", b"")  # UTF-16 has zeros between the letters
+    if _OTHER_DOCUMENT.match(start):
+        why = translatable("it is a document of another kind; save its table as xlsx or CSV")
+        raise UsageError("{file} cannot be read as a table: {why}", file=name, why=why)
+    if _HTML.match(start):
+        return _html_sheet(path, name, encoding, start)
     try:
         with path.open("rb") as file:
             detected = encoding or table_encoding(_blocks(file, name))
@@ -90,6 +109,29 @@ def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", she
         raise UsageError("{file} cannot be read as CSV: {why}", file=name, why=advice)
     declared = separator or _declared_separator(path, detected)
     return Sheet(path, name, detected, declared or _detect_separator(Sheet(path, name, detected, ",")))
+
+
+def _html_sheet(path: Path, name: str, encoding: str, start: bytes) -> Sheet:
+    """Read the tables of an HTML page. The encoding that it declares counts unless it is valid Unicode."""
+    from node.app.tables.read_html import HtmlTables  # imported late: few tables are pages
+
+    content, tables = _read_start(path, HTML_BYTES_MAX + 1), HtmlTables()
+    if len(content) > HTML_BYTES_MAX:
+        why = translatable("it is a web page of over {size} MiB; save it as xlsx or CSV", size=HTML_BYTES_MAX >> 20)
+        raise UsageError("{file} cannot be read as a table: {why}", file=name, why=why)
+    detected, declared = table_encoding([content]) or "utf-8", _CHARSET.search(start)
+    is_declared = declared and not detected.startswith("utf") and not declared[1].lower().startswith(b"utf")
+    encoding = encoding or (declared[1].decode() if declared and is_declared else detected)
+    try:
+        tables.feed(content.decode(encoding))
+        tables.close()
+    except (BeyondLimitError, UnicodeError, LookupError, AssertionError) as error:  # the last is for a broken "<!["
+        reason = error.args[0] if isinstance(error, BeyondLimitError) else error
+        raise UsageError("{file} cannot be read as a table: {why}", file=name, why=reason) from None
+    if not any(map(any, tables.rows)):
+        why = translatable("it is a web page without a table; open it in a spreadsheet, and save it as xlsx")
+        raise UsageError("{file} cannot be read as a table: {why}", file=name, why=why)
+    return Sheet(path, name, encoding, loaded=tuple(enumerate(tables.rows, 1)), html_layout=tables.layout)
 
 
 def _blocks(file: BinaryIO, name: str) -> Iterator[bytes]:

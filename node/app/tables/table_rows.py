@@ -1,37 +1,39 @@
 """Turns the rows of a table into the fields of records.
 
-A large table is read twice, so that it may be larger than memory: first to find its header and the format of each
-column, then to convert it row by row.
+A large table is read twice, so that it may be larger than memory: first to find its header, the kind of each row and
+the format of each column, then to convert it row by row.
 """
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import islice
-from operator import eq
 from typing import Final
 
 from keys.errors import UsageError
 from ledger.records.field_values import decimal
-from node.app.tables.column_formats import cleaned, is_empty, is_total
-from node.app.tables.column_maps import Map, position_of
-from node.app.tables.rows.row_fields import FieldPlan, cell_at, plan_field, read_fields
+from node.app.tables.carry_map import map_for_header
+from node.app.tables.column_formats import cleaned, is_empty, same_name
+from node.app.tables.column_maps import FieldSource, Map, position_of
+from node.app.tables.rows.header_columns import HeaderColumns, missing_columns_error
+from node.app.tables.rows.header_finder import matching_columns
+from node.app.tables.rows.row_fields import FieldPlan, cell_at, read_fields, see_time
 from node.app.tables.rows.row_ids import COUNTED_ROWS_MAX, FirstVersionIds, RowIds
+from node.app.tables.rows.row_kinds import RowSorter
 from node.app.tables.rows.row_regions import RegionFinder
-from node.app.tables.rows.shown_cells import ShownRow, shown_rows
+from node.app.tables.rows.row_units import UnitChecker, with_format_words
+from node.app.tables.rows.shown_cells import ShownRow, shown_rows, without_dittos
 from node.app.tables.sheet import Row, Sheet
 from node.text.i18n import _, translate
 from node.text.labels import label
 from protocol.codec import Value
-from protocol.schema import type_schema
 
 _HEADER_ROWS_MAX: Final = 50  # the header is looked for among this many rows
 _HEADER_CHARS_MAX: Final = 40  # in a message
+_HEADERS_MAX: Final = 100  # different ones in a sheet
 _GROUP_ELEMENTS_MAX: Final = 200  # in one list of a record that is made of several rows
 _KEPT_CELLS_MAX: Final = 300_000  # about 30 MB
 _KEPT_FILE_BYTES_MAX: Final = 8 << 20
-WHY: Final = "hamkor: why refused"  # columns of a table of refused rows
-FROM: Final = "hamkor: row"
 
 
 @dataclass(slots=True)  # a frozen one takes four times as long to create
@@ -49,15 +51,12 @@ class ImportedRow:
     key: str = ""  # the text in the map's key column
     is_hidden: bool = False  # the sheet hides it, so it is left out
     unless_known: str = ""  # why it is refused if it was not imported before
-
-
-def same_name(name: str) -> str:
-    """Normalise a column's name for comparison."""
-    return " ".join(cleaned(name).casefold().split())
+    is_unclear: bool = False  # it may be no record at all, and is refused for that
+    header: Sequence[str] = ()  # that it stands under
 
 
 class Table:
-    """A sheet with its column map. `rows` is the number of its rows, without the header and any total."""
+    """A sheet with its column map. `rows` is the number of its rows that are data, or may be."""
 
     def __init__(self, sheet: Sheet, found: Map, type_name: str, *, by_0_1: bool = False) -> None:
         """Scan the whole table. With `by_0_1`, each row also gets the import id that version 0.1 would have given it.
@@ -67,47 +66,65 @@ class Table:
         self.sheet, self.map, self.type = sheet, found, type_name
         self.layout = sheet.layout()
         self.header, self.names = self._find_header()
-        self._indexes_by_name: dict[str, list[int]] = {}
-        for index, name in enumerate(self.names):
-            self._indexes_by_name.setdefault(same_name(name), []).append(index)
-        self.plans = [plan_field(source, type_name, found, self.index_of) for source in found.sources]
-        self._all_plans = [*self.plans, *(plan.grams for plan in self.plans if plan.grams)]
-        self._key_column, self._group_column, self._country_column = (
-            self.index_of(found.option(name)) if found.option(name) else None for name in ("key", "group", "country")
-        )
-        self._row_id_column = self._indexes_by_name.get(FROM, [None])[0]
-        key_name = "" if self._key_column is None else same_name(cell_at(self.names, self._key_column))
-        self._ids = RowIds(sheet.name, self._key_column, key_name)
+        self.columns = HeaderColumns(sheet.name, self.names, found, type_name)
+        self.plans = self.columns.plans
+        self._columns_by_names = {tuple(map(same_name, self.names)): self.columns}
+        key_name = "" if self.columns.key is None else same_name(cell_at(self.names, self.columns.key))
+        self._ids = RowIds(sheet.name, key_name)
         self._ids_0_1 = FirstVersionIds(type_name, self.plans) if by_0_1 else None
         self.regions = RegionFinder(found) if type_name == "seizure" else None
-        self._has_drug_columns = any(plan.kind == "substance" and not plan.indexes for plan in self.plans)
         self.hidden_lines = set() if found.options.get("hidden") else self.layout.hidden_lines
+        self.sorter = RowSorter(sheet, self.header, self.columns, self._columns_for)
+        self._units = UnitChecker(self.sorter.heading_units)
         self.rows = 0
-        self.total = 0  # the line of a row of totals, which is skipped
-        self._kept_rows: list[Row] | None = None  # those of a small table, which then need not be read again
+        self._kept_rows: list[tuple[ShownRow, HeaderColumns]] | None = None  # of a small table, which is read once
         self._scan()
 
+    @property
+    def total(self) -> int:
+        """The line of the last row of totals, or 0."""
+        return max((line for line, kind in self.sorter.kinds.items() if kind == "total"), default=0)
+
     def _scan(self) -> None:
-        """Read all rows once, to count them and to find repeated rows and each column's format."""
-        columns = [(plan.indexes[0], plan.column) for plan in self._all_plans if plan.column is not None]
-        last: Row | None = None
+        """Read all rows once, to sort and count them, and to find repeated rows and each column's format."""
         kept_rows, room = [], _KEPT_CELLS_MAX if self.sheet.path.stat().st_size <= _KEPT_FILE_BYTES_MAX else -1
-        for row in self._data_rows():
+        for shown, columns in self.sorter.sort(self._shown_rows()):
+            row = shown.row
             self.rows += 1
-            last = row
             if self.rows > COUNTED_ROWS_MAX:
-                self._ids.note(row.cells)
+                self._ids.note(row.cells, columns.key_of(row.cells))
                 if self._ids_0_1 is not None:
                     self._ids_0_1.note(row.cells)
             room -= len(row.cells)
             if room >= 0:
-                kept_rows.append(row)
-            for index, column in columns if row.line not in self.hidden_lines else ():
-                if not is_empty(text := cell_at(row.cells, index)):
-                    column.see(text)
+                kept_rows.append((shown, columns))
+            for plan in columns.all_plans if row.line not in self.hidden_lines else ():
+                if plan.column is not None and not is_empty(text := cell_at(row.cells, plan.indexes[0])):
+                    plan.column.see(text)
+                if plan.column is not None and len(plan.indexes) in (2, 4):
+                    see_time(plan, row.cells)
         self._kept_rows = kept_rows if room >= 0 else None
-        if last is not None and is_total(last.cells, len(self.names)):
-            self.total, self.rows = last.line, self.rows - 1
+
+    def _columns_for(self, names: list[str]) -> HeaderColumns:
+        """Return how to read the rows under a header. Raises UsageError if the sheet has too many different ones."""
+        key = tuple(map(same_name, names))
+        if key not in self._columns_by_names:
+            if len(self._columns_by_names) == _HEADERS_MAX:
+                raise UsageError(
+                    "{file} has over {count} different headers; split it into smaller files",
+                    file=self.sheet.name,
+                    count=_HEADERS_MAX,
+                )
+            column_map = map_for_header(self.columns, names)
+            problem = (
+                ""
+                if column_map
+                else _("the row is under another header, whose columns are not clear; import that table separately")
+            )
+            self._columns_by_names[key] = HeaderColumns(
+                self.sheet.name, names, column_map or Map(()), self.type, problem
+            )
+        return self._columns_by_names[key]
 
     # -- shape ------------------------------------------------------------------------------------
 
@@ -123,15 +140,18 @@ class Table:
     def columns_by_field(self) -> dict[str, list[str]]:
         """Return the headers of the columns from which each field is read. A column without one is given as "#3"."""
         columns: dict[str, list[str]] = {}
-        for plan in self._all_plans:
+        for plan in self.columns.all_plans:
             headers = (cell_at(self.names, index)[:_HEADER_CHARS_MAX] or f"#{index + 1}" for index in plan.indexes)
             columns.setdefault(plan.source.field, []).extend(headers)
         return columns
 
+    def sources(self) -> list[FieldSource]:
+        """Return the sources of the fields under all headers."""
+        return [source for columns in self._columns_by_names.values() for source in columns.map.sources]
+
     def read_columns(self) -> set[int]:
         """Return the indexes of the columns that the map reads."""
-        special = {self._key_column, self._group_column, self._country_column, self._row_id_column}
-        return {index for plan in self._all_plans for index in plan.indexes} | {i for i in special if i is not None}
+        return self.columns.read
 
     def unread(self) -> list[int]:
         """Return the indexes of the columns that the map neither reads nor ignores; [] if the table has no header."""
@@ -147,9 +167,26 @@ class Table:
         """Yield the cells of a column. Cost: reads the table once more."""
         return (cell_at(cells, index) for cells in self.visible_rows())
 
+    def shown_data(self) -> Iterator[tuple[int, list[str]]]:
+        """Yield the line and cells of each row of data that is not hidden, in the columns of the first header.
+
+        Cost: reads the table once more.
+        """
+        places = {columns: matching_columns(self.names, columns.names) for columns in self._columns_by_names.values()}
+        for (row, cells, _merged_columns), columns in self._data_rows():
+            if row.line in self.hidden_lines or row.line in self.sorter.kinds or columns.problem:
+                continue
+            if columns is self.columns:
+                yield row.line, cells
+            else:
+                yield (
+                    row.line,
+                    [cell_at(cells, places[columns].get(index, len(cells))) for index in range(len(self.names))],
+                )
+
     def visible_rows(self) -> Iterator[list[str]]:
-        """Yield the cells of each row that is neither hidden nor the total. Cost: reads the table once more."""
-        return (row.cells for row in self._data_rows() if row.line != self.total and row.line not in self.hidden_lines)
+        """Yield the cells of `shown_data`."""
+        return (cells for _line, cells in self.shown_data())
 
     @cached_property
     def first_values(self) -> dict[int, str]:
@@ -166,20 +203,7 @@ class Table:
 
     def index_of(self, name: str) -> int:
         """Return the index of a column that the map names, or gives as "#3". Raises UsageError if several have it."""
-        if (position := position_of(name)) is not None:
-            return position
-        indexes = self._indexes_by_name.get(same_name(name), [])
-        if not indexes:
-            raise self._missing_columns([name], self.names)
-        if len(indexes) > 1:
-            raise UsageError(
-                "{file} has {count} columns named {name}; choose one by its position: {places}",
-                file=self.sheet.name,
-                count=len(indexes),
-                name=name,
-                places=", ".join(f'"#{index + 1}"' for index in indexes),
-            )
-        return indexes[0]
+        return self.columns.index_of(name)
 
     def _find_header(self) -> tuple[int, list[str]]:
         """Return the line and the names of the header: the first row that has all columns of the map.
@@ -193,30 +217,26 @@ class Table:
         header = max(first_rows, key=lambda row: len(wanted & set(map(same_name, row.cells))), default=Row(0, []))
         if absent := wanted - set(map(same_name, header.cells)):
             fullest = max(first_rows, key=lambda row: sum(1 for cell in row.cells if cell.strip()), default=header)
-            raise self._missing_columns(
-                [name for name in self.map.wanted() if same_name(name) in absent], fullest.cells
-            )
+            missing = [name for name in self.map.wanted() if same_name(name) in absent]
+            raise missing_columns_error(self.sheet.name, missing, fullest.cells)
         return header.line, header.cells
 
-    def _missing_columns(self, missing: Sequence[str], names: Sequence[str]) -> UsageError:
-        return UsageError(
-            "{file} has no column {missing}; its columns are {columns}",
-            file=self.sheet.name,
-            missing=", ".join(sorted(missing)),
-            columns=", ".join(map(cleaned, names))[:1000],
-        )
+    def _shown_rows(self) -> Iterator[ShownRow]:
+        return shown_rows(self.sheet.rows(), self.layout, self.sorter.parts)
 
-    def _data_rows(self) -> Iterator[Row]:
+    def _data_rows(self) -> Iterator[tuple[ShownRow, HeaderColumns]]:
         return self._read_data_rows() if self._kept_rows is None else iter(self._kept_rows)
 
-    def _read_data_rows(self) -> Iterator[Row]:
-        """Yield the rows under the header, except those that repeat it on a new page."""
-        names = [same_name(name) for name in self.names]
-        for row in self.sheet.rows():
-            if row.line > self.header and not (
-                self.header and len(row.cells) == len(names) and all(map(eq, map(same_name, row.cells), names))
-            ):
-                yield row
+    def _read_data_rows(self) -> Iterator[tuple[ShownRow, HeaderColumns]]:
+        """Yield again what the sorter has yielded."""
+        sorter, columns, above = self.sorter, self.columns, list[str]()
+        for shown in self._shown_rows():
+            if shown.row.line in sorter.parts:
+                columns, above = sorter.parts[shown.row.line], []
+            elif sorter.kinds.get(shown.row.line, "unclear") == "unclear":
+                resolved = without_dittos(shown, above) if sorter.has_dittos else shown
+                above = resolved.cells
+                yield resolved, columns
 
     # -- content ----------------------------------------------------------------------------------
 
@@ -226,28 +246,37 @@ class Table:
         if self._ids_0_1 is not None:
             self._ids_0_1.begin()
         pending: ImportedRow | None = None
-        group = ""
-        for shown_row in shown_rows(self._data_rows(), self.layout):
-            if shown_row.row.line == self.total:
-                continue
-            name = "" if self._group_column is None else cell_at(shown_row.cells, self._group_column)
-            is_in_group = self._group_column is not None and name in ("", group)
-            if pending is not None and (is_in_group or (shown_row.merged_columns and self._continues(shown_row))):
-                pending = self._joined(pending, shown_row, is_merged=not is_in_group)
+        group, pending_columns = "", self.columns
+        for shown, columns in self._data_rows():
+            name = "" if columns.group is None else cell_at(shown.cells, columns.group)
+            is_in_group = columns.group is not None and name in ("", group)
+            is_continued = is_in_group or (shown.merged_columns and _continues(shown, columns))
+            if (
+                pending is not None
+                and is_continued
+                and columns is pending_columns
+                and shown.row.line not in self.sorter.kinds
+            ):
+                pending = self._joined(pending, shown, columns, is_merged=not is_in_group)
                 continue
             if pending is not None:
-                yield self._completed(pending)
-            pending, group = self._first_row(shown_row), name
+                yield self._completed(pending, pending_columns)
+            pending, group, pending_columns = self._first_row(shown, columns), name, columns
         if pending is not None:
-            yield self._completed(pending)
+            yield self._completed(pending, pending_columns)
 
-    def _first_row(self, shown: ShownRow) -> ImportedRow:
+    def _first_row(self, shown: ShownRow, columns: HeaderColumns) -> ImportedRow:
         """Convert the first row of a record."""
-        row, key = shown.row, self._ids.key(shown.row.cells)
-        earlier_id = "" if self._row_id_column is None else cell_at(row.cells, self._row_id_column)  # it was refused
+        row, key = shown.row, columns.key_of(shown.row.cells)
+        earlier_id = "" if columns.row_id is None else cell_at(row.cells, columns.row_id)  # it was refused
         known_as = earlier_id or self._ids.next_id(row.cells, key)
-        imported = self._converted(shown)
+        if row.line in self.sorter.kinds:
+            problem = _("it is not clear whether this row is a record, or a heading, a total or a signature")
+            imported = ImportedRow(row.line, shown.cells, problem=problem, is_unclear=True)
+        else:
+            imported = self._converted(shown, columns, columns.plans)
         imported.known_as, imported.key, imported.is_hidden = known_as, key, row.line in self.hidden_lines
+        imported.header = columns.names
         if not known_as:
             imported.problem = _("{key} is already the key of an earlier row; each record needs its own key").format(
                 key=key
@@ -256,71 +285,66 @@ class Table:
             imported.before = self._ids_0_1.next_id(row.cells)
         return imported
 
-    def _converted(self, shown: ShownRow, plans: Sequence[FieldPlan] | None = None) -> ImportedRow:
+    def _converted(self, shown: ShownRow, columns: HeaderColumns, plans: Sequence[FieldPlan]) -> ImportedRow:
         """Convert a row to its fields, or to the reason why it has none."""
         row, cells, _merged_columns = shown
-        if row.problem:
-            return ImportedRow(row.line, cells, problem=row.problem)
-        if len(cells) > len(self.names) and any(map(str.strip, row.cells[len(self.names) :])):
+        imported = ImportedRow(row.line, with_format_words(cells, columns) if self.layout.format_words else cells)
+        if row.problem or columns.problem:
+            imported.problem = row.problem or columns.problem
+        elif len(cells) > len(columns.names) and any(map(str.strip, row.cells[len(columns.names) :])):
             message = _(
                 "the row has {count} cells but the header has {columns}; put quotation marks around text that "
                 "contains the separator"
             )
-            return ImportedRow(row.line, cells, problem=message.format(count=len(row.cells), columns=len(self.names)))
-        try:
-            fields = read_fields(self.plans if plans is None else plans, cells, row.line)
-        except UsageError as error:
-            return ImportedRow(row.line, cells, problem=translate(error.told))
-        if self._has_drug_columns and isinstance(items := fields.get("items"), list) and len(items) > 1:
-            fields["items"] = [drug for drug in items if isinstance(drug, dict) and decimal(drug.get("amount", 0)) != 0]
-        return ImportedRow(row.line, cells, fields)
+            imported.problem = message.format(count=len(row.cells), columns=len(columns.names))
+        else:
+            try:
+                fields = read_fields(plans, cells, row.line)
+                if "items" in fields and (self.layout.format_words or self.sorter.heading_units):
+                    self._units.check(fields, cells, row.line, columns)
+            except UsageError as error:
+                imported.problem = translate(error.told)
+                return imported
+            if columns.has_drug_columns and isinstance(items := fields.get("items"), list) and len(items) > 1:
+                fields["items"] = [
+                    drug for drug in items if isinstance(drug, dict) and decimal(drug.get("amount", 0)) != 0
+                ]
+            imported.fields = fields
+        return imported
 
-    def _completed(self, imported: ImportedRow) -> ImportedRow:
+    def _completed(self, imported: ImportedRow, columns: HeaderColumns) -> ImportedRow:
         """Return a record with its region settled."""
         if self.regions is not None and not imported.problem and not imported.is_hidden:
-            country = "" if self._country_column is None else cell_at(imported.cells, self._country_column)
+            country = "" if columns.country is None else cell_at(imported.cells, columns.country)
             try:
                 self.regions.fill(imported.fields, country)
             except UsageError as error:
                 imported.problem = translate(error.told)
         return imported
 
-    @cached_property
-    def _anchor_columns(self) -> frozenset[int]:
-        """The columns whose value must not count twice: amounts, or else what a record is about, such as a plate."""
-        required = type_schema(self.type)["required"]
-        if self.type == "seizure":
-            plans = [plan for plan in self._all_plans if plan.source.field.endswith(".amount")]
-        else:
-            plans = [plan for plan in self.plans if len(required) == 1 and plan.source.field.startswith(required[0])]
-        return frozenset(index for plan in plans for index in plan.indexes[:1])
-
-    @cached_property
-    def _item_columns(self) -> frozenset[int]:
-        return frozenset(i for plan in self._all_plans if plan.source.field.startswith("items[") for i in plan.indexes)
-
-    def _continues(self, shown: ShownRow) -> bool:
-        """Return whether merged cells make a row part of the one above: it shares its amount, or adds a drug."""
-        if any(cell_at(shown.cells, index) for index in self._anchor_columns & shown.merged_columns):
-            return True
-        own_columns = {index for index, cell in enumerate(shown.row.cells) if cell.strip()} - shown.merged_columns
-        return own_columns <= self._item_columns
-
-    def _joined(self, first: ImportedRow, shown: ShownRow, *, is_merged: bool) -> ImportedRow:
+    def _joined(self, first: ImportedRow, shown: ShownRow, columns: HeaderColumns, *, is_merged: bool) -> ImportedRow:
         """Return a record with one more of its rows. A hidden row is left out with all the others."""
         if first.problem:
             return first
         first.is_hidden = first.is_hidden or shown.row.line in self.hidden_lines
-        plans = None
-        if self.type == "seizure" and not self._anchor_columns.isdisjoint(shown.merged_columns):
-            if any(cell_at(shown.row.cells, index) for index in self._item_columns - shown.merged_columns):
+        plans = columns.plans
+        if self.type == "seizure" and not columns.anchors.isdisjoint(shown.merged_columns):
+            if any(cell_at(shown.row.cells, index) for index in columns.of_items - shown.merged_columns):
                 return replace(
                     first, problem=_("one merged amount covers several drugs; give each drug its own amount")
                 )
-            plans = [plan for plan in self.plans if not plan.source.field.startswith("items")]
-        later = self._converted(shown, plans)
+            plans = [plan for plan in plans if not plan.source.field.startswith("items")]
+        later = self._converted(shown, columns, plans)
         first.problem = later.problem or _add_fields(first.fields, later.fields, is_merged=is_merged)
         return first
+
+
+def _continues(shown: ShownRow, columns: HeaderColumns) -> bool:
+    """Return whether merged cells make a row part of the one above: it shares its amount, or adds a drug."""
+    if any(cell_at(shown.cells, index) for index in columns.anchors & shown.merged_columns):
+        return True
+    own_columns = {index for index, cell in enumerate(shown.row.cells) if cell.strip()} - shown.merged_columns
+    return own_columns <= columns.of_items
 
 
 def _add_fields(fields: dict[str, Value], later: dict[str, Value], *, is_merged: bool) -> str:

@@ -67,6 +67,12 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help=_("with --source: the file has all rows of the source, so retract records whose rows are gone"),
     )
+    parser.add_argument(
+        "--expect",
+        type=int,
+        metavar="N",
+        help=_("with --source: allow up to N records to be retracted or rewritten, even if that is much of the source"),
+    )
     add_readers(parser)
     parser.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
     add_key(parser)

@@ -10,7 +10,8 @@ from keys.entropy import system_entropy
 from keys.errors import FormatError, LocalError
 from keys.files import replace_file
 from ledger.entries.ledger import Ledger
-from ledger.records.imported import DIGEST_BYTES, content_digest, is_retracted_by_import
+from ledger.records.document import RETRACTED
+from ledger.records.imported import DIGEST_BYTES, absence_reason, content_digest, is_retracted_by_import
 from ledger.search.sqlite.import_notes import NOTES_FILE, ImportNotes, RowNote, open_import_notes
 from node.api.calls.imports import (
     ImportedRecordRow,
@@ -44,20 +45,14 @@ def imported_records(sources: Sources, request: ImportedRecordsRequest) -> list[
     if marked := [row.record for rows in records_by_id.values() for row in rows if row.marked]:
         raw_request = request.as_map()
         sources.disclosure.note({**raw_request, "sign": False}, None, sources.disclosure.notes(raw_request, marked))
-    statuses = _statuses(sources, [*request.records, *(row.record for rows in records_by_id.values() for row in rows)])
-    answer: list[ImportedRecordRow] = [
-        {"record": record, "status": statuses[record]} for record in request.records if record in statuses
-    ]
+    described = _describe(sources, [*request.records, *(row.record for rows in records_by_id.values() for row in rows)])
+    answer = [described[record] for record in request.records if record in described]
     for import_id, rows in records_by_id.items():
-        answer += [
-            {"record": row.record, "status": statuses[row.record], "import_id": import_id}
-            for row in rows
-            if row.record in statuses
-        ]
+        answer += [{**described[row.record], "import_id": import_id} for row in rows if row.record in described]
     return answer
 
 
-def _statuses(sources: Sources, records: Sequence[bytes]) -> dict[bytes, RecordStatus]:
+def _describe(sources: Sources, records: Sequence[bytes]) -> dict[bytes, ImportedRecordRow]:
     ledger = sources.ledger
     statuses: dict[bytes, RecordStatus] = {}
     for record in records:
@@ -67,12 +62,19 @@ def _statuses(sources: Sources, records: Sequence[bytes]) -> dict[bytes, RecordS
             statuses[record] = "erased" if text_state == "erased" else "closed"
         elif ledger.status(entry) == "ok":
             statuses[record] = "sealed" if entry.kind == "sealed" else "stands"
-    for record, document in sources.index.changed(
-        [record_id for record_id, status in statuses.items() if status == "stands"]
-    ):
-        if document.retracted is not None:
-            statuses[record] = "undone" if is_retracted_by_import(document.retracted) else "retracted"
-    return statuses
+    rows: dict[bytes, ImportedRecordRow] = {
+        record: {"record": record, "status": status, "is_untouched": status == "stands"}
+        for record, status in statuses.items()
+    }
+    for record, document in sources.index.changed([record for record in rows if rows[record]["is_untouched"]]):
+        rows[record]["is_untouched"] = False
+        if document.retracted is not None:  # an import and an officer may have retracted it at the same time
+            reasons = [
+                str(value.value) for _slot, values in document.standing(RETRACTED) for value in values if value.value
+            ]
+            rows[record]["status"] = "undone" if all(map(is_retracted_by_import, reasons)) else "retracted"
+            rows[record]["is_absent"] = all(reason.startswith(absence_reason("")) for reason in reasons)
+    return rows
 
 
 def look_up_notes(home: Home, request: ImportNotesRequest) -> ImportNotesAnswer:

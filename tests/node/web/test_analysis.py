@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from node.app.submission.readers import EVERY_AGENCY
 from node.app.tables.workbooks.writer import open_workbook_writer
 from protocol import list_limits
 from tests.support.page_world import Units, Window, running_units, serving
@@ -214,6 +215,19 @@ def test_table_is_signed_only_as_it_was_confirmed_and_can_be_undone(units: Units
     assert (match["fields"]["items"][0]["mass_g"], "suspects" in match["fields"]) == ("900000", False)
     assert "5 records from april.csv" in window.get(window.send("/import/undo", {"name": "april.csv"}, press=["Yes"]))
     assert "from a file named apil.csv; check the name" in window.get(window.send("/import/undo", {"name": "apil.csv"}))
+
+
+def test_form_shows_what_is_left_out_and_asks_about_what_is_unclear(units: Units, window: Window) -> None:
+    rows = "01.06.2019;Бухара;опий;600\n01.06.2019;Навои;опий;50\n01.06.2019;За сутки;опий;650\nВсего;;;700\n"
+    address = drop(window, "form.csv", f"Сводка <b>\nДата;Область;Вид;Вес\n{rows}Начальник отдела;;;\n".encode())
+    screen = window.get(address)
+    assert "line 1: title of the table: Сводка <b> line 6: grand total: Всего | 700" in text_of(screen, "not-data")
+    assert not re.search('id="sign"[^>]*disabled', screen)
+    confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', screen)]
+    assert confirmed == ["the total in line 6 is 700, but its rows add up to 650"]
+    form = {"do": "sign", "readers": EVERY_AGENCY, "confirmed": confirmed}
+    assert "2 written" in window.get(window.send(address, form, press=["not a record: leave it out", "g", "Yes"]))
+    assert units.run("karimov", "stats", "since:2019", "until:2019")["rows"][0]["mass_g"] == "650"
 
 
 def test_workbook_is_sealed_for_the_readers_that_were_shown(units: Units, window: Window, tmp_path: Path) -> None:

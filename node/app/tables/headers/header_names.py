@@ -5,6 +5,7 @@ import re
 from collections.abc import Mapping, Sequence
 from functools import cache, lru_cache
 from importlib import resources
+from itertools import zip_longest
 from typing import Final, NamedTuple
 
 from ledger.search.language.folding import fold, words_of
@@ -157,3 +158,31 @@ def is_same_mass_in_other_unit(amounts: str, column: str) -> bool:
     """Return whether the name `column` means the same weight as the column named `amounts`, in another unit of mass."""
     (name, unit), (other_name, other_unit) = split_unit(amounts), split_unit(column)
     return other_unit in GRAMS and other_unit != unit and normalize(other_name) in ("", normalize(name))
+
+
+@cache
+def exact_names() -> frozenset[str]:
+    """Return the normalized names that stand for a field of any type, or for a part of one."""
+    return frozenset(_parts_by_name()).union(*map(_fields_by_name, known_headers()))
+
+
+def is_column_name(text: str) -> bool:
+    return bool(part_named(text)) or any(match_name(type_name, text) for type_name in known_headers())
+
+
+def joined_names(upper: Sequence[str], lower: Sequence[str]) -> list[str]:
+    """Return the column names that two header rows give together, or [] if the lower row may be a record."""
+    pairs = [(above.strip(), below.strip()) for above, below in zip_longest(upper, lower, fillvalue="")]
+    parts = [below for above, below in pairs if below not in ("", above)]
+    if any(map(str.isdigit, "".join(parts))):
+        return []
+    recognised = [part for part in parts if unit_named(part) or is_column_name(part) or drug_named(part)]
+    has_merged_cells = any(below and not above for above, below in pairs) and len(recognised) > 1
+    if not (has_merged_cells or (parts and all(map(unit_named, parts)))):
+        return []
+    names, group = [], ""
+    for above, below in pairs:
+        group = (above or group) if below else ""
+        joint = ", " if unit_named(below) else " / "
+        names.append(group + joint + below if group not in ("", below) else below or above)
+    return names

@@ -5,11 +5,12 @@ from dataclasses import replace
 from typing import Final
 
 from node.app.core.interaction import Unranked, choose
+from node.app.tables.column_formats import same_name
 from node.app.tables.column_maps import AMOUNT, UNIT, FieldSource, Map
 from node.app.tables.headers.header_names import names_by_field, split_unit
 from node.app.tables.importing.field_names import field_label
 from node.app.tables.propose_map import PLACE, REGION
-from node.app.tables.table_rows import Table, same_name
+from node.app.tables.table_rows import Table
 from node.text.i18n import _
 
 JOINABLE_FIELDS: Final = ("names[0].name", "suspects", "owner", "officer", "seized_at", "place", "narrative")

@@ -1,18 +1,19 @@
 """Compares a row with the record that it became, and recognises a changed row that has no key."""
 
-from collections.abc import Iterable, Iterator, Mapping
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from ledger.records.document import FIELD
 from ledger.records.imported import row_content
 from node.app.forms.normalize import AS_WRITTEN
+from node.app.forms.substances import known_substance, own_code
+from node.app.records.write import Target, step_draft
+from node.app.tables.column_maps import FieldSource
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.record_facts import RecordFacts
-from protocol.body import encode_step
 from protocol.codec import Value
-from protocol.entry import EntryId
 from protocol.frame import Draft
-from protocol.limits import REFS_MAX
 
 _EQUAL_VALUES_MIN: Final = 3  # that a changed row without a key must share with its record
 _Values = frozenset[tuple[str, str]]
@@ -36,17 +37,55 @@ def changed_names(row: CheckedRow, facts: RecordFacts) -> list[str]:
 
 
 def correction_for(row: CheckedRow, facts: RecordFacts) -> Correction:
-    """Return the correction of the fields that changed in the row. Raises FormatError if it is too large."""
+    """Return the correction of the fields that changed in the row. Raises UsageError if it is too large."""
     names = changed_names(row, facts)
     changes: dict[str, Value] = {name: row.fields.get(name) for name in names}
     for name in (*(name + AS_WRITTEN for name in names), "import_key", "import_source"):
         if row.fields.get(name) != facts.values.get(name):
             changes[name] = row.fields.get(name)
     changes["import_id"] = row.ids.import_id  # tells this step from an officer's own
-    seen = dict.fromkeys(bytes.fromhex(op) for name in changes for op in facts.live.get(FIELD + name, ()))
-    refs = tuple(map(EntryId, [facts.record, *seen][:REFS_MAX]))
-    draft: Draft = ("step", encode_step(refs[0], "amend", {"set": changes}), refs)
+    draft = operation_draft(facts.target, "amend", {"set": changes}, [FIELD + name for name in changes])
     return Correction(row, facts.record, tuple(names), draft, facts.is_sealed)
+
+
+def operation_draft(target: Target, step: str, fields: Mapping[str, Value], slots: Sequence[str]) -> Draft:
+    """Return a step that replaces what these slots of a record hold now. Raises UsageError if it is too large."""
+    return step_draft(target, step, fields, target.refs(slots))
+
+
+def with_unread_values(row: CheckedRow, facts: RecordFacts, sources: Sequence[FieldSource]) -> CheckedRow:
+    """Return a row with its record's imported values for whatever the table has no column for any longer.
+
+    `sources` are those of the table's map. A row that has none, as in JSON, says everything itself.
+    """
+    if not sources:
+        return row
+    given = {source.field for source in sources if source.columns or source.value != "unspecified"}
+    heads = {re.split(r"[.\[]", name)[0] for name in given}
+    fields = dict(row.fields)
+    for name in facts.imported.keys() - heads:
+        fields[name] = facts.imported[name]
+    drugs, old_drugs = fields.get("items"), facts.imported.get("items")
+    if isinstance(drugs, list) and isinstance(old_drugs, list):
+        parts = {name.rpartition(".")[2] for name in given if name.startswith("items[")} | {"mass_g", "mass_from"}
+        drug_columns = {
+            known_substance(source.value) or own_code(source.value)
+            for source in sources
+            if source.field.endswith(".substance") and source.value
+        }
+        new_drugs = [drug for drug in drugs if isinstance(drug, dict)]
+        items: list[Value] = []
+        for old in (drug for drug in old_drugs if isinstance(drug, dict)):
+            new = next((drug for drug in new_drugs if drug["substance"] == old["substance"]), None)
+            if new is not None:
+                new_drugs.remove(new)
+                items.append(new | {part: value for part, value in old.items() if part not in parts})
+            elif drug_columns and old["substance"] not in drug_columns:
+                items.append(old)
+        if any(drug not in drugs for drug in items):
+            fields["items"] = [*items, *new_drugs]
+            fields.pop("items" + AS_WRITTEN, None)  # the words are by position, which may have changed
+    return row._replace(fields=fields)
 
 
 def may_adopt(row: CheckedRow, facts: RecordFacts) -> bool:

@@ -79,6 +79,9 @@ class RowChecker:
 
     def check(self, row: ImportedRow) -> CheckedRow | Notice:
         """Return the record for a row, or the reason why the row is refused."""
+        if row.is_unclear:
+            advice = _("say which in a column map: [options] data_lines = [{line}], or skip_lines = [{line}]")
+            return Notice(row.problem, advice.format(line=row.line))
         if row.problem:
             return Notice(row.problem)
         source, type_name, ids = self._options.source, row.type or self._options.type or "", self.identity(row)

@@ -1,6 +1,6 @@
-"""Asks about what a map leaves open, so that nothing is lost: unread numbers, the unit, who seized, and where.
+"""Asks about what a map leaves open: unclear rows, unread numbers, the unit, who seized, and where.
 
-Each answer becomes part of the map, so the person is asked only once for each kind of table.
+Each answer becomes part of the map. Those about units and single rows hold for one file, and the others are remembered.
 """
 
 import re
@@ -19,7 +19,9 @@ from node.app.reading.reader import agency_titles
 from node.app.tables.column_formats import is_empty
 from node.app.tables.column_maps import AMOUNT, UNIT, FieldSource, Map
 from node.app.tables.headers.header_names import is_same_mass_in_other_unit, normalize, split_unit
+from node.app.tables.read_workbook import FormattedNumber
 from node.app.tables.rows.row_fields import cell_at
+from node.app.tables.rows.row_kinds import SortedRow
 from node.app.tables.table_rows import Table
 from node.text.i18n import _, translate
 from node.text.notices import Notice
@@ -39,16 +41,45 @@ _AGENCY_HEADERS: Final = frozenset(
         "agency",
     )
 )
+_ROWS_ASKED_AT_ONCE: Final = 5
 _PLACES_ASKED_MAX: Final = 20  # with more unclear places, adding a column of regions is less work
 _PLACES_ASKED_AT_ONCE: Final = 2  # about more, one question comes first
 _AGENCIES_ASKED_MAX: Final = 20  # a column with more unknown names holds persons, not agencies
 
 
-def complete_map(session: Session, table: Table, *, is_users_map: bool) -> Table:
-    """Return the table with a map that includes the answers. Agencies are added only to a proposed map."""
+def complete_map(
+    session: Session, table: Table, *, is_users_map: bool, asks_unit: bool = True, last_unit: str = ""
+) -> Table:
+    """Return the table with a map that includes the answers. Agencies are added only to a proposed map.
+
+    `last_unit` is the one that was given for the last table with this header. It is only mentioned.
+    """
+    while can_ask() and (unclear_rows := table.sorter.listed(are_unclear=True)):  # an answer changes the sums
+        table = table.with_map(_ask_about_rows(table.map, unclear_rows))
     table = table.with_map(decide_unread_numbers(table, is_users_map=is_users_map))
-    table = table.with_map(_add_unit(table))
+    table = table.with_map(_add_unit(table, last_unit)) if asks_unit else table
     return table if is_users_map else table.with_map(_add_agencies(session, table))
+
+
+def _ask_about_rows(column_map: Map, rows: Sequence[SortedRow]) -> Map:
+    """Return the map that says which of these rows are records. About many, one question comes first."""
+    options, choices = Unranked([_("a record"), _("not a record: leave it out")]), None
+    if len(rows) > _ROWS_ASKED_AT_ONCE:
+        for row in rows[:_ROWS_ASKED_AT_ONCE]:
+            notify(Notice(_("line {line}: {reason}").format(line=row.line, reason=row.text)))
+        question = _("Rows that may be headings, totals or signatures: {count}.").format(count=len(rows))
+        choice = choose(question, Unranked([_("all are records"), _("leave them out"), _("ask about each")]))
+        choices = [choice] * len(rows) if choice < len(options) else None
+    question = _("Line {line} may be a heading, a total or a signature: «{text}». What is it?")
+    choices = choices or [choose(question.format(line=row.line, text=row.text), options) for row in rows]
+    lines = {
+        name: [
+            *column_map.options.get(name, ()),
+            *(row.line for row, choice in zip(rows, choices, strict=True) if choice == index),
+        ]
+        for index, name in enumerate(("data_lines", "skip_lines"))
+    }
+    return column_map.with_options(**lines)
 
 
 def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
@@ -128,7 +159,7 @@ def _ask_about_numbers(column_map: Map, index: int, name: str, example: str, *, 
     return list(maps_by_option.values())[choice]
 
 
-def _add_unit(table: Table) -> Map:
+def _add_unit(table: Table, last_unit: str) -> Map:
     """Return the map with the unit of the amounts, which is asked for if neither header nor first amount has it."""
     fields = {source.field for source in table.map.sources}
     unitless = {
@@ -142,9 +173,11 @@ def _add_unit(table: Table) -> Map:
     indexes = list(map(table.index_of, unitless.values()))
     texts = (cell_at(cells, index) for cells in table.visible_rows() for index in indexes)
     first_amount = next((text for text in texts if not is_empty(text)), "")
-    if not first_amount or any(map(str.isalpha, first_amount)):
+    if not first_amount or any(map(str.isalpha, first_amount)) or isinstance(first_amount, FormattedNumber):
         return table.map
     question = _("{column}: in which unit?").format(column=", ".join(unitless.values()))
+    if last_unit:
+        question += " " + _("(the last table with these columns: {unit})").format(unit=_(last_unit))
     unit = UNITS[choose(question, Unranked(map(_, UNITS)))]
     return replace(table.map, sources=(*table.map.sources, *(FieldSource(field, value=unit) for field in unitless)))
 

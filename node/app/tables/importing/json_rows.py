@@ -23,6 +23,8 @@ def is_json(path: Path) -> bool:
         return False
     with path.open("rb") as file:
         start = file.read(4096)
+    if start.startswith(b"{\\rtf"):
+        return False
     encoding = encoding_of([start]) or "utf-8"  # the last character may be cut off
     return start.decode(encoding, "replace").lstrip()[:1] in ("{", "[")
 

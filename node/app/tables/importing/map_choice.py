@@ -10,19 +10,28 @@ from keys.translatable import translatable
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
-from node.app.tables.column_maps import FieldSource, Map, parse_map, written_map
+from node.app.tables.column_formats import same_name
+from node.app.tables.column_maps import FieldSource, Map, parse_map, position_of, written_map
 from node.app.tables.headers.column_samples import Samples, fits, sample_columns
-from node.app.tables.headers.header_names import normalize
+from node.app.tables.headers.header_names import normalize, split_unit, unit_named
 from node.app.tables.importing.field_names import field_label
 from node.app.tables.importing.preview_text import guess_notice
 from node.app.tables.propose_map import Guess, Proposal, likeliest, proposed
+from node.app.tables.rows.row_fields import cell_at
 from node.app.tables.sheet import Row, Sheet
-from node.app.tables.table_rows import Table, same_name
+from node.app.tables.table_rows import Table
 from node.text.i18n import _
 from node.text.labels import type_label
 
 _REMEMBERED_MAPS_MAX: Final = 100
-_ONE_FILE_OPTIONS: Final = ("sheet", "encoding", "delimiter", "hidden")  # these are not remembered
+_ONE_FILE_OPTIONS: Final = (
+    "sheet",
+    "encoding",
+    "delimiter",
+    "hidden",
+    "data_lines",
+    "skip_lines",
+)  # these are not remembered
 # In a table of seizures, these names often mean the field, but "Car" may hold a make, and "Name" an officer or a drug.
 _VAGUE_NAMES: Final = {
     "vehicles": ("car", "cars", "truck", "машина", "moshina"),
@@ -46,6 +55,7 @@ class MapChoice:
     is_users_map: bool = False
     is_remembered: bool = False
     is_confirmed: bool = False  # a person wrote the map, or agreed to it for an earlier table
+    last_unit: str = ""  # that a person gave for that table
 
 
 def unknown_type_error() -> UsageError:
@@ -73,6 +83,8 @@ def choose_map(
             raise unknown_type_error()
         return MapChoice(proposal.type, users_map, is_users_map=True, is_confirmed=True)
     if proposal is None:
+        if not samples:  # no map would find a record in it
+            raise UsageError("{file} has no rows", file=sheet.name)
         raise UsageError(
             "{file}: none of the columns was recognised: {columns}",
             hint=translatable("match the columns to fields with --map"),
@@ -107,9 +119,11 @@ def _remembered(
     hidden_names = {same_name(name) for index, name in enumerate(header.cells) if index in hidden}
     if hidden_names & set(map(same_name, column_map.wanted())):
         return None
+    column_map, last_unit = _without_given_units(column_map, header.cells)
     is_confirmed = not (entry.get("refused") and can_ask())
+    remembered = MapChoice(type_name, column_map, is_remembered=True, is_confirmed=is_confirmed, last_unit=last_unit)
     if entry.get("asked"):
-        return MapChoice(type_name, column_map, is_remembered=True, is_confirmed=is_confirmed)
+        return remembered
     # Nobody was asked about its guesses. An earlier program may also have read only one part of a name or a time.
     proposal = proposed(type_name, header.cells, samples, hidden)
     columns = {source.field: {*source.columns} for source in column_map.sources}
@@ -118,7 +132,25 @@ def _remembered(
         columns.get(source.field, {""}) < {*source.columns} for source in proposal.map.sources
     ):
         return MapChoice(type_name, proposal.map, proposal.guesses, is_confirmed=not can_ask())
-    return MapChoice(type_name, column_map, guesses, is_remembered=True, is_confirmed=is_confirmed)
+    return replace(remembered, guesses=guesses)
+
+
+def _without_given_units(column_map: Map, header: Sequence[str]) -> tuple[Map, str]:
+    """Return a remembered map without the units that its header does not name, and the last of those."""
+    sources, last_unit = {source.field: source for source in column_map.sources}, ""
+
+    def names_unit(column: str, unit: str) -> bool:
+        name = column if (index := position_of(column)) is None else cell_at(header, index)
+        return any(unit in (unit_named(part), split_unit(part)[1]) for part in name.split(" / "))
+
+    for amount in [source for source in column_map.sources if source.field.endswith("].amount") and source.columns]:
+        unit = sources.get(amount.field.removesuffix("amount") + "unit")
+        if amount.grams and not names_unit(amount.grams, "g"):
+            sources[amount.field] = replace(amount, grams="")
+        if unit is not None and not unit.columns and not names_unit(amount.columns[0], unit.value):
+            last_unit = sources.pop(unit.field).value
+            sources[amount.field] = replace(amount, grams="")
+    return replace(column_map, sources=tuple(sources.values())), last_unit
 
 
 def remember_map(session: Session, header: Row, table: Table, *, was_asked: bool, has_refused_rows: bool) -> None:

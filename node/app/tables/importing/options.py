@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Literal
 
 from node.app.tables.column_maps import Map
+from node.app.tables.rows.row_kinds import RowKind, SortedRow
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -24,6 +25,7 @@ class ImportOptions:
     source: str | None = None  # the database that the rows come from; a changed row then corrects its record
     whole: bool = False  # the file has all rows of that source, so the records of the others are retracted
     readers: Sequence[str] | None = None  # for whom new records are sealed
+    expect: int | None = None  # so many of the source's records may be retracted or rewritten
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,7 +41,7 @@ class RowWithRecord:
 
 @dataclass(frozen=True, slots=True)
 class RowCounts:
-    """What becomes of the rows of a file. All but `gone` add up to `rows`."""
+    """What becomes of the rows of a file. All but `gone` and `restored` add up to `rows`."""
 
     rows: int = 0
     new: int = 0
@@ -50,6 +52,7 @@ class RowCounts:
     hidden: int = 0
     refused: int = 0
     gone: int = 0  # records that are retracted because their source no longer has their rows
+    restored: int = 0  # records that were retracted for that reason, and whose rows are back
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +70,8 @@ class ImportResult:
     counts: RowCounts = RowCounts()  # it is frozen
     set_aside: tuple[RowWithRecord, ...] = ()  # the first withheld rows, and the first changed ones
     warnings: tuple[Notice, ...] = ()  # that were shown before anything was signed
+    left_out: tuple[SortedRow, ...] = ()  # the first rows that are no data
+    left_out_counts: tuple[tuple[RowKind, int], ...] = ()
 
     def summary(self, *, is_dry_run: bool) -> str:
         """Return the counts as a sentence."""
@@ -81,6 +86,7 @@ class ImportResult:
         others = (
             (counts.corrected, _("to correct: {count}") if is_dry_run else _("corrected: {count}")),
             (counts.gone, _("to retract: {count}") if is_dry_run else _("retracted: {count}")),
+            (counts.restored, _("to restore: {count}") if is_dry_run else _("restored: {count}")),
             (counts.changed, _("changed: {count}")),
             (counts.withheld, _("withheld: {count}")),
             (counts.hidden, _("hidden: {count}")),

@@ -6,6 +6,7 @@
 | unchanged | stands                       | known; an officer's own correction stays                 |
 | changed   | stands                       | with a source, corrected; otherwise reported             |
 | any       | erased, closed or retracted  | withheld, unless an import retracted it                  |
+| is back   | retracted as gone            | restored, and then compared like one that stands         |
 | gone      | stands                       | with the whole source, retracted; otherwise it stays     |
 """
 
@@ -14,10 +15,20 @@ from contextlib import nullcontext
 from itertools import islice
 from typing import Final, NamedTuple, cast
 
-from keys.errors import FormatError, UsageError
+from keys.errors import BusyError, UsageError
+from ledger.records.document import RETRACTED
 from node.app.core.interaction import Prompter, can_ask, progress, prompting
 from node.app.core.session import Session
-from node.app.tables.importing.changed_rows import Correction, Lookalikes, changed_names, correction_for, may_adopt
+from node.app.tables.column_maps import FieldSource
+from node.app.tables.importing.changed_rows import (
+    Correction,
+    Lookalikes,
+    changed_names,
+    correction_for,
+    may_adopt,
+    operation_draft,
+    with_unread_values,
+)
 from node.app.tables.importing.checked_rows import CheckedRow, RowChecker, restore_row
 from node.app.tables.importing.earlier_rows import BLOCKING, STANDING, EarlierRecord, RowFindings, find_earlier
 from node.app.tables.importing.node_notes import NewNote, NodeNotes
@@ -25,11 +36,14 @@ from node.app.tables.importing.options import ImportOptions, RowCounts, RowReaso
 from node.app.tables.importing.record_facts import RecordFacts, RecordReader
 from node.app.tables.importing.refused_rows import RefusedRow
 from node.app.tables.importing.spool import Spool
+from node.app.tables.rows.header_columns import UNCLEAR_MARK
 from node.app.tables.table_rows import ImportedRow
 from node.client import Node
 from node.client.writing import resubmit
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
+from protocol.codec import Value
+from protocol.frame import Draft
 
 _BATCH_ROWS: Final = 2000  # that are compared with the ledger at once
 LISTED_MAX: Final = 1000  # refused, withheld or changed rows that a result lists
@@ -47,11 +61,19 @@ class RowSource(NamedTuple):
     sheet: str | None = None
     has_key: bool = False
     columns: Mapping[str, Sequence[str]] | None = None  # of a table with a map: the headers for each field
+    sources: Sequence[FieldSource] = ()  # of that map
 
 
 class NewRow(NamedTuple):
     row: CheckedRow
     notes_second_id: bool = False
+
+
+class Restoration(NamedTuple):
+    """The step that undoes the retraction of a record whose row is back in its source."""
+
+    record: bytes
+    draft: Draft
 
 
 class Unattended(Prompter):
@@ -84,12 +106,15 @@ class ImportPlan:
         self._session, self.options, self.file_name = session, options, source.file_name
         sheet = ["file", source.file_name, source.sheet] if source.sheet is not None else []
         origin = ["source", options.source] if options.source else [] if source.has_key else sheet
+        self._origin, self._sources = origin, source.sources
         self.notes = NodeNotes(session, options, origin)
         self.reader = RecordReader(session, includes_sealed=bool(options.readers))
         self._checker = RowChecker(session, source.file_name, options, source.columns)
         self._new = Spool(lambda plain: NewRow(restore_row(plain[0]), plain[1]))
         self._not_new: set[int] = set()  # the lines among those that turned out to have a record
         self.corrections = Spool(lambda plain: Correction(restore_row(plain[0]), *plain[1:]))
+        self.rewritten = 0  # the corrections that change what a record says, and do not only give it its key
+        self.restorations = Spool(Restoration._make)
         self.lookalikes: list[Correction] = []  # for changed rows without a key; a person may approve them
         self.new_notes = Spool(NewNote._make)  # about known rows
         self.refused_rows = Spool(RefusedRow._make)  # only if they are to be saved
@@ -97,6 +122,7 @@ class ImportPlan:
         self.set_aside: list[RowWithRecord] = []
         self.gone: list[bytes] = []  # standing records whose rows the origin no longer has
         self.repeated = 0  # new rows that say the same as a record from another file
+        self.may_lack_unit = False  # a refused row might be valid if its amounts had a unit
         self.has_unidentified_rows = False  # so it is not known which rows are gone
         self._rows = self._known = self._changed = self._withheld = self._hidden = self._refused = 0
         self._unattended = Unattended() if can_ask() and not may_ask else None
@@ -107,7 +133,7 @@ class ImportPlan:
             # The notes on the rows that the origin had. Those that it still has are removed as they are met.
             self.handles = self.notes.handles_in(node, origin)
             self._handles_before_key = self.notes.handles_in(node, sheet if source.has_key else [])
-        self.origin_size = len(self.handles)
+        self.origin_size, self._handles_digest = len(self.handles), _digest_of(self.handles)
         self._read(source, observe)
         if self.handles or self._handles_before_key:
             with session.node() as node:
@@ -123,6 +149,17 @@ class ImportPlan:
         """The records to retract."""
         return self.gone if self.options.whole and not self.has_unidentified_rows else ()
 
+    @property
+    def source_size(self) -> int:
+        """The number of records that came from the source, including those that it is about to take over."""
+        return max(self.origin_size, self._known + len(self.corrections) + len(self.gone))
+
+    def check_current(self, node: Node) -> None:
+        """Raise BusyError if the plan changes records, and another import has fed their source since it was made."""
+        changes_records = self.corrections or self.restorations or self.retracted
+        if changes_records and _digest_of(self.notes.handles_in(node, self._origin)) != self._handles_digest:
+            raise BusyError("nothing was written, because another import has changed these records; try again")
+
     def counts(self) -> RowCounts:
         return RowCounts(
             rows=self._rows,
@@ -134,6 +171,7 @@ class ImportPlan:
             hidden=self._hidden,
             refused=self._refused,
             gone=len(self.retracted),
+            restored=len(self.restorations),
         )
 
     def new_rows(self) -> Iterator[NewRow]:
@@ -202,18 +240,19 @@ class ImportPlan:
             elif not self._place_by_record(
                 node, row, checked, findings, is_back=self.notes.has_origin and not own_handles
             ):
-                self._place_as_new(row, checked, findings)
+                self._place_as_new(node, row, checked, findings)
 
     def _refuse(self, row: ImportedRow, reason: Notice) -> None:
         self._refused += 1
+        self.may_lack_unit = self.may_lack_unit or bool(row.problem) or _has_bare_amount(row.fields.get("items"))
         if len(self.problems) < LISTED_MAX:
             self.problems.append((row.line, reason))
         if self.options.refused is not None:
-            self.refused_rows.append(
-                RefusedRow(row.line, list(map(str, row.cells)), row.known_as, reason.with_advice())
-            )
+            text = UNCLEAR_MARK * row.is_unclear + reason.with_advice()
+            cells, header = list(map(str, row.cells)), list(map(str, row.header))
+            self.refused_rows.append(RefusedRow(row.line, cells, row.known_as, text, header))
 
-    def _place_as_new(self, row: ImportedRow, checked: CheckedRow, findings: RowFindings) -> None:
+    def _place_as_new(self, node: Node, row: ImportedRow, checked: CheckedRow, findings: RowFindings) -> None:
         """Decide on a row that has no standing record of its own."""
         # Under another key, equal content is another row. But what was erased must not come back under any key.
         blockers = [earlier for earlier in findings.own if earlier.status in BLOCKING]
@@ -224,10 +263,24 @@ class ImportPlan:
             self._withhold(checked, blockers[0])
         elif row.unless_known:
             self._refuse(row, Notice(row.unless_known))
-        else:
+        elif not self._restore(node, row, checked, findings):
             self._new.append(NewRow(checked, findings.is_second_id_free))
             if standing := [earlier.record for earlier in findings.alike if earlier.status in STANDING]:
                 self._alike.setdefault(checked.digest, standing)
+
+    def _restore(self, node: Node, imported: ImportedRow, row: CheckedRow, findings: RowFindings) -> bool:
+        """Give a row the record that was retracted when its source lost it; return False if there is none."""
+        for earlier in findings.own if self.options.source else ():
+            facts = self.reader.facts(node, earlier.record) if earlier.record in self.reader.absent else None
+            if facts is None or facts.values.get("import_source") != self.options.source:
+                continue
+            if self.options.readers and not facts.is_sealed:  # it must not come back in the open
+                return False
+            if self._compare(imported, row, facts, second_id=findings.is_second_id_free):
+                draft = operation_draft(facts.target, "retract", {"undo": True}, [RETRACTED])
+                self.restorations.append(Restoration(facts.record, draft))
+            return True
+        return False
 
     def _withhold(self, row: CheckedRow, earlier: EarlierRecord) -> None:
         self._withheld += 1
@@ -256,23 +309,32 @@ class ImportPlan:
             return True
         if earlier.is_adopted and not may_adopt(row, facts):
             self._new.append(NewRow(row))
-            return True
+        else:
+            self._compare(imported, row, facts, second_id=second_id)
+        return True
+
+    def _compare(self, imported: ImportedRow, row: CheckedRow, facts: RecordFacts, *, second_id: bool) -> bool:
+        """Decide on a row that may differ from its record. Return False if the row is refused."""
+        row = with_unread_values(row, facts, self._sources)
         names = changed_names(row, facts)
         is_known = self._agrees(row, facts) if not self.options.source else not names and "import_key" in facts.values
         if is_known or (not names and self.options.readers and not facts.is_sealed):
-            self._add_known(row, earlier.record, is_noted=False, second_id=second_id)
+            self._add_known(row, facts.record, is_noted=False, second_id=second_id)
         elif self.options.readers and not facts.is_sealed:
             self._refuse(
                 imported,
                 Notice(_("the row has changed, but its record is not sealed, so every agency could read the change")),
             )
+            return False
         elif self.options.source:
             try:
                 self.corrections.append(correction_for(row, facts)._replace(notes_second_id=second_id))
-            except FormatError as error:
+            except UsageError as error:
                 self._refuse(imported, notice_of(error))
+                return False
+            self.rewritten += bool(names)
         else:
-            self._add_changed(row, earlier.record, tuple(names))
+            self._add_changed(row, facts.record, tuple(names))
         return True
 
     def _add_known(self, row: CheckedRow, record: bytes, *, is_noted: bool, second_id: bool = False) -> None:
@@ -326,7 +388,11 @@ class ImportPlan:
                 filter(None, (self.reader.facts(node, record) for record in vanished if record in rest))
             )
             rows = (new.row for new in self._new if new.row.line not in moved_lines)
-            changed = [(row, facts) for row in rows if (facts := lookalikes.take(row))]
+            changed = [
+                (with_unread_values(row, facts, self._sources), facts)
+                for row in rows
+                if (facts := lookalikes.take(row))
+            ]
         # In another table a likeness is chance, and so is one of all rows: next week's may differ only in its dates.
         changed_max = max(_FEW_CHANGED_ROWS, (earlier_count - len(rest)) // _UNCHANGED_ROWS_PER_CHANGED)
         if 2 * (len(rest) - len(changed)) > earlier_count or len(changed) > changed_max:
@@ -346,6 +412,16 @@ class ImportPlan:
                 self._add_known(row, record, is_noted=False)
             self._not_new.add(row.line)
             del vanished[record]
+
+
+def _has_bare_amount(items: Value) -> bool:
+    drugs = [drug for drug in items if isinstance(drug, dict) and "unit" not in drug] if isinstance(items, list) else []
+    return any("amount" in drug and not any(map(str.isalpha, str(drug["amount"]))) for drug in drugs)
+
+
+def _digest_of(handles: Mapping[bytes, Sequence[int]]) -> int:
+    """Return a number that changes when a note is added, replaced or detached."""
+    return sum(hash((record, *record_handles)) for record, record_handles in handles.items())
 
 
 def notes_for(

@@ -1,23 +1,27 @@
 """Describes what an import would do, for any front end to show before it asks or signs anything."""
 
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice
-from typing import Any, Final, Literal
+from typing import Any, Final, Literal, get_args
 
 from ledger.search.language.gazetteer import UNKNOWN_REGION, substance_codes
+from node.app.core.interaction import can_ask
 from node.app.forms.substances import known_substance, own_code
 from node.app.records.drug_totals import DrugTotal, add_up_drugs
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
+from node.app.tables.importing.guards import wide_change_error
 from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
 from node.app.tables.propose_map import Guess
 from node.app.tables.rows.row_fields import has_lost_letter
+from node.app.tables.rows.row_kinds import Difference, RowKind, SortedRow
 from node.app.tables.table_rows import Table
 from node.app.tables.workbooks.layout import cell_name
-from node.text.notices import Notice
+from node.text.notices import Notice, notice_of
 from protocol.codec import Value
 
 _SAMPLES_MAX: Final = 3
@@ -81,11 +85,15 @@ class ImportPreview:
     cannot_retract: bool  # the whole source was given, but a refused row has no key
     is_node_outdated: bool  # it withholds nothing until it is restarted
     unknown_regions: int  # new seizures that get no region
+    stop: Notice | None = None  # why the import would stop
     sheet: str = ""
     encoding: str = ""  # of a CSV file
     map: Map | None = None  # give it as `ImportOptions.map` to import the table exactly like this
     header: tuple[str, ...] = ()
     first_rows: tuple[tuple[int, Sequence[str]], ...] = ()  # the line and cells, as they are in the table
+    left_out: tuple[SortedRow, ...] = ()  # the first rows that are no data
+    left_out_counts: tuple[tuple[RowKind, int], ...] = ()
+    differences: tuple[Difference, ...] = ()  # between the table's totals and the sums of its rows
     fields: tuple[FieldPreview, ...] = ()
     guesses: tuple[Guess, ...] = ()
     unread: tuple[UnreadColumn, ...] = ()
@@ -141,17 +149,21 @@ class PreviewBuilder:
             samples=tuple(self._samples),
             problems=tuple(plan.problems),
             set_aside=plan.rows_set_aside(),
-            has_questions=plan.has_questions,
+            has_questions=plan.has_questions or bool(table and can_ask() and _is_open(table, plan)),
             vanished=len(plan.gone),
             repeated=plan.repeated,
             cannot_retract=plan.options.whole and bool(plan.gone) and plan.has_unidentified_rows,
             is_node_outdated=not plan.notes.is_supported,
             unknown_regions=unknown_regions,
+            stop=notice_of(error) if plan.options.dry_run and (error := wide_change_error(plan)) else None,
             sheet=table.sheet.sheet if table else "",
             encoding=table.sheet.encoding if table else "",
             map=table.map if table else None,
             header=tuple(table.names) if table else (),
             first_rows=_first_rows(table) if table and self._ranges else (),
+            left_out=table.sorter.listed(are_unclear=False) if table else (),
+            left_out_counts=_left_out_counts(table) if table else (),
+            differences=tuple(table.sorter.differences) if table else (),
             fields=tuple(map(self._field, table.map.sources)) if table else (),
             guesses=self._guesses,
             unread=tuple(_unread_columns(table)) if table else (),
@@ -242,9 +254,19 @@ def _sum_new_rows(plan: ImportPlan) -> tuple[tuple[DrugTotal, ...], int]:
     return tuple(sums), unknown_regions
 
 
+def _is_open(table: Table, plan: ImportPlan) -> bool:
+    """Return whether a person has yet to say what a row is, or in which unit the amounts are."""
+    lacks_unit = any(not unit.source.field for _amount, _substance, unit in table.columns.items)
+    return "unclear" in table.sorter.kinds.values() or (lacks_unit and plan.may_lack_unit)
+
+
 def _first_rows(table: Table) -> tuple[tuple[int, Sequence[str]], ...]:
-    rows = (row for row in table.sheet.rows() if row.line > table.header and row.line not in table.hidden_lines)
-    return tuple((row.line, [*map(str, row.cells)]) for row in islice(rows, _FIRST_ROWS_MAX))
+    return tuple((line, [*map(str, cells)]) for line, cells in islice(table.shown_data(), _FIRST_ROWS_MAX))
+
+
+def _left_out_counts(table: Table) -> tuple[tuple[RowKind, int], ...]:
+    counts = Counter(table.sorter.kinds.values())
+    return tuple((kind, counts[kind]) for kind in get_args(RowKind) if counts[kind] and kind != "unclear")
 
 
 def _unread_columns(table: Table) -> Iterator[UnreadColumn]:

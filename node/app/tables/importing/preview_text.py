@@ -1,6 +1,7 @@
 """Puts the preview of an import into sentences. A person gets labels, and a script the names that a map uses."""
 
 import codecs
+import itertools
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Final
@@ -8,15 +9,17 @@ from typing import Final
 from ledger.search.language.gazetteer import substance_name
 from node.app.core.interaction import can_ask
 from node.app.forms.normalize import AS_WRITTEN
+from node.app.forms.parse_values import UNITS
 from node.app.records.drug_totals import DrugTotal
 from node.app.tables.column_maps import SUBSTANCE
 from node.app.tables.importing.field_names import field_label
 from node.app.tables.importing.options import RowWithRecord
 from node.app.tables.importing.preview import Cells, Extreme, FieldPreview, ImportPreview
 from node.app.tables.propose_map import Guess
+from node.app.tables.rows.row_kinds import Difference, RowKind
 from node.text.field_lines import lines_of
 from node.text.formatting import abbreviate_list
-from node.text.i18n import _, language
+from node.text.i18n import _, language, noted
 from node.text.labels import amount_text, code_label, is_bookkeeping, label, page_lines, type_label
 from node.text.notices import Notice
 from protocol.codec import Value
@@ -24,6 +27,17 @@ from protocol.codec import Value
 _LISTED_MAX: Final = 5  # names in one sentence
 _SUMS_MAX: Final = 20
 _VALUE_CHARS: Final = 18
+_ROW_CHARS: Final = 44  # of a row that is left out, so that its line fits a terminal
+_KIND_NAMES: Final[Mapping[RowKind, str]] = {
+    "title": noted("title of the table"),
+    "header": noted("further header"),
+    "numbers": noted("column numbers"),
+    "heading": noted("section heading"),
+    "subtotal": noted("subtotal"),
+    "total": noted("grand total"),
+    "signature": noted("signature line"),
+    "note": noted("side note"),
+}
 _ENCODING_NAMES: Final = {"utf-8": "UTF-8", "utf-8-sig": "UTF-8", "utf-16": "UTF-16", "cp1251": "Windows-1251"}
 
 
@@ -60,6 +74,42 @@ def preview_notices(preview: ImportPreview, *, sample_count: int) -> Iterator[No
             refused=counts.refused,
         )
     )
+
+
+def left_out_notices(preview: ImportPreview, *, rows_max: int, chars_max: int = _ROW_CHARS) -> Iterator[Notice]:
+    """Say how many rows of each kind are no data, and show them. If not all fit, each kind gets its turn."""
+    if not preview.left_out_counts:
+        return
+    counts = ", ".join(f"{_(_KIND_NAMES[kind])}: {count}" for kind, count in preview.left_out_counts)
+    yield Notice(_("rows that are not data, and are left out ({counts})").format(counts=counts))
+    turns = {kind: itertools.count() for kind in _KIND_NAMES}
+    shown = sorted(sorted(preview.left_out, key=lambda row: next(turns[row.kind]))[:rows_max])
+    for line, kind, text in shown:
+        short_text = text if len(text) <= chars_max else text[: chars_max - 2] + ".."
+        yield Notice("    " + problem_notice(line, Notice(f"{_(_KIND_NAMES[kind])}: {short_text}")).text)
+    if (more := sum(count for _kind, count in preview.left_out_counts) - len(shown)) > 0:
+        yield Notice("    " + _("and {count} more").format(count=more), _("--dry-run --json lists them"))
+
+
+def total_notice(line: int) -> Notice:
+    return Notice(_("line {line} is a total of other rows, and was left out").format(line=line))
+
+
+def difference_notices(preview: ImportPreview) -> list[Notice]:
+    """Name the first totals that are not the sums of their rows."""
+    notices = list(map(_difference_notice, preview.differences[:_LISTED_MAX]))
+    if more := len(preview.differences[_LISTED_MAX:]):
+        notices.append(Notice(_("more totals that differ from their rows: {count}").format(count=more)))
+    return notices
+
+
+def _difference_notice(difference: Difference) -> Notice:
+    line, stated, ours = difference
+    unit = stated.unit if stated.unit in UNITS else ""
+    total, added = (amount_text(f"{value:.6f}".rstrip("0").rstrip("."), unit) for value in (stated.value, ours))
+    drug = substance_name(stated.drug, language())
+    text = _("the total in line {line} is {total}, but its rows add up to {sum}")
+    return Notice(text.format(line=line, total=f"{drug} {total}".strip(), sum=added))
 
 
 def _field_line(field: FieldPreview, preview: ImportPreview) -> str:
@@ -115,7 +165,12 @@ def sample_notices(line: int, fields: Mapping[str, Value]) -> Iterator[Notice]:
 
 def warning_notices(preview: ImportPreview) -> list[Notice]:
     """Return all that the person must know before anything is signed, besides the guesses."""
-    return [*_sheet_warnings(preview), *_value_warnings(preview), *_history_warnings(preview)]
+    return [
+        *_sheet_warnings(preview),
+        *difference_notices(preview),
+        *_value_warnings(preview),
+        *_history_warnings(preview),
+    ]
 
 
 def guess_notice(guess: Guess) -> Notice:
@@ -183,6 +238,10 @@ def _value_warnings(preview: ImportPreview) -> Iterator[Notice]:
 
 def _history_warnings(preview: ImportPreview) -> Iterator[Notice]:
     counts = preview.counts
+    if preview.stop is not None:
+        yield preview.stop
+    if counts.restored:
+        yield Notice(_("records to restore, because their rows are back: {count}").format(count=counts.restored))
     if counts.gone:
         yield Notice(
             _("records to retract, because the source no longer has their rows: {count}").format(count=counts.gone)

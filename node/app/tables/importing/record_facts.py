@@ -10,6 +10,7 @@ from node.api.calls.records import HistoryRequest, HistoryRow, RecordRequest
 from node.api.request import Answer, NodeRequest, send
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
+from node.app.records.write import Target, to_target
 from node.client import Node
 from protocol.codec import Value
 from protocol.schema import type_schema
@@ -27,7 +28,7 @@ class RecordFacts:
     record: bytes
     imported: Mapping[str, Value]  # its content as imports have set it, without the changes that officers made
     values: Mapping[str, Value]  # all its fields as they are now
-    live: Mapping[str, Sequence[str]]  # for each slot, the operations that a correction must name
+    target: Target  # what a step on it must name
     is_sealed: bool
 
 
@@ -38,6 +39,7 @@ class RecordReader:
         self._session, self._includes_sealed = session, includes_sealed
         self._decrypted: list[DecryptedView | None] = []  # empty until it is needed
         self.sealed: set[bytes] = set()  # the records so far that turned out to be sealed
+        self.absent: set[bytes] = set()  # those that are retracted because their source had lost their rows
 
     def statuses(self, node: Node, records: Collection[bytes]) -> dict[bytes, RecordStatus]:
         """Return the status of those records that are here. It is "sealed" only if the officer cannot open one."""
@@ -62,7 +64,7 @@ class RecordReader:
         return records
 
     def facts(self, node: Node, record: bytes) -> RecordFacts | None:
-        """Return the facts about a record that stands; None if it is sealed for others."""
+        """Return the facts about a record; None if it is sealed for others."""
         is_sealed = record in self.sealed
         if is_sealed and self.decrypted(node) is None:
             return None
@@ -75,7 +77,14 @@ class RecordReader:
             if history is None or "history" not in history:
                 return None
             imported = _as_imported(state["type"], history["history"])
-        return RecordFacts(record, row_content(imported), state["values"], state["live"], is_sealed)
+        return RecordFacts(record, row_content(imported), state["values"], to_target(state), is_sealed)
+
+    def touched(self, node: Node, records: Sequence[bytes]) -> dict[bytes, Target]:
+        """Return the targets of those records that steps may have changed. The others need not be read."""
+        plain, sealed = ([record for record in records if (record in self.sealed) is kind] for kind in (False, True))
+        rows = [*self._ask(node, plain, (), is_sealed=False), *self._ask(node, sealed, (), is_sealed=True)]
+        all_facts = (self.facts(node, row["record"]) for row in rows if not row.get("is_untouched"))
+        return {facts.record: facts.target for facts in all_facts if facts is not None}
 
     def decrypted(self, node: Node) -> "DecryptedView | None":
         """Return the sealed entries as the officer's key decrypts them; None if there are none, or it stays locked."""
@@ -100,6 +109,7 @@ class RecordReader:
             else:
                 answer = send(node, request.with_purpose(to_write(self._session)))
             rows += answer
+        self.absent.update(row["record"] for row in rows if row.get("is_absent"))
         return rows
 
     def _send(self, node: Node, request: NodeRequest[Answer], *, is_sealed: bool) -> Answer:

@@ -12,9 +12,10 @@ from ledger.records.field_values import decimal
 from ledger.search.language.folding import fold
 from node.app.forms.fields import put_field
 from node.app.forms.normalize import AS_WRITTEN
-from node.app.tables.column_formats import Column, cleaned, is_empty, is_total_label
+from node.app.tables.column_formats import NO_NUMBER, Column, cleaned, clock_time, is_empty, is_total_label
 from node.app.tables.column_maps import FieldSource, Map, schema_of
-from node.app.tables.workbooks.layout import cell_name
+from node.app.tables.read_workbook import FormattedNumber, NumberCell
+from node.app.tables.workbooks.layout import SCALED, cell_name
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, type_schema
 
@@ -30,6 +31,7 @@ _ERROR_CELL: Final = re.compile(  # as spreadsheets show it in English and Russi
 )
 _NO_COUNTRY: Final = frozenset(map(fold, ("other", "другое", "другая", "прочие", "boshqa")))
 _CLOCK: Final = re.compile(r"(\d{1,2})[:.-](\d\d)(:\d\d)?")
+_NUMBER: Final = re.compile(r"\d+(?:[.,]\d+)?")
 _MIDNIGHT: Final = re.compile(r" 0?0:00(?::00)?$")
 _LONG_FRACTION: Final = re.compile(r"-?\d{1,3}\.\d{10,30}", re.ASCII)
 
@@ -48,6 +50,8 @@ class FieldPlan:
     grams: "FieldPlan | None" = None  # the column with the grams of a weight in kilograms
     is_copied: bool = False  # it is the text of one column, which the map does not change
     item_key: str = ""  # for a part of the first seized item, such as "amount"; it is set in a faster way
+    has_hours: bool = False  # its column of times has numbers from 1 up, so 0.30 is no fraction of a day
+    has_decimal_hours: bool = False  # it has numbers such as 22.75, so 22.5 may be half past
     known_cells: dict[str, str] = field(default_factory=dict)  # the value of each cell so far, while they are few
 
 
@@ -57,13 +61,20 @@ def cell_at(cells: Sequence[str], index: int) -> str:
 
 
 def is_clock_time(text: str) -> bool:
-    """Return whether a cell is a time of day without a date."""
-    return _CLOCK.fullmatch(text) is not None
+    """Return whether a cell may be a time of day without a date."""
+    return _CLOCK.fullmatch(text) is not None or _NUMBER.fullmatch(text) is not None
 
 
 def has_lost_letter(text: str) -> bool:
     """Return whether a text has "?" in place of a letter."""
     return ("?" in text or "\ufffd" in text) and _LOST_LETTER.search(text) is not None
+
+
+def see_time(plan: FieldPlan, cells: Sequence[str]) -> None:
+    """Note how a date's column of times writes those that are numbers."""
+    if _NUMBER.fullmatch(text := cell_at(cells, plan.indexes[-1])) and not text.startswith(("0.", "0,")):
+        plan.has_hours = True
+        plan.has_decimal_hours |= not text.isdigit() and not clock_time(text) and len(text.split(".")[0]) < 3
 
 
 def plan_field(source: FieldSource, type_name: str, column_map: Map, index_of: Callable[[str], int]) -> FieldPlan:
@@ -146,12 +157,29 @@ def _field_value(plan: FieldPlan, cells: Sequence[str], line: int) -> Value:
     else:
         texts = [_cell_value(plan, cells, index, line) for index in plan.indexes]
         if plan.column is not None and len(texts) > 1 and any(texts):
-            return _joined_date(plan.column, plan.source, texts)
+            return _joined_date(plan, plan.column, texts)
         text, has_value = plan.source.of(texts), any(texts)
     if plan.column is not None and has_value:
+        if isinstance(text, FormattedNumber) and plan.column.kind == "number":
+            text = _formatted_number(plan, text, line)
         text = plan.column.read(text)
         return f"{round(Decimal(text), 9):f}" if plan.kind and _LONG_FRACTION.fullmatch(text) else text
     return _split(plan, text) if plan.is_list else str(text)
+
+
+def _formatted_number(plan: FieldPlan, number: FormattedNumber, line: int) -> str:
+    """Return a number as its format means it: 0.35 that is shown as 35% is a purity of 35. Raises UsageError."""
+    if number.word == "%" and plan.source.field.endswith("_pct"):
+        return NumberCell(f"{Decimal(number).scaleb(2):f}")
+    if number.word in ("%", SCALED):
+        raise UsageError(
+            "cell {cell} holds {number}, but its format shows something else; give it a plain format",
+            cell=cell_name(line, plan.indexes[0]),
+            number=str(number),
+        )
+    if plan.source.field.endswith("_g") and number.word:
+        return f"{Decimal(number):.9f} {number.word}"  # no thousands have so many digits
+    return number
 
 
 def _split(plan: FieldPlan, text: str) -> Value:
@@ -159,7 +187,11 @@ def _split(plan: FieldPlan, text: str) -> Value:
     if not plan.is_list:
         return text
     parts = _splitter(plan.source.split or (",;" if plan.has_codes else ";")).split(text)
-    return [part for part in map(str.strip, parts) if not is_empty(part)]
+    return [
+        part
+        for part in map(str.strip, parts)
+        if not is_empty(part) and not (plan.has_codes and part.casefold().endswith(NO_NUMBER))
+    ]
 
 
 def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) -> str:
@@ -187,9 +219,17 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
     return text
 
 
-def _joined_date(column: Column, source: FieldSource, texts: Sequence[str]) -> str:
+def _joined_date(plan: FieldPlan, column: Column, texts: Sequence[str]) -> str:
     """Return the date in several columns: a day and its time; or a day, a month, a year and perhaps a time."""
+    source = plan.source
     *day_parts, clock = texts if len(texts) in (2, 4) else [*texts, ""]
+    if _NUMBER.fullmatch(clock):
+        may_be_fraction = isinstance(clock, NumberCell) and clock.startswith("0.") and not plan.has_hours
+        if may_be_fraction or (plan.has_decimal_hours and isinstance(clock, NumberCell)) or not clock_time(clock):
+            raise UsageError(
+                "{text} may not be hours and minutes; write the time with a colon, as in 22:40", text=str(clock)
+            )
+        clock = clock_time(clock)
     match = _CLOCK.fullmatch(clock)
     if len(day_parts) == 3 and source.joined == "." and all(day_parts):
         day = ("." if day_parts[1].isdecimal() else " ").join(day_parts)

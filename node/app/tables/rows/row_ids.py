@@ -7,7 +7,7 @@ from json.encoder import encode_basestring
 from operator import add
 from typing import Final
 
-from node.app.tables.rows.row_fields import FieldPlan, cell_at
+from node.app.tables.rows.row_fields import FieldPlan
 
 COUNTED_ROWS_MAX: Final = 100_000  # so many rows are all counted, at 100 bytes each; later ones only if they repeat
 _FILTER_BITS: Final = 1 << 26  # 8 MiB; with a million rows, one in seventy is a false positive
@@ -21,21 +21,16 @@ quoted: Final = encode_basestring  # a faster `json.dumps(text, ensure_ascii=Fal
 class RowIds:
     """The ids of one table's rows. Each pass over them begins with `begin`."""
 
-    def __init__(self, file_name: str, key_column: int | None, key_name: str) -> None:
-        self._key_column = key_column
+    def __init__(self, file_name: str, key_name: str) -> None:
         self._key_prefix, self._row_prefix = f'["key", {quoted(key_name)}, ', f'["row", {quoted(file_name)}, "'
         self._repeats = _RepeatCounter()
 
-    def note(self, cells: Sequence[str]) -> None:
+    def note(self, cells: Sequence[str], key: str) -> None:
         """Take note of a row before the first pass. Each row after the first COUNTED_ROWS_MAX needs this."""
-        self._repeats.note(self._identity(cells, self.key(cells)))
+        self._repeats.note(self._identity(cells, key))
 
     def begin(self) -> None:
         self._repeats.begin()
-
-    def key(self, cells: Sequence[str]) -> str:
-        """Return the text in a row's key column; "" if there is none."""
-        return "" if self._key_column is None else str(cell_at(cells, self._key_column))
 
     def next_id(self, cells: Sequence[str], key: str) -> str:
         """Return the id of the next row; "" if an earlier row has the same key."""

@@ -1,10 +1,13 @@
-"""Gives the rows of a workbook the cells that its author sees: error texts, and the values of merged cells."""
+"""Gives rows the cells that its author sees: error texts, merged values, and the words of formats."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from node.app.tables.read_workbook import FormattedNumber, NumberCell
+from node.app.tables.rows.row_words import is_ditto
 from node.app.tables.sheet import Row
-from node.app.tables.workbooks.layout import SheetLayout
+from node.app.tables.workbooks.layout import SheetLayout, cell_name
+from node.text.i18n import _
 
 
 class ShownRow(NamedTuple):
@@ -15,9 +18,9 @@ class ShownRow(NamedTuple):
     merged_columns: frozenset[int] = frozenset()  # whose cells continue one from a row above
 
 
-def shown_rows(rows: Iterable[Row], layout: SheetLayout) -> Iterator[ShownRow]:
-    """Yield these rows as they are shown. A merged cell counts only if it begins in one of them, not in the header."""
-    if not (layout.errors or layout.merges):
+def shown_rows(rows: Iterable[Row], layout: SheetLayout, headers: Container[int] = ()) -> Iterator[ShownRow]:
+    """Yield these rows as they are shown. A merged cell does not count if it begins in a line of `headers`."""
+    if not (layout.errors or layout.merges or layout.format_words):
         yield from (ShownRow(row, row.cells) for row in rows)
         return
     starts: dict[int, list[tuple[int, int]]] = {}
@@ -28,9 +31,26 @@ def shown_rows(rows: Iterable[Row], layout: SheetLayout) -> Iterator[ShownRow]:
         open_merges = {column: merge for column, merge in open_merges.items() if merge[0] >= row.line}
         restored = layout.errors.get(row.line, {}) | {column: text for column, (_last, text) in open_merges.items()}
         cells = [*row.cells, *[""] * (max(restored, default=0) + 1 - len(row.cells))]
+        for column, words in layout.format_words.items():
+            if row.line in words and column < len(cells) and isinstance(cells[column], NumberCell):
+                number = cells[column] = FormattedNumber(cells[column])
+                number.word = words[row.line]
         for column, text in restored.items():
             cells[column] = text
         yield ShownRow(row, cells, frozenset(open_merges))
-        for column, last_line in starts.get(row.line, ()):
+        for column, last_line in starts.get(row.line, ()) if row.line not in headers else ():
             if column < len(cells):
                 open_merges[column] = (last_line, cells[column])
+
+
+def without_dittos(shown: ShownRow, above: Sequence[str]) -> ShownRow:
+    """Return a row with the cells of the record `above` in place of its ditto marks. One under nothing is a problem."""
+    row, cells = shown.row, list(shown.cells)
+    for column, cell in enumerate(cells):
+        if is_ditto(cell.strip()):
+            if column < len(above) and above[column].strip() and not is_ditto(above[column].strip()):
+                cells[column] = above[column]
+            else:
+                text = _("cell {cell} repeats the one above it, which is empty")
+                row = row._replace(problem=text.format(cell=cell_name(row.line, column)))
+    return ShownRow(row, cells, shown.merged_columns)

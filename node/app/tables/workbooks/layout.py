@@ -1,5 +1,6 @@
 """What the author of a sheet sees besides its values. Lines count from 1 and columns from 0, as in all tables."""
 
+import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -16,6 +17,11 @@ ERROR_TEXTS: Final = {  # by their code in xls and xlsb
     0x00: "#NULL!", 0x07: "#DIV/0!", 0x0F: "#VALUE!", 0x17: "#REF!", 0x1D: "#NAME?", 0x24: "#NUM!", 0x2A: "#N/A",
 }  # fmt: skip
 UNKNOWN_ERROR: Final = "#VALUE!"
+SCALED: Final = "?"  # the word of a format that shows another number than the stored one, or a unit that depends on it
+BUILT_IN_FORMATS: Final = {9: "0%", 10: "0.00%"}  # the others have no word (ECMA-376, part 1, section 18.8.30)
+_FORMAT_PART: Final = re.compile(
+    r'"([^"]*)"|\\(.)|\[\$([^]-]*)[^]]*\]|\[[^]]*\]|[_*].|general|e[+-]|(.)', re.IGNORECASE
+)
 
 
 class BeyondLimitError(Exception):
@@ -43,6 +49,8 @@ class SheetLayout:
     hidden_columns: set[int] = field(default_factory=set)
     errors: dict[int, dict[int, str]] = field(default_factory=dict)  # line -> column -> a text such as "#REF!"
     merges: list[Merge] = field(default_factory=list)
+    spans: dict[int, range] = field(default_factory=dict)  # line -> the columns of its widest merged cell
+    format_words: dict[int, dict[int, str]] = field(default_factory=dict)  # column -> line -> see `format_word`
     problem: str = ""  # why the sheet must not be loaded
     _farthest: tuple[int, int, int] = (
         0,
@@ -72,10 +80,16 @@ class SheetLayout:
     def add_error(self, line: int, column: int, text: str) -> None:
         self.errors.setdefault(line, {})[column] = text
 
-    def add_merge(self, first_line: int, last_line: int, column: int) -> None:
+    def add_merge(self, first_line: int, last_line: int, column: int, last_column: int) -> None:
         """Note merged cells. Those within one line, such as a title, hide no value."""
+        columns = range(column, min(last_column + 1, COLUMNS_MAX))
+        if len(columns) > max(1, len(self.spans.get(first_line, ()))):
+            self.spans[first_line] = columns
         if last_line > first_line:
             self.merges.append(Merge(first_line, last_line, column))
+
+    def add_format_word(self, line: int, column: int, word: str) -> None:
+        self.format_words.setdefault(column, {})[line] = word
 
     def hide_columns(self, first: int, last: int) -> None:
         self.hidden_columns.update(range(first, min(last + 1, COLUMNS_MAX)))
@@ -97,6 +111,26 @@ class SheetLayout:
                 "cell {cell} has a value far away from the table; delete it, and save the file again",
                 cell=cell_name(*self._farthest[1:]),
             )
+
+
+def format_word(code: str) -> str:
+    """Return the word that a number format shows beside a positive number; "" if there is none, or it is for dates.
+
+    >>> [format_word(code) for code in ('0.0" кг"', "0%", '0.0,"kg"', 'dd.mm.yyyy"г."', "#,##0.00;[Red]-0")]
+    ['кг', '%', '?', '', '']
+    """
+    words, signs = [""], ""
+    for quoted, escaped, currency, sign in _FORMAT_PART.findall(code[:255]):
+        if sign == ";":
+            words.append("")
+        elif len(words) == 1:
+            signs += sign
+        words[-1] += quoted + escaped + currency + (sign if sign == "%" or sign.isalpha() else "")
+    if not re.search("[0#?]|general", code, re.IGNORECASE) or re.search("[dy]|h.*m|m.*s", signs, re.IGNORECASE):
+        return ""
+    words = [" ".join(re.findall(r"[^\W\d_]+|%", word)) for word in words]
+    is_conditional = re.search(r"\[[<>=]", code) and len(set(words)) > 1
+    return SCALED if is_conditional or re.search("[0#?],(?![0#?,])|,,", signs) else words[0]
 
 
 def cell_name(line: int, column: int) -> str:

@@ -1,10 +1,15 @@
 """Scans the sheets of an ods workbook (OpenDocument 1.3, part 3, section 9.1)."""
 
+import re
+from itertools import product
+from typing import Final
 from xml.parsers import expat
 from zipfile import ZipFile
 
-from node.app.tables.limits import LINES_MAX
-from node.app.tables.workbooks.layout import UNKNOWN_ERROR, BeyondLimitError, SheetLayout, parse_xml
+from node.app.tables.limits import LINES_MAX, SPARE_CELLS_MAX
+from node.app.tables.workbooks.layout import SCALED, UNKNOWN_ERROR, BeyondLimitError, SheetLayout, parse_xml
+
+_NUMBER_WITH_WORD: Final = re.compile(r"(\d[\d\s.,]{0,40}?)\s*([^\W\d_]{1,20}|%)\.?\s*")
 
 
 def scan_ods(archive: ZipFile) -> list[SheetLayout]:
@@ -33,7 +38,8 @@ class _Scanner:
         self._columns = range(0)  # of the current cell
         self._declared_columns = 0
         self._is_row_hidden = False
-        self._preamble_elements = 0
+        self._preamble_elements = self._formatted_repeats = 0
+        self._stored_number = self._shown_text = ""  # of the current cell
 
     def position(self) -> tuple[int, int]:
         return (self._lines.start, self._columns.start) if self.layouts else (self._preamble_elements, 0)
@@ -41,6 +47,8 @@ class _Scanner:
     def _start(self, tag: str, attributes: dict[str, str]) -> None:
         if tag in ("table:table-cell", "table:covered-table-cell"):
             self._start_cell(attributes)
+        elif tag == "text:p":  # a comment's paragraphs come before the cell's own
+            self._shown_text = ""
         elif tag == "table:table-row":
             self._lines = _after(self._lines.stop, attributes.get("table:number-rows-repeated"))
             self._columns = range(0)
@@ -67,11 +75,29 @@ class _Scanner:
         layout.filled_lines += len(self._lines) > 1
         if self._is_row_hidden and line not in layout.hidden_lines:
             layout.hidden_lines.update(self._lines[:LINES_MAX])
-        if spanned := attributes.get("table:number-rows-spanned"):
-            layout.add_merge(line, line + int(spanned) - 1, column)
+        if "table:number-rows-spanned" in attributes or "table:number-columns-spanned" in attributes:
+            height, width = (int(attributes.get(f"table:number-{way}-spanned", 1)) for way in ("rows", "columns"))
+            layout.add_merge(line, line + height - 1, column, column + width - 1)
+        if "office:value" in attributes:
+            self._stored_number, self._shown_text = attributes["office:value"], ""
+            self.parser.CharacterDataHandler = self._number_text
         if attributes.get("calcext:value-type") == "error":  # a formula is never written as repeated
             layout.add_error(line, column, UNKNOWN_ERROR)
             self.parser.CharacterDataHandler = self._error_text
+
+    def _number_text(self, text: str) -> None:
+        """Note the word that a number is shown with. The file has each cell's text as its format shows it."""
+        self._shown_text = (self._shown_text + text)[:100]
+        if text[-1].isdigit() or (match := _NUMBER_WITH_WORD.fullmatch(self._shown_text)) is None:
+            return
+        stored, digits = float(self._stored_number), re.sub(r"\D", "", match[1])
+        decimal_counts = (0, len(re.split("[.,]", match[1].strip())[-1]))
+        is_stored = any(abs(int(digits) - stored * 10**count) <= 1 for count in decimal_counts)
+        self._formatted_repeats += len(self._lines) * len(self._columns) - 1
+        if self._formatted_repeats > SPARE_CELLS_MAX:
+            raise ValueError("number-rows-repeated")
+        for line, column in product(self._lines, self._columns):
+            self.layout.add_format_word(line, column, match[2] if is_stored or match[2] == "%" else SCALED)
 
     def _error_text(self, text: str) -> None:
         if text.startswith("#"):

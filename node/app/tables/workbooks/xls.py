@@ -1,16 +1,17 @@
 """Scans the sheets of an xls workbook ([MS-XLS] 2.4), which is a stream in a compound file ([MS-CFB] 2)."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from struct import iter_unpack, unpack_from
 from typing import Final
 
-from node.app.tables.workbooks.layout import ERROR_TEXTS, UNKNOWN_ERROR, SheetLayout
+from node.app.tables.workbooks.layout import BUILT_IN_FORMATS, ERROR_TEXTS, UNKNOWN_ERROR, SheetLayout, format_word
 
 _LAST_SECTOR: Final = 0xFFFFFFFA  # greater numbers end a chain, or mark a free sector
 _DIRECTORY_ENTRY_BYTES: Final = 128
 _MINI_SECTOR_BYTES: Final = 64
 _BOF, _EOF, _BOUND_SHEET, _ROW, _COLUMN_INFO, _MERGE_CELLS = 0x809, 0x0A, 0x85, 0x208, 0x7D, 0xE5
 _FORMULA, _BOOL_OR_ERROR, _MULTIPLE_NUMBERS, _FILE_PASS = 0x06, 0x205, 0xBD, 0x2F
+_FORMAT, _STYLE = 0x41E, 0xE0
 _VALUES: Final = frozenset({_FORMULA, _BOOL_OR_ERROR, 0x203, 0x27E, 0xFD, 0x204, 0xD6})  # also numbers and texts
 
 
@@ -21,17 +22,29 @@ class EncryptedError(Exception):
 def scan_xls(content: bytes) -> list[SheetLayout]:
     """Return the layout of each sheet. Their names are left to calamine, which knows the old code pages."""
     stream = _CompoundFile(content).workbook()
-    starts = []
+    starts, codes, styles = [], dict(BUILT_IN_FORMATS), []
     for kind, record in _records(stream, 0):
         if kind == _FILE_PASS:
             raise EncryptedError
         if kind == _BOUND_SHEET:
             starts.append(unpack_from("<I", record)[0])
+        elif kind == _FORMAT:
+            codes[unpack_from("<H", record)[0]] = _format_code(record)
+        elif kind == _STYLE:
+            styles.append(unpack_from("<H", record, 2)[0])
+    words = {index: word for index, style in enumerate(styles) if (word := format_word(codes.get(style, "")))}
     if len(set(starts)) < len(starts):
         raise ValueError("BoundSheet8")
     ordered = sorted(starts)
     ends = dict(zip(ordered, [*ordered[1:], len(stream)], strict=False))
-    return [_scan_sheet(stream[: ends[start]], start) for start in starts]
+    return [_scan_sheet(stream[: ends[start]], start, words) for start in starts]
+
+
+def _format_code(record: memoryview) -> str:
+    """Return the text of a Format record. Before Excel 97 its length took one byte, and it was in a code page."""
+    if len(record) == 3 + record[2]:
+        return bytes(record[3:]).decode("cp1251", "replace")
+    return bytes(record[5:]).decode("utf-16-le" if record[4] & 1 else "latin-1", "replace")
 
 
 def _records(stream: memoryview, start: int) -> Iterator[tuple[int, memoryview]]:
@@ -47,24 +60,30 @@ def _records(stream: memoryview, start: int) -> Iterator[tuple[int, memoryview]]
         start += 4 + size
 
 
-def _scan_sheet(stream: memoryview, start: int) -> SheetLayout:
+def _scan_sheet(stream: memoryview, start: int, words: Mapping[int, str]) -> SheetLayout:
     layout = SheetLayout()
     with layout.scanning():
         for kind, record in _records(stream, start):
             if kind in _VALUES:
-                row, column = unpack_from("<HH", record)
+                row, column, style = unpack_from("<3H", record)
                 layout.add_value(row + 1, column)
+                if style in words:
+                    layout.add_format_word(row + 1, column, words[style])
                 if (code := _error_code(kind, record)) is not None:
                     layout.add_error(row + 1, column, ERROR_TEXTS.get(code, UNKNOWN_ERROR))
             elif kind == _MULTIPLE_NUMBERS:
-                layout.add_value(unpack_from("<H", record)[0] + 1, unpack_from("<H", record, len(record) - 2)[0])
+                row, first_column = unpack_from("<HH", record)
+                layout.add_value(row + 1, unpack_from("<H", record, len(record) - 2)[0])
+                for column, (style,) in enumerate(iter_unpack("<H4x", record[4:-2]) if words else (), first_column):
+                    if style in words:
+                        layout.add_format_word(row + 1, column, words[style])
             elif kind == _ROW and record[12] & 0x20:
                 layout.hidden_lines.add(unpack_from("<H", record)[0] + 1)
             elif kind == _COLUMN_INFO and record[8] & 1:
                 layout.hide_columns(*unpack_from("<HH", record))
             elif kind == _MERGE_CELLS:
-                for first_row, last_row, column, _last_column in iter_unpack("<4H", record[2:]):
-                    layout.add_merge(first_row + 1, last_row + 1, column)
+                for first_row, last_row, column, last_column in iter_unpack("<4H", record[2:]):
+                    layout.add_merge(first_row + 1, last_row + 1, column, last_column)
     return layout
 
 

@@ -6,10 +6,18 @@ from struct import unpack_from
 from typing import IO, Final
 from zipfile import ZipFile
 
-from node.app.tables.workbooks.layout import CELL_BYTES_MAX, ERROR_TEXTS, UNKNOWN_ERROR, SheetLayout
-from node.app.tables.workbooks.xlsx import relationships
+from node.app.tables.workbooks.layout import (
+    BUILT_IN_FORMATS,
+    CELL_BYTES_MAX,
+    ERROR_TEXTS,
+    UNKNOWN_ERROR,
+    SheetLayout,
+    format_word,
+)
+from node.app.tables.workbooks.xlsx import relationships, styles_member
 
 _ROW, _COLUMN_INFO, _BUNDLE_SHEET, _MERGE_CELL = 0, 60, 156, 176
+_FORMAT, _STYLE, _BEGIN_CELL_STYLES, _END_CELL_STYLES = 44, 47, 617, 618
 _VALUES: Final = frozenset({*range(2, 12), 62})
 _ERRORS: Final = (3, 11)
 
@@ -26,12 +34,14 @@ def binary_sheet_members(archive: ZipFile, workbook: str) -> dict[str, str]:
 
 def scan_binary_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:
     """Return the layout of the sheet in the archive's file `member`."""
-    layout, line = SheetLayout(name), 1
+    layout, line, words = SheetLayout(name), 1, _format_words(archive)
     with layout.scanning():
         for kind, record in _records(archive, member) if member else ():
             if kind in _VALUES:
-                (column,) = unpack_from("<I", record)
+                column, style = unpack_from("<IH", record)
                 layout.add_value(line, column)
+                if word := words.get(style):
+                    layout.add_format_word(line, column, word)
                 if kind in _ERRORS:
                     layout.add_error(line, column, ERROR_TEXTS.get(record[8], UNKNOWN_ERROR))
             elif kind == _ROW:
@@ -41,9 +51,22 @@ def scan_binary_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:
             elif kind == _COLUMN_INFO and record[16] & 1:
                 layout.hide_columns(*unpack_from("<II", record))
             elif kind == _MERGE_CELL:
-                first_row, last_row, column = unpack_from("<III", record)
-                layout.add_merge(first_row + 1, last_row + 1, column)
+                first_row, last_row, column, last_column = unpack_from("<4I", record)
+                layout.add_merge(first_row + 1, last_row + 1, column, last_column)
     return layout
+
+
+def _format_words(archive: ZipFile) -> dict[int, str]:
+    """Return the word of each cell style's number format, by the style's index."""
+    codes, words, is_in_styles = dict(BUILT_IN_FORMATS), dict[int, str](), False
+    for kind, record in _records(archive, member) if (member := styles_member(archive)) else ():
+        if kind == _FORMAT:
+            codes[unpack_from("<H", record)[0]] = _text(record, 2)[0]
+        elif kind in (_BEGIN_CELL_STYLES, _END_CELL_STYLES):
+            is_in_styles = kind == _BEGIN_CELL_STYLES
+        elif kind == _STYLE and is_in_styles:
+            words[len(words)] = format_word(codes.get(unpack_from("<H", record, 2)[0], ""))
+    return words
 
 
 def _records(archive: ZipFile, member: str) -> Iterator[tuple[int, bytes]]:

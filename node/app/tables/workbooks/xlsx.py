@@ -6,7 +6,14 @@ from typing import Final
 from xml.parsers import expat
 from zipfile import ZipFile
 
-from node.app.tables.workbooks.layout import UNKNOWN_ERROR, SheetLayout, column_index, parse_xml
+from node.app.tables.workbooks.layout import (
+    BUILT_IN_FORMATS,
+    UNKNOWN_ERROR,
+    SheetLayout,
+    column_index,
+    format_word,
+    parse_xml,
+)
 
 _DIGITS: Final = "0123456789"
 _TRUE: Final = ("1", "true")
@@ -68,9 +75,41 @@ def _elements(archive: ZipFile, member: str, tag: str) -> list[Mapping[str, str]
     return elements
 
 
+def styles_member(archive: ZipFile) -> str:
+    """Return the archive's file with the formats of cells; "" if there is none."""
+    names = _members_by_lower_name(archive)
+    return next((names[name] for name in names if posixpath.basename(name) in ("styles.xml", "styles.bin")), "")
+
+
+def _format_words(archive: ZipFile) -> dict[str, str]:
+    """Return the word of each cell style's number format, by the style's index. Most styles have none."""
+    codes = {str(number): code for number, code in BUILT_IN_FORMATS.items()}
+    words: dict[str, str] = {}
+    section, style_count = "", 0
+
+    def start(name: str, attributes: dict[str, str]) -> None:
+        nonlocal section, style_count
+        tag = name.rpartition(":")[2]
+        if tag in ("numFmts", "cellStyleXfs", "cellXfs", "dxfs"):
+            section = tag
+        elif (section, tag) == ("numFmts", "numFmt"):
+            codes[attributes.get("numFmtId", "")] = attributes.get("formatCode", "")
+        elif (section, tag) == ("cellXfs", "xf"):
+            if word := format_word(codes.get(attributes.get("numFmtId", ""), "")):
+                words[str(style_count)] = word
+            style_count += 1
+
+    if member := styles_member(archive):
+        parser = expat.ParserCreate()
+        parser.StartElementHandler = start
+        with archive.open(member) as file:
+            parse_xml(file, parser, lambda: (parser.CurrentByteIndex, 0))
+    return words
+
+
 def scan_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:
     """Return the layout of the sheet in the archive's file `member`."""
-    scanner = _Scanner(SheetLayout(name))
+    scanner = _Scanner(SheetLayout(name), _format_words(archive))
     if member:
         with scanner.layout.scanning(), archive.open(member) as file:
             parse_xml(file, scanner.parser, scanner.position)
@@ -80,8 +119,9 @@ def scan_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:
 class _Scanner:
     """Follows the elements of a sheet. A row or cell that does not say where it is comes after the previous one."""
 
-    def __init__(self, layout: SheetLayout) -> None:
-        self.layout = layout
+    def __init__(self, layout: SheetLayout, format_words: Mapping[str, str]) -> None:
+        self.layout, self._format_words = layout, format_words
+        self._word: str | None = None  # of the current cell's format
         self.parser = expat.ParserCreate()
         self.parser.StartElementHandler = self._start
         self._line, self._column = 0, -1
@@ -102,8 +142,12 @@ class _Scanner:
             if self._is_error:
                 self.parser.CharacterDataHandler = None
             self._is_error = attributes.get("t") == "e"
+            if self._format_words:
+                self._word = self._format_words.get(attributes.get("s", "0"))
         elif tag in ("v", "is"):
             self.layout.add_value(self._line, self._column)
+            if self._word:
+                self.layout.add_format_word(self._line, self._column, self._word)
             if self._is_error:
                 self.layout.add_error(self._line, self._column, UNKNOWN_ERROR)
                 self.parser.CharacterDataHandler = self._error_text
@@ -114,8 +158,8 @@ class _Scanner:
         elif tag == "col" and attributes.get("hidden") in _TRUE:
             self.layout.hide_columns(int(attributes.get("min", 1)) - 1, int(attributes.get("max", 0)) - 1)
         elif tag == "mergeCell" and ":" in attributes.get("ref", ""):
-            (first_line, column), (last_line, _last_column) = map(_parse_reference, attributes["ref"].split(":", 1))
-            self.layout.add_merge(first_line, last_line, column)
+            (first_line, column), (last_line, last_column) = map(_parse_reference, attributes["ref"].split(":", 1))
+            self.layout.add_merge(first_line, last_line, column, last_column)
             self._merge_count += 1
 
     def _error_text(self, text: str) -> None:

@@ -105,11 +105,14 @@ def print_import(session: Session, result: ImportResult, options: ImportOptions)
                 "problems": [{"line": line, "reason": reason} for line, reason in result.problems],
                 "corrected": result.counts.corrected,
                 "withdrawn": result.counts.gone,
+                "restored": result.counts.restored,
                 "hidden": result.counts.hidden,
                 "withheld": [_set_aside_json(row) for row in result.set_aside if row.why != "changed"],
                 "withheld_count": result.counts.withheld,
                 "changed": [_set_aside_json(row) for row in result.set_aside if row.why == "changed"],
                 "changed_count": result.counts.changed,
+                "left_out": [row._asdict() for row in result.left_out],
+                "left_out_counts": dict(result.left_out_counts),
                 "warnings": [warning.text for warning in result.warnings],
             }
         )
@@ -126,17 +129,20 @@ def _set_aside_json(row: RowWithRecord) -> dict[str, Value]:
 
 @contextmanager
 def named_file(path: Path) -> Iterator[tuple[Path, str]]:
-    """Yield a file that can be read several times, and its name. For "-", that is a copy of standard input."""
+    """Yield a file that can be read several times, and its name. For "-", that is a copy of standard input.
+
+    The copy has no name, so nothing is left of a table that was to be sealed, however the command ends.
+    """
     if str(path) != "-":
         yield path, path.name
         return
-    with tempfile.NamedTemporaryFile(prefix="hamkor-") as file:
+    with tempfile.TemporaryFile() as file:
         try:
             shutil.copyfileobj(sys.stdin.buffer, file)
             file.flush()
         except OSError as error:
             raise LocalError("a temporary file cannot be written: {why}", why=error) from None
-        yield Path(file.name), _("standard input")
+        yield Path(f"/proc/self/fd/{file.fileno()}"), _("standard input")
 
 
 def _is_bundle_or_missing(path: Path) -> bool:

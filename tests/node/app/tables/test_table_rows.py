@@ -18,8 +18,9 @@ from node.app.tables.column_maps import parse_map, written_map
 from node.app.tables.importing.header_rows import find_header
 from node.app.tables.own_exports import exported_objects, exported_rows, with_records
 from node.app.tables.propose_map import likeliest
+from node.app.tables.rows.header_columns import FROM, WHY
 from node.app.tables.sheet import sheet_of
-from node.app.tables.table_rows import FROM, WHY, Table
+from node.app.tables.table_rows import Table
 from protocol.schema import record_problems, type_names
 
 NOW = 1_797_600_000_000

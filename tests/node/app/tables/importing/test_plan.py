@@ -11,10 +11,12 @@ from typing import Any
 import pytest
 
 from keys.errors import BusyError
-from node.app.tables.importing import spool
+from node.app.core.interaction import Prompter, prompting
+from node.app.core.session import Session
+from node.app.tables.importing import guards, spool
 from node.client import writing
-from tests.support.clerk import saying
-from tests.support.sealed_town import Town
+from tests.support.clerk import Clerk, saying
+from tests.support.sealed_town import Town, prompted
 
 _NUMBERS = count(1)
 SEIZURES = "№;Дата;Область;Вид;Вес, г;ФИО\n"
@@ -141,7 +143,7 @@ def test_whole_source_retracts_what_is_gone_and_that_withholds_nothing(feed: Fee
     assert feed.vehicles(whole, rows | {2: '"a"b'}, status=1)["withdrawn"] == 0, "a broken row may be the missing one"
     assert feed.vehicles(whole, rows | {2: "?limov"}, status=1)["withdrawn"] == 1, "a refused row is not gone"
     assert feed.vehicles(whole, rows)["withdrawn"] == 0
-    assert feed.vehicles(whole, rows | {30: "Olimov"})["written"] == 1
+    assert feed.vehicles(whole, rows | {30: "Olimov"})["restored"] == 1
     assert feed.town.json(f"import --undo {feed.file}", "Karimov")["retracted"] == 30
     assert feed.vehicles(whole, rows)["written"] == 29
 
@@ -261,3 +263,78 @@ def test_copy_carries_the_notes(feed: Feed) -> None:
     feed.town.ok("copy backup")
     shutil.copy("backup/imports.db", "mia-hq/imports.db")
     assert withheld(feed.vehicles(feed.source, {1: "Olimov"})) == [(2, "erased")]
+
+
+def test_bad_night_stops_whatever_yes_says_until_its_size_is_expected(feed: Feed) -> None:
+    rows, whole = {at: f"Owner{at}" for at in range(1, 21)}, f"{feed.source} --whole"
+    feed.vehicles(whole, rows)
+    line = f"import {feed.file} --map key.toml {whole} --yes"
+    Path(feed.file).write_text("no,plate,make,owner\nTotal: 0,,,\n")
+    assert "has no rows" in feed.town.refused(f"{line} --expect 20", "Karimov")
+    bad_night = {at: "Other" if at > 9 else rows[at] for at in range(1, 16)}
+    assert "the import stops: 11 of the 20" in feed.vehicles(f"{whole} --dry-run", bad_night)["warnings"][0]
+    for options in ("", "--expect 10"):
+        assert "add --expect 11" in feed.town.refused(f"{line} {options}", "Karimov")
+    assert feed.vehicles(whole, rows)["known"] == 20
+    answer = feed.vehicles(f"{whole} --expect 11", bad_night)
+    assert (answer["corrected"], answer["withdrawn"]) == (6, 5)
+
+
+@pytest.mark.parametrize("readers", ["", "--to scc"])
+def test_row_that_returns_gets_its_record_back_each_time(feed: Feed, readers: str) -> None:
+    whole = f"{feed.source} --whole {readers}"
+    feed.vehicles(whole, {1: "Olimov", 2: "Aliyev"})
+    record = feed.record(feed.plate(2))["id"]
+    feed.town.ok(f"fix {record} make=DAF", "Karimov")
+    for owner, corrected in (("Aliyev", 0), ("Aliyeva", 1)):
+        assert feed.vehicles(whole, {1: "Olimov"})["withdrawn"] == 1
+        assert feed.town.json(f"show {record}", "Karimov")["retracted"]
+        answer = feed.vehicles(whole, {1: "Olimov", 2: owner})
+        assert (answer["written"], answer["restored"], answer["corrected"]) == (0, 1, corrected)
+        shown = feed.town.json(f"show {record}", "Karimov")
+        assert (bool(shown["retracted"]), shown["conflicts"]) == (False, {})
+        assert (shown["fields"]["make"], shown["fields"]["owner"]) == ("DAF", owner)
+    feed.vehicles(whole, {1: "Olimov"})
+    feed.town.ok(f"retract {record} innocent", "Karimov")
+    assert withheld(feed.vehicles(whole, {1: "Olimov", 2: "Aliyeva"})) == [(3, "retracted")]
+
+
+def test_vanished_column_leaves_its_values(feed: Feed) -> None:
+    options, key = f"--map key.toml {feed.source}", f"K{feed.number}-1"
+    feed.take(f"no;Дата;Область;Вид;Форма;Вес, г;ФИО\n{key};02.02.2026;Бухара;героин;порошок;5;Тошев\n", options)
+    before = feed.record(key)["fields"]
+    assert feed.take(f"no;Дата;Вид;Вес, г;Кто\n{key};02.02.2026;героин;5;Тошев\n", options)["known"] == 1
+    assert feed.take(f"no;Дата;Вид;Вес, г\n{key};02.02.2026;героин;6\n", options)["corrected"] == 1
+    after = feed.record(key)["fields"]
+    assert (after["region"], after["suspects"]) == ("UZ-BU", ["Тошев"])
+    assert after["items"] == [before["items"][0] | {"amount": "6", "mass_g": "6"}]
+
+
+def test_vanished_column_of_one_drug_leaves_that_drug(feed: Feed) -> None:
+    options, key = f"--map key.toml {feed.source}", f"K{feed.number}-1"
+    feed.take(f"no;Дата;Героин, г;Опий, г\n{key};02.02.2026;5;7\n", options)
+    assert feed.take(f"no;Дата;Опий, г\n{key};02.02.2026;8\n", options)["corrected"] == 1
+    assert [drug["amount"] for drug in feed.record(key)["fields"]["items"]] == ["5", "8"]
+
+
+def test_import_waits_for_its_turn_and_then_gives_up(feed: Feed, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(guards, "_WAIT_S_MAX", 0.1)
+    feed.vehicles("--dry-run", {1: "Olimov"})
+    with guards.import_turn(Session(home_option=Path("mia-hq"))):
+        assert "another import is running" in feed.town.refused(f"import {feed.file} --yes", "Karimov")
+    assert feed.vehicles("", {1: "Olimov"})["written"] == 1
+
+
+def test_plan_that_another_import_has_overtaken_is_not_signed(feed: Feed) -> None:
+    class SlowReader(Clerk):
+        def agree(self, question: str, *, default: bool) -> bool:
+            with prompting(Prompter()):
+                feed.vehicles(feed.source, {1: "Latest"})
+            return True
+
+    feed.vehicles(feed.source, {1: "Olimov"})
+    Path("older.csv").write_text(f"no,plate,owner\nK{feed.number}-1,{feed.plate(1)},Older\n")
+    with prompted(SlowReader([])):
+        screen = feed.town.refused(f"import older.csv --map key.toml {feed.source}", "Karimov")
+    assert "another import has changed" in screen
+    assert feed.record(feed.plate(1))["fields"]["owner"] == "Latest"

@@ -1,0 +1,87 @@
+"""Keeps one bad run from doing lasting harm: imports take turns, and a wide change to a source needs consent."""
+
+import fcntl
+import os
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Final
+
+from keys.errors import BusyError, LocalError, UsageError
+from keys.translatable import translatable
+from node.app.core.interaction import agreed, can_ask, notify
+from node.app.core.session import Session
+from node.app.tables.importing.plan import ImportPlan
+from node.text.i18n import _
+from node.text.notices import Notice
+
+_WAIT_S_MAX: Final = 3600  # a million rows take about ten minutes
+_PERSON_WAIT_S_MAX: Final = 10
+_POLL_S: Final = 0.1
+_FEW_RECORDS: Final = 10  # so many may always be retracted or rewritten
+_ROWS_PER_CHANGED: Final = 5  # and so may one in five
+_RETRACTED_SHARE_MAX: Final = 0.05  # of a source; more must be confirmed, since the file may have been cut off
+
+
+@contextmanager
+def import_turn(session: Session, *, is_needed: bool = True) -> Iterator[None]:
+    """Wait until no other import writes at this node, and keep the others out. Raises BusyError or LocalError.
+
+    The lock is on the settings file, which every account that uses the node can open. It ends with the process.
+    """
+    if not is_needed:
+        yield
+        return
+    path = session.home.settings_path
+    try:
+        descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
+    except OSError as error:
+        raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
+    try:
+        for attempt in range(round((_PERSON_WAIT_S_MAX if can_ask() else _WAIT_S_MAX) / _POLL_S)):
+            try:
+                fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                break
+            except BlockingIOError:
+                if not attempt:
+                    notify(Notice(_("waiting for another import at this node to finish")))
+                time.sleep(_POLL_S)
+        else:
+            raise BusyError("nothing was written, because another import is running at this node; try again later")
+        yield
+    finally:
+        os.close(descriptor)
+
+
+def wide_change_error(plan: ImportPlan) -> UsageError | None:
+    """Return the error that stops a plan which would retract or rewrite much of its source; None if it may go on."""
+    count, total = len(plan.retracted) + plan.rewritten, plan.source_size
+    if count <= max(_FEW_RECORDS, total // _ROWS_PER_CHANGED, plan.options.expect or 0):
+        return None
+    return UsageError(
+        "the import stops: {count} of the {total} rows of the source have changed or are missing from {file} "
+        "(missing: {gone})",
+        hint=translatable("check the file; if that is intended, add --expect {count}", count=count),
+        file=plan.file_name,
+        gone=len(plan.retracted),
+        count=count,
+        total=total,
+    )
+
+
+def check_changes(session: Session, plan: ImportPlan) -> None:
+    """Raise UsageError if much of a source would be retracted or rewritten, and nobody has agreed to that."""
+    if error := wide_change_error(plan):
+        raise error
+    count = len(plan.retracted)
+    if count <= max(_RETRACTED_SHARE_MAX * plan.origin_size, plan.options.expect or 0) or session.yes:
+        return
+    question = _("Retract {count} of the {total} records of this source?").format(count=count, total=plan.origin_size)
+    if not can_ask() or not agreed(question, default=False):
+        raise UsageError(
+            "nothing was written: {count} of the {total} rows of the source are missing from {file}",
+            hint=translatable("if that is correct, add --yes"),
+            count=count,
+            total=plan.origin_size,
+            file=plan.file_name,
+        )

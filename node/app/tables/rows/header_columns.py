@@ -1,0 +1,99 @@
+"""A column map applied to one header. A sheet may have several headers, each with its own columns and units."""
+
+from collections.abc import Sequence
+from functools import cached_property
+from typing import Final
+
+from keys.errors import UsageError
+from node.app.tables.column_formats import cleaned, same_name
+from node.app.tables.column_maps import FieldSource, Map, position_of
+from node.app.tables.rows.row_fields import FieldPlan, cell_at, plan_field
+from protocol.schema import type_schema
+
+WHY: Final = "hamkor: why refused"  # columns of a table of refused rows
+FROM: Final = "hamkor: row"
+UNCLEAR_MARK: Final = "? "  # begins the reason there, if the row may be no record at all
+
+
+class HeaderColumns:
+    """How to read the rows under one header. `problem` says why they are all refused."""
+
+    def __init__(self, file_name: str, names: list[str], column_map: Map, type_name: str, problem: str = "") -> None:
+        """Raises UsageError if a column is missing or ambiguous."""
+        self._file_name, self.names, self.map, self.type, self.problem = (
+            file_name,
+            names,
+            column_map,
+            type_name,
+            problem,
+        )
+        self._indexes_by_name: dict[str, list[int]] = {}
+        for index, name in enumerate(names):
+            self._indexes_by_name.setdefault(same_name(name), []).append(index)
+        self.plans = [plan_field(source, type_name, column_map, self.index_of) for source in column_map.sources]
+        self.all_plans = [*self.plans, *(plan.grams for plan in self.plans if plan.grams)]
+        self.key, self.group, self.country = (
+            self.index_of(column_map.option(name)) if column_map.option(name) else None
+            for name in ("key", "group", "country")
+        )
+        self.row_id, self.why = (self._indexes_by_name.get(name, [None])[0] for name in (FROM, WHY))
+        self.has_drug_columns = any(plan.kind == "substance" and not plan.indexes for plan in self.plans)
+        by_field, absent = {plan.source.field: plan for plan in self.plans}, FieldPlan(FieldSource(""), ())
+        self.items = [  # the plans of each amount, and of its drug and its unit
+            (plan, *(by_field.get(field.removesuffix("amount") + part, absent) for part in ("substance", "unit")))
+            for field, plan in by_field.items()
+            if field.endswith("].amount") and plan.indexes
+        ]
+
+    def index_of(self, name: str) -> int:
+        """Return the index of a column that the map names, or gives as "#3". Raises UsageError if several have it."""
+        if (position := position_of(name)) is not None:
+            return position
+        indexes = self._indexes_by_name.get(same_name(name), [])
+        if not indexes:
+            raise missing_columns_error(self._file_name, [name], self.names)
+        if len(indexes) > 1:
+            raise UsageError(
+                "{file} has {count} columns named {name}; choose one by its position: {places}",
+                file=self._file_name,
+                count=len(indexes),
+                name=name,
+                places=", ".join(f'"#{index + 1}"' for index in indexes),
+            )
+        return indexes[0]
+
+    def key_of(self, cells: Sequence[str]) -> str:
+        """Return the text in a row's key column; "" if there is none."""
+        return "" if self.key is None else str(cell_at(cells, self.key))
+
+    def of_field(self, *starts: str) -> list[int]:
+        """Return the columns of the fields whose names begin with one of `starts`."""
+        return [index for plan in self.all_plans if plan.source.field.startswith(starts) for index in plan.indexes]
+
+    @cached_property
+    def read(self) -> set[int]:
+        """The columns that the map reads."""
+        return {*self.of_field("")} | {i for i in (self.key, self.group, self.country, self.row_id) if i is not None}
+
+    @cached_property
+    def anchors(self) -> frozenset[int]:
+        """The columns whose value must not count twice: amounts, or else what a record is about, such as a plate."""
+        required = type_schema(self.type)["required"]
+        if self.type == "seizure":
+            plans = [plan for plan in self.all_plans if plan.source.field.endswith(".amount")]
+        else:
+            plans = [plan for plan in self.plans if len(required) == 1 and plan.source.field.startswith(required[0])]
+        return frozenset(index for plan in plans for index in plan.indexes[:1])
+
+    @cached_property
+    def of_items(self) -> frozenset[int]:
+        return frozenset(self.of_field("items["))
+
+
+def missing_columns_error(file_name: str, missing: Sequence[str], names: Sequence[str]) -> UsageError:
+    return UsageError(
+        "{file} has no column {missing}; its columns are {columns}",
+        file=file_name,
+        missing=", ".join(sorted(missing)),
+        columns=", ".join(map(cleaned, names))[:1000],
+    )

@@ -1,0 +1,130 @@
+"""What the words of a cell suggest about its row. They are only one kind of evidence; see `row_kinds.py`."""
+
+import re
+from typing import Final, Literal
+
+from ledger.search.language.gazetteer import region_of
+from node.app.forms.regions import find_regions
+
+SuggestedKind = Literal["signature", "note", "heading"]
+_APOSTROPHE: Final = "['‘’ʻʼ`]?"
+_TOTALS: Final = (
+    "(?:под|пром\\. ?)?итого?|и т о г о|всего|в с е г о|жами|[хҳ]аммаси"
+    "|jami|hammasi|(?:sub-? ?)?totals?|sum|summa|сумма"
+)
+_PARTS_OF_TOTAL: Final = r"в т\. ?ч|в том числе|из них|(?:shu )?jumladan|(?:шу )?жумладан|of which|including"
+_TOTAL: Final = re.compile(rf"(?:\W*(?:{_PARTS_OF_TOTAL})|.{{0,60}}\b(?:{_TOTALS}))(?!\w|-\w)", re.IGNORECASE)
+_POSTS: Final = (
+    r"(?:(?:и\. ?о\.? ?|врио |зам\w*\.? ?|ст\w*\.? ?)?(?:начальника?|руководител[ья]|командира?|инспектор|следователь"
+    r"|оперуполномоченный|дежурный)|исполнитель|исп|составил[аи]?|проверил[аи]?|подпись|утверждаю|согласовано|м\. ?п"
+    r"|(?:под)?полковник|майор|капитан|ijrochi|tuzuvchi|imzo(?:si)?|tasdiqlayman|ижрочи|тузувчи|имзо(?:си)?|head of"
+    r"|chief|deputy|commander|inspector|signature|signed|approved|(?:prepared|compiled|checked) by)\b"
+)
+_RULE_OR_CHIEF: Final = rf"___|boshlig{_APOSTROPHE}i|бошли[ғг]и|rahbari|ра[ҳх]бари"
+_SIGNATURE: Final = re.compile(rf"\W*(?:{_POSTS})|.{{0,80}}(?:{_RULE_OR_CHIEF})", re.IGNORECASE)
+_REMARKS: Final = r"\*|(?:примечани[ея]|источник|izoh|eslatma|manba|изоҳ|эслатма|notes?|source)\b"
+_NOTE: Final = re.compile(_REMARKS, re.IGNORECASE)
+_SECTION: Final = re.compile(
+    rf"(?i:раздел|section|part|\d+-(?:bo{_APOSTROPHE}lim|бўлим))\b|[IVX]{{1,4}}\. ?\w{{3}}|.*:$", re.DOTALL
+)
+_AREA: Final = re.compile(
+    r"\b(?:област|обл\.|район|республик|город|г\.|viloyat|tuman|shah(?:ri|ar)|respublik|вилоят|туман|шаҳ|region|province"
+    r"|district|republic|city)",
+    re.IGNORECASE,
+)
+_DITTOS: Final = (
+    r"[-–—]* ?(?:[\"“”„«»〃″]{1,2}|''|,,|//|\\\\|\|\|) ?[-–—]*|то ?же(?: самое)?\.?|там же|ditto|do\."
+    rf"|same(?: as above)?|as above|(?:xuddi )?(?:shu|o{_APOSTROPHE}sha)|(?:худди )?(?:шу|ўша)"
+    r"|yuqoridagi(?:dek)?|юқоридаги(?:дек)?"
+)
+_DITTO: Final = re.compile(_DITTOS, re.IGNORECASE)
+# These three search a whole row at once: its cells in lower case, each between two unit separators.
+TELLING_WORD: Final = re.compile(
+    rf"\x1f[^\w\x1f]*+(?:{_TOTALS}|{_PARTS_OF_TOTAL}|{_POSTS})|\x1f(?:{_REMARKS})"
+    rf"|[ (,.-](?:{_TOTALS})\b|{_RULE_OR_CHIEF}"
+)
+ANY_DITTO: Final = re.compile(rf"\x1f[ \u00a0]*+(?:{_DITTOS})[ \u00a0]*\x1f")
+HAS_WORD: Final = re.compile(r"[^\W\d]{3}")
+_DIGIT: Final = re.compile(r"\d")
+_LETTER: Final = re.compile(r"[^\W\d_]")
+_TOTAL_OR_NAME: Final = re.compile(r"\b(?:jami|total|sum|summa)\b", re.IGNORECASE)
+_UNIT: Final = re.compile(  # the name of each group is the unit's code
+    r"(?:[(,] ?|\b(?:в|in) )(?:(?P<kg>кг|kg|килограмм\w*|kilogram\w*)|(?P<g>гр?|gr?|грамм\w*|gram\w*))\.?\)?:?$",
+    re.IGNORECASE,
+)
+_PARTICLES: Final = re.compile(
+    rf"o{_APOSTROPHE}g{_APOSTROPHE}li|ug?li|qizi|[уў][гғ]ли|[кқ][иы]з[иы]|оглы|bin|ibn|al\b.*|van|von|de"
+)
+_SURNAME: Final = re.compile(r"\w\w(?:[ое]ва?|ёва?|вич|вна|зода|енко|[oe]va?|vich|vna|zoda)\b", re.IGNORECASE)
+_INITIAL: Final = re.compile(r"\b[^\W\d]h?\.")
+_TEXT_CHARS_MAX: Final = 200
+_LABEL_WORDS_MAX: Final = 4
+_NAME_WORDS_MAX: Final = 6
+
+
+def is_ditto(text: str) -> bool:
+    """Return whether a cell stands for the one above it."""
+    return _DITTO.fullmatch(text) is not None
+
+
+def names_a_total(text: str) -> bool:
+    """Return whether a text has a word for a total, or begins with one for a part of a total."""
+    return _TOTAL.match(text) is not None
+
+
+def may_be_a_name(label: str) -> bool:
+    """Return whether a text with a word for a total may be a sentence, or a name such as "Jami Karimov"."""
+    is_several_words = " " in label and not has_digit(label) and ":" not in label
+    if len(label.split()) > _NAME_WORDS_MAX:
+        return True
+    return is_several_words and is_like_a_name(label) and _TOTAL_OR_NAME.search(label) is not None
+
+
+def is_short_label(text: str) -> bool:
+    return len(text.split()) <= _LABEL_WORDS_MAX and not has_digit(text)
+
+
+def unit_stated(heading: str) -> str:
+    """Return the unit of mass at the end of a heading such as «Героин (в кг)», or ""."""
+    match = _UNIT.search(heading[-_TEXT_CHARS_MAX:])
+    return str(match.lastgroup) if match else ""
+
+
+def has_digit(text: str) -> bool:
+    return _DIGIT.search(text) is not None
+
+
+def has_letter(text: str) -> bool:
+    return _LETTER.search(text) is not None
+
+
+def suggested_kind(text: str) -> SuggestedKind | None:
+    """Return the kind of row that has such a text, if its words tell."""
+    text = text[:_TEXT_CHARS_MAX]
+    if _SIGNATURE.match(text):
+        return "signature"
+    if _NOTE.match(text):
+        return "note"
+    is_area = region_of(text) or (_AREA.search(text) and (find_regions(text) or not is_like_a_name(text)))
+    return "heading" if (is_area and not has_surname(text)) or _SECTION.match(text) else None
+
+
+def is_like_a_name(text: str) -> bool:
+    """Return whether each word of a text could be part of a person's name.
+
+    >>> [is_like_a_name(text) for text in ("Karimov Olim Anvar o‘g‘li", "Особо опасные")]
+    [True, False]
+    """
+    words = text[:_TEXT_CHARS_MAX].split()
+    if len(words) > _NAME_WORDS_MAX or ":" in text:
+        return False
+    return all(not word[0].islower() or _PARTICLES.fullmatch(word) for word in words)
+
+
+def has_surname(text: str) -> bool:
+    """Return whether a text has a word that ends like a surname or a patronymic of the region."""
+    return _SURNAME.search(text[:_TEXT_CHARS_MAX]) is not None
+
+
+def has_initials(text: str) -> bool:
+    return _INITIAL.search(text[:_TEXT_CHARS_MAX]) is not None

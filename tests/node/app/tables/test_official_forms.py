@@ -1,0 +1,62 @@
+"""A table that is dressed as an official form gives the records of the clean table, or is refused with the cause."""
+
+from collections import Counter
+from collections.abc import Iterable
+from pathlib import Path
+from unittest.mock import patch
+
+import pytest
+
+from keys.errors import UsageError
+from ledger.records.imported import row_content
+from node.app.core.session import Session
+from node.app.tables.import_file import preview_import
+from node.app.tables.importing.checked_rows import CheckedRow
+from node.app.tables.importing.options import ImportOptions
+from node.app.tables.importing.preview import ImportPreview, PreviewBuilder
+from tests.support.office import Office
+from tests.support.official_forms import Form
+
+
+def signed(session: Session, path: Path) -> tuple[Counter[str], ImportPreview]:
+    """Return the records that an import would sign, with each amount in grams, and its preview."""
+    records = Counter[str]()
+
+    def observe(_builder: PreviewBuilder, row: CheckedRow) -> None:
+        content = row_content(row.fields)
+        content["items"] = sorted((drug["substance"], drug["mass_g"]) for drug in content.get("items", ()))
+        records[repr((row.type, sorted(content.items())))] += 1
+
+    with patch.object(PreviewBuilder, "observe", observe):
+        return records, preview_import(session, path, path.name, ImportOptions())
+
+
+def outcomes_of(folder: Path, seeds: Iterable[int]) -> dict[str, list[int]]:
+    office = Office(folder, nodes=1)
+    session = Session(home_option=office.nodes[0].home.path, key_option=office.keys[0])
+    outcomes: dict[str, list[int]] = {"same": [], "refused": [], "misread": [], "false difference": []}
+    for seed in seeds:
+        form = Form(seed)
+        clean_path, form_path = form.save(folder)
+        expected, clean = signed(session, clean_path)
+        assert not clean.left_out, seed
+        assert all("not clear whether" in reason.text for _line, reason in clean.problems), seed
+        try:
+            records, preview = signed(session, form_path)
+        except UsageError:
+            outcomes["refused"].append(seed)
+            continue
+        is_refused = bool(preview.problems or preview.guesses or clean.problems)
+        is_wrong = (records - expected).total() > len(clean.problems) or (expected - records).total() > len(
+            preview.problems
+        )
+        outcomes["misread" if is_wrong else "refused" if is_refused else "same"].append(seed)
+        outcomes["false difference"] += [seed] * (bool(preview.differences) and not is_refused)
+    return outcomes
+
+
+@pytest.mark.parametrize("count", [20, pytest.param(1000, marks=[pytest.mark.slow, pytest.mark.ci])])
+def test_form_gives_the_records_of_its_clean_table(tmp_path: Path, count: int) -> None:
+    outcomes = outcomes_of(tmp_path, range(count))
+    assert (outcomes["misread"], outcomes["false difference"]) == ([], [])
+    assert len(outcomes["same"]) >= 0.95 * count, outcomes["refused"]
