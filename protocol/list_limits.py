@@ -31,6 +31,7 @@ DETAIL_ROWS = 20  # below a count: written ids, and the records that a revocatio
 STATUS_ROWS = 5  # of each kind of trouble
 ON_RECORD_ROWS = 5  # of one target, besides the alerts in force
 COMPARED_TARGETS = 10
+READ_RECORDS = 8  # in the line of one reading
 STICK_NODES = 6
 SLOW_LINKS = 3  # the slowest
 COMPLETED_IDS = 20  # that the shell offers

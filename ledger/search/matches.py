@@ -6,7 +6,7 @@ from typing import Final, Literal, NamedTuple
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
-from ledger.search.index import MATCHED_MAX, Hit, Index
+from ledger.search.index import Hit, Index
 from ledger.search.one_name import NameCheck
 from ledger.search.operations import step_operations
 from ledger.search.query import Query, wanted_authors
@@ -122,4 +122,4 @@ def _judge_versions(ledger: Ledger, index: Index, check: NameCheck, record: byte
     if has_mixed and check.mixes_names_throughout([*versions.values()]):
         return MIXED
     steps = [entry for entry, fields in versions.items() if entry != record and check.has_whole_name(fields)]
-    return NameVerdict("earlier", tuple(steps[-MATCHED_MAX:]))
+    return NameVerdict("earlier", tuple(steps))

@@ -10,9 +10,25 @@ const LETTERS = Object.entries({
 });
 const LATIN = new Map(LETTERS.flatMap(([latin, letters]) => [...letters].map((letter) => [letter, latin])));
 
+const [LATIN_TWINS, CYRILLIC_TWINS] = ["ABCEHKMOPTXYËƏaceopxykëə", "АВСЕНКМОРТХУЁӘасеорхукёә"];
+const APOSTROPHES = /['‘’ʻʼʽ`]/g;
+
+/** A run of letters in one alphabet, if its few letters of the other all have twins. */
+function inOneAlphabet(run) {
+  const letters = [...run];
+  const cyrillic = letters.filter((letter) => /[\u0400-\u052f]/.test(letter));
+  const others = letters.filter((letter) => !cyrillic.includes(letter));
+  const areStray = (few, many, twins) => few.length > 0 && few.length <= many.length && few.every((one) => twins.includes(one));
+  const turned = (from, to) => letters.map((letter) => to[from.indexOf(letter)] ?? letter).join("");
+  if (areStray(others, cyrillic, LATIN_TWINS)) return turned(LATIN_TWINS, CYRILLIC_TWINS);
+  if (!areStray(cyrillic, others, CYRILLIC_TWINS)) return run;
+  return turned(CYRILLIC_TWINS, LATIN_TWINS).replaceAll("ë", "yo").replaceAll("Ë", "Yo");
+}
+
 /** A name in the form in which names are compared. */
-const fold = (text) => text.replaceAll("´", "'").replaceAll("№", " ").normalize("NFKC").toLowerCase().replaceAll("ß", "ss")
-  .replace(/['‘’ʻʼʽ`]/g, "").replace(/(?<=^|\P{L}|[аеёиоуўэюяыъь])е/gu, "ye").replace(/[\u0300-\u036f]/g, "")
+const fold = (text) => text.replaceAll("´", "'").replaceAll("№", " ").normalize("NFKC").replace(APOSTROPHES, "")
+  .replace(/\p{L}+/gu, inOneAlphabet).toLowerCase().replaceAll("ß", "ss")
+  .replace(APOSTROPHES, "").replace(/(?<=^|\P{L}|[аеёиоуўэюяыъь])е/gu, "ye").replace(/[\u0300-\u036f]/g, "")
   .replace(/./gsu, (letter) => LATIN.get(letter) ?? letter).trim();
 const wordsOf = (text) => text.match(/[\p{L}\p{N}_]+/gu) ?? [];
 

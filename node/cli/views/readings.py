@@ -8,8 +8,8 @@ from node.cli.terminal.output import red, say
 from node.text.formatting import abbreviate_list, when, who_of
 from node.text.i18n import _, noted
 from node.text.labels import step_label, type_label
+from protocol import list_limits
 
-_RECORDS_SHOWN_MAX: Final = 8  # in the line of one reading
 _EVENTS: Final = {
     "wrote": noted("wrote {id}"),
     "received": noted("received {id}"),
@@ -21,7 +21,7 @@ _EVENTS: Final = {
 def print_readings(answer: ConsultationsAnswer) -> None:
     """Print who read which records, each with the purpose on a second line."""
     for row in (*answer["pending"], *answer["rows"]):
-        records = abbreviate_list([record["short"] for record in row["records"]], _RECORDS_SHOWN_MAX)
+        records = abbreviate_list([record["short"] for record in row["records"]], list_limits.READ_RECORDS)
         records = records or _("searched, and found nothing")
         say(f"{when(row['time_ms'])}  {_name_reader(row)}  {row['command']}  {records}  {_describe_node(row)}")
         say("    " + row["why"].replace("\n", " "))
@@ -41,7 +41,7 @@ def print_knowledge(target: str, answer: KnowledgeAnswer) -> None:
         say("".join(f"  {part}" for part in parts if part) + _format_status(record["status"]))
     for event in answer["events"]:
         time, action = when(event["time_ms"]), _(_EVENTS[event["what"]])
-        action = action.format(id=abbreviate_list(event["records"], _RECORDS_SHOWN_MAX))
+        action = action.format(id=abbreviate_list(event["records"], list_limits.READ_RECORDS))
         if (reading := event.get("reading")) is not None:
             say(f"{time}  {_name_reader(reading)}  {action}  {_describe_node(reading)}")
             say(f"    {reading['command']}: " + reading["why"].replace("\n", " "))

@@ -18,7 +18,7 @@ from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
 from node.app.tables.propose_map import Guess
 from node.app.tables.rows.row_fields import has_lost_letter
-from node.app.tables.rows.row_kinds import Difference, RowKind, SortedRow
+from node.app.tables.rows.row_kinds import RowKind, SortedRow, TotalDifference
 from node.app.tables.table_rows import Table
 from node.app.tables.workbooks.layout import cell_name
 from node.text.notices import Notice, notice_of
@@ -93,7 +93,7 @@ class ImportPreview:
     first_rows: tuple[tuple[int, Sequence[str]], ...] = ()  # the line and cells, as they are in the table
     left_out: tuple[SortedRow, ...] = ()  # the first rows that are no data
     left_out_counts: tuple[tuple[RowKind, int], ...] = ()
-    differences: tuple[Difference, ...] = ()  # between the table's totals and the sums of its rows
+    differences: tuple[TotalDifference, ...] = ()  # between the table's totals and the sums of its rows
     fields: tuple[FieldPreview, ...] = ()
     guesses: tuple[Guess, ...] = ()
     unread: tuple[UnreadColumn, ...] = ()

@@ -16,7 +16,7 @@ from node.app.tables.importing.field_names import field_label
 from node.app.tables.importing.options import RowWithRecord
 from node.app.tables.importing.preview import Cells, Extreme, FieldPreview, ImportPreview
 from node.app.tables.propose_map import Guess
-from node.app.tables.rows.row_kinds import Difference, RowKind
+from node.app.tables.rows.row_kinds import RowKind, TotalDifference
 from node.text.field_lines import lines_of
 from node.text.formatting import abbreviate_list
 from node.text.i18n import _, language, noted
@@ -103,7 +103,7 @@ def difference_notices(preview: ImportPreview) -> list[Notice]:
     return notices
 
 
-def _difference_notice(difference: Difference) -> Notice:
+def _difference_notice(difference: TotalDifference) -> Notice:
     line, stated, ours = difference
     unit = stated.unit if stated.unit in UNITS else ""
     total, added = (amount_text(f"{value:.6f}".rstrip("0").rstrip("."), unit) for value in (stated.value, ours))

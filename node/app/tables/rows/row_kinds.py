@@ -46,7 +46,7 @@ class SortedRow(NamedTuple):
     text: str
 
 
-class Difference(NamedTuple):
+class TotalDifference(NamedTuple):
     """A number in a row of totals that is not the sum of its rows. The unit "rows" stands for their count."""
 
     line: int
@@ -63,7 +63,7 @@ class RowSorter:
         self.kinds: dict[int, RowKind] = {}  # by line, of all rows but data and the header in `header_line`
         self.parts: dict[int, HeaderColumns] = {}  # by the line of their header
         self.heading_units: dict[int, str] = {}  # by line: the unit of mass that a heading names; "" ends it
-        self.differences: list[Difference] = []
+        self.differences: list[TotalDifference] = []
         self.has_dittos = False
         self._sheet, self._spans, self._header_line = sheet, sheet.layout().spans, header_line
         self._first, self._columns_for, self._headers = first, columns_for, HeaderFinder(first)
@@ -317,7 +317,7 @@ class RowSorter:
 
     def _report(self, line: int, comparison: SumComparison | None) -> None:
         differences = comparison.differences if comparison and len(self.differences) < _LISTED_MAX else ()
-        self.differences += [Difference(line, stated, ours) for stated, ours in differences]
+        self.differences += [TotalDifference(line, stated, ours) for stated, ours in differences]
 
     # -- headings, signatures and notes -----------------------------------------------------------
 
