@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Final
 
 from keys.entropy import Entropy, system_entropy
 from keys.errors import KeyFileError, MarkError, PassphraseError
-from keys.files import create_file, has_modes
+from keys.files import create_file, has_modes, replace_file
 from keys.passphrases import normalize_passphrase, passphrase_spellings
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 
@@ -89,6 +89,15 @@ def create_key_file(
         raise KeyFileError("{path} exists already; a key file is never overwritten", path=path) from None
     except OSError as error:
         mark_path(path).unlink(missing_ok=True)  # without its key it would only be in the way of the next try
+        raise KeyFileError("{path} cannot be written: {strerror}", path=path, strerror=error) from None
+
+
+def rewrite_key_file(path: Path, key: SigningKey, passphrase: bytes, owner: KeyOwner, cost: KdfCost) -> None:
+    """Replace a key file by one with another passphrase. After a crash, either the old or the new file is there."""
+    raw = encode_key_file(key, normalize_passphrase(passphrase), owner, cost, system_entropy)
+    try:
+        replace_file(path.resolve(), raw)
+    except OSError as error:
         raise KeyFileError("{path} cannot be written: {strerror}", path=path, strerror=error) from None
 
 

@@ -12,6 +12,7 @@ from protocol.acts import parse_act
 from protocol.body import parse_address, parse_alarm, parse_consultation, parse_record, parse_search, parse_step
 from protocol.checkpoint import parse_checkpoint
 from protocol.compartment import parse_readers
+from protocol.correction import parse_correction
 from protocol.desk import parse_desk
 from protocol.erasure import parse_erasure
 from protocol.grant import parse_grant
@@ -61,5 +62,6 @@ KINDS: Final = {
         Kind("grant", ("officer", "node"), parse_grant, sentences.of_grant),
         Kind("team", ("agency", "admin"), parse_team, sentences.of_team),
         Kind("desk", ("agency", "admin"), parse_desk, sentences.of_desk),
+        Kind("correction", ("agency", "admin"), parse_correction, sentences.of_correction),
     )
 }

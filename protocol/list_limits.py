@@ -17,6 +17,7 @@ FAULTY_CHECKPOINTS = 10  # the latest of one node
 UNREADABLE_IDS = 1000  # sealed entries whose keys one person lacks
 HIT_EXAMPLES = 3
 UNSENT_ENTRIES = 8  # the oldest
+VOID_RECORDS = 100  # the latest
 
 # At a terminal.
 BOARD_ROWS = 10
@@ -28,6 +29,7 @@ HANDOVER_CHANGES = 12
 HANDOVER_OWN = 20  # alerts in force, the unit's own questions, and the exhibits that it holds
 REVIEW_JSON_ROWS = 1000
 DETAIL_ROWS = 20  # below a count: written ids, and the records that a revocation or a stolen key affects
+LEFT_BEHIND_ROWS = 5  # of each kind of a unit's open work; that of the people who leave comes first
 STATUS_ROWS = 5  # of each kind of trouble
 ON_RECORD_ROWS = 5  # of one target, besides the alerts in force
 COMPARED_TARGETS = 10

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from keys.errors import FormatError
 from keys.signing import PublicKey, verify
 from ledger.authority.council import ActEntry, Council
-from ledger.authority.evaluate import Authority
+from ledger.authority.evaluate import Authority, Standing
 from protocol.acts import Certify, parse_act
 from protocol.card import consent_bytes
 from protocol.erasure import Erasure
@@ -47,7 +47,14 @@ def may_erase(authority: Authority, key: PublicKey, agencies: Collection[str]) -
     standing, root = authority.of(key), authority.first_root(key)
     if standing is None or root is None or _format_agency_label(authority.council, root) not in agencies:
         return False
-    return standing.rank in ("agency", "admin") or (standing.rank == "officer" and "coordinator" in standing.roles)
+    return has_say(standing)
+
+
+def has_say(certificate: Standing | Certify) -> bool:
+    """Return True if a rank and roles let a key order the erasure of its agency's texts."""
+    return certificate.rank in ("agency", "admin") or (
+        certificate.rank == "officer" and "coordinator" in certificate.roles
+    )
 
 
 def agreed(authority: Authority, agencies: Collection[str], words: Iterable[ErasureOrder]) -> tuple[ErasureOrder, ...]:

@@ -18,7 +18,7 @@ This package imports only `protocol` and `keys`. Start with `evaluate` and `Auth
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from typing import Final
@@ -97,7 +97,10 @@ class Authority:
 
     def unit_of(self, key: PublicKey) -> str:
         """Return the code of the unit that `key` serves, or "" if it has none or the code belongs to another agency."""
-        standing = self.standings.get(key)
+        return self.unit_under(self.standings.get(key))
+
+    def unit_under(self, standing: Standing | None) -> str:
+        """Return what `unit_of` does, for any of a key's certificates."""
         if standing is None or owner_of(standing.serves, self.agencies) not in (None, standing.agency):
             return ""
         return standing.serves
@@ -254,6 +257,27 @@ def evaluate_more(
     )
 
 
+def list_certificates(authority: Authority, acts: Iterable[ActEntry]) -> Iterator[tuple[ActEntry, Certify, Standing]]:
+    """Yield the certificates among `acts` that their signers may give, and that are by their subject's own agency.
+
+    Each comes with the standing that it would give if no other superseded it.
+    """
+    for entry in acts:
+        act, signer = _act_of(entry), authority.of(entry.key)
+        if not isinstance(act, Certify) or signer is None or not _may_sign_act(signer, entry):
+            continue
+        present = authority.of(act.subject)
+        if present is None or present.certifier is None or not _may_certify(signer, act):
+            continue
+        if entry.key == present.certifier or authority.first_root(entry.key) == authority.first_root(act.subject):
+            yield entry, act, present if entry.id == present.act else _make_standing(entry, act)
+
+
+def has_consent(act: Certify) -> bool:
+    """Return True if the certificate's subject has agreed to belong to its agency."""
+    return act.consent is not None and _verify_consent(act.subject, act.agency, act.consent)
+
+
 def _find_fork_cutoffs(authority: Authority, forks: Mapping[PublicKey, int]) -> list[Cutoff]:
     """Return the cutoffs that lie at or above a fork, and so choose one branch of a forked log."""
     cutoffs = [(seq, authority.cutoff(key)) for key, seq in forks.items()]
@@ -391,7 +415,7 @@ def _make_consent_check(acts: list[tuple[ActEntry, Act]]) -> Callable[[Certify],
     def consents(act: Certify) -> bool:
         if certificate_counts[act.subject] == 1 and act.rank not in _MAY_CERTIFY:
             return True
-        return act.consent is not None and _verify_consent(act.subject, act.agency, act.consent)
+        return has_consent(act)
 
     return consents
 

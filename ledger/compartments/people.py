@@ -6,7 +6,7 @@ own nodes. It excludes the nodes of joint teams, which other agencies use too.
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from keys.signing import PublicKey
@@ -15,6 +15,7 @@ from ledger.authority.evaluate import Authority, Standing
 from ledger.compartments.departures import Departures
 from ledger.entries.causal_past import read
 from protocol.compartment import Grantee
+from protocol.entry import EntryId
 from protocol.sealed_keys import KnownPosition
 
 
@@ -32,6 +33,8 @@ class People:
     forks: Mapping[PublicKey, int]  # the logs that are forked, and at which seq
     teams: Mapping[str, frozenset[PublicKey]] = field(default_factory=dict)  # as the caller's agency defines them
     ever: Mapping[Grantee, frozenset[PublicKey]] = field(default_factory=dict)  # all keys that were certified for it
+    acts: Sequence[ActEntry] = ()  # from which all this follows
+    act_dates: Mapping[EntryId, int] = field(default_factory=dict)  # only in a client; see `Postings`
 
     def of(self, reader: Grantee) -> frozenset[PublicKey]:
         """Return the active keys of a circle or a person."""
@@ -117,6 +120,7 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
         stopped={agency: frozenset(places) for agency, places in certifier_departures.items()},
         last=last_act_seqs,
         ever={reader: frozenset(keys) for reader, keys in all_time_keys.items()},
+        acts=all_acts,
     )
 
 

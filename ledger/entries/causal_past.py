@@ -44,6 +44,12 @@ def acts_to_name(ledger: Ledger, key: PublicKey) -> list[EntryId]:
     ]
 
 
+def certificate_to_name(ledger: Ledger, key: PublicKey) -> EntryId | None:
+    """Return the id of the key's present certificate, which decides the unit of what it writes next (SPEC.md 11.3)."""
+    standing = ledger.authority.of(key)
+    return None if standing is None else standing.act
+
+
 def causal_past(ledger: Ledger, entry: Entry) -> dict[PublicKey, int]:
     """Return, by key, how many entries of each log the writer of `entry` knew. The entry itself is not counted.
 

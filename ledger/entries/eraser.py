@@ -19,7 +19,7 @@ from ledger.authority.council import ActEntry
 from ledger.authority.erasure_orders import KEYS_MIN, ErasureOrder, agencies_of, agreed
 from ledger.authority.evaluate import Authority
 from ledger.entries.missing_bodies import is_bare, log_numbered
-from ledger.entries.rows import StoredEntry, held_id
+from ledger.entries.rows import StoredEntry, held_id, read_row_content
 from ledger.storage import Reader, Writer
 from ledger.storage.damage import Undamaged
 from ledger.storage.layout import EMPTIED, PLACE, U32, U64, LogState
@@ -405,6 +405,16 @@ def words_on(reader: Reader, entry_id: bytes) -> list[tuple[LogState, int, Entry
         if log is not None and erasure_id is not None:
             erasures.append((log, seq, erasure_id))
     return erasures
+
+
+def find_ordered_texts(reader: Reader, log: LogState) -> Iterator[EntryId]:
+    """Yield the ids of the texts that are not erased yet, and that the last order about them in `log` would erase."""
+    for meta_key, status in reader.scan("meta", GONE, _GONE_END):
+        seqs = [seq for number, seq in PLACE.iter_unpack(status[1:]) if number == log.number and seq < log.size]
+        if seqs and status[:1] in _NOT_ERASED:
+            order = _parse_or_none(read_row_content(reader, log, max(seqs)).body)
+            if order is not None and order.ground is not None:
+                yield EntryId(meta_key[len(GONE) :])
 
 
 def _is_node(authority: Authority, key: PublicKey) -> bool:

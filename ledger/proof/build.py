@@ -17,9 +17,11 @@ from keys.errors import FormatError, LocalError
 from keys.signing import PublicKey, verify
 from keys.translatable import translatable
 from ledger.authority.council import ActEntry, in_order, is_within_cutoff
+from ledger.authority.evaluate import Standing
 from ledger.entries.causal_past import read
 from ledger.entries.checkpoint_store import PastRoots, Stated, latest
 from ledger.entries.ledger import Ledger
+from ledger.entries.postings import posting_at
 from ledger.entries.rows import held_id
 from ledger.proof.acts import ProofActs
 from ledger.proof.erased_texts import what_remains
@@ -90,7 +92,11 @@ def _assemble_proof(
             :PROOF_ATTESTATIONS_MAX
         ]
     authors = {entry.key for entry in entries} | {checkpoint.node for checkpoint in checkpoints}
-    acts = _order_acts(ledger, _collect_needed_acts(ledger, authors), _collect_passing_votes(ledger))
+    acts = _order_acts(
+        ledger,
+        _collect_needed_acts(ledger, authors, _find_past_certificates(ledger, entries)),
+        _collect_passing_votes(ledger),
+    )
     if len(acts) > PROOF_ITEMS_MAX:
         raise LocalError(
             "the proof would need {count} acts; at most {proof_items_max} fit in one",
@@ -315,17 +321,38 @@ class _CheckpointSearch:
 # -- acts -----------------------------------------------------------------------------------------
 
 
-def _collect_needed_acts(ledger: Ledger, keys: Iterable[PublicKey]) -> list[Entry]:
+def _find_past_certificates(ledger: Ledger, entries: Sequence[Entry]) -> dict[PublicKey, Standing]:
+    """Return, for each author who has moved since, the certificate of the unit in which they first wrote on the record.
+
+    A proof can hold only one certificate of a key. Whoever ordered an erasure keeps the present one, which gives the
+    right to do so.
+    """
+    postings, past = ledger.postings, {}
+    for key in {entry.key for entry in entries} - {entry.key for entry in entries if entry.kind == "erasure"}:
+        if key in postings.careers.recertified:
+            seq, career = min(entry.seq for entry in entries if entry.key == key), postings.careers.of(key)
+            posting = posting_at(postings.of(key, seq), seq)
+            if posting.certificate.unit != career[-1].unit:
+                act_id = posting.corrected_by or posting.certificate.act
+                past[key] = next(certificate for certificate in career if certificate.act == act_id)
+    return past
+
+
+def _collect_needed_acts(ledger: Ledger, keys: Iterable[PublicKey], past: Mapping[PublicKey, Standing]) -> list[Entry]:
     """Return the certificates and revocations of `keys` and, transitively, of the keys that signed those acts.
 
-    Admins' certificates come first, and revocations last.
+    `past` has the certificates to take instead of present ones. Admins' come first, and revocations last.
     """
     authority = ledger.authority
+    signers = {standing.certifier for standing in authority.standings.values()}
+    signers |= {standing.ended.by for standing in authority.standings.values() if standing.ended}
+    signers |= {standing.certifier for standing in past.values()}
+    past = {key: standing for key, standing in past.items() if key not in signers}  # they need their present rank
     sort_keys: dict[EntryId, tuple[int, int]] = {}
     pending_keys, seen = list(keys), set[PublicKey]()
     while pending_keys:
         key = pending_keys.pop()
-        standing = authority.of(key)
+        standing = past.get(key) or authority.of(key)
         if key in seen or standing is None:
             continue
         seen.add(key)

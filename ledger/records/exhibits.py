@@ -7,12 +7,12 @@ it does not depend on the writers' clocks. These are pure functions of one recor
 import re
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
-from typing import Any, Final, cast
+from itertools import takewhile
+from typing import Any, Final
 
-from keys.signing import PublicKey
 from ledger.authority.evaluate import Standing
 from ledger.authority.units import Voices, owner_of
 from ledger.entries.ledger import Ledger
@@ -43,6 +43,7 @@ class Possession:
 
     holders: frozenset[str]  # units, or agencies for officers without one; several only if it was given twice
     doubts: Mapping[EntryId, str]  # GIVEN_TWICE or NOT_HELD, by the id of the step
+    dissolved: Mapping[EntryId, str]  # the dissolved unit for which a step gave it, by the id of the step
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,19 +54,25 @@ class Receivers:
     voices: Voices
     fold: Callable[[str], str]
 
-    def workplace(self, key: bytes) -> str:
-        """Return the unit that a key speaks for, or else its agency."""
-        standing = self._standing(key)
-        return "" if standing is None else self.ledger.authority.unit_of(standing.key) or standing.agency
+    def author(self, key: bytes, entry_id: bytes) -> Standing | None:
+        """Return the certificate under which a key wrote an entry. Later moves and new names change nothing here."""
+        return self.ledger.author_of(key, entry_id)
 
-    def may_take(self, give: Operation, key: bytes) -> bool:
-        """Return True if a `take` by this key completes the handover.
+    def signer(self, step: Operation) -> Standing | None:
+        """Return the certificate under which a step was written."""
+        return self.author(step.author, step.id)
+
+    def workplace(self, certificate: Standing | None) -> str:
+        """Return the unit that a certificate lets its key speak for, or else its agency."""
+        return "" if certificate is None else self.ledger.authority.unit_under(certificate) or certificate.agency
+
+    def may_take(self, give: Operation, taker: Standing | None) -> bool:
+        """Return True if a `take` under the certificate `taker` completes the handover.
 
         The giver never does. If `to` names a unit, an agency or an officer, only they do. Any other name, such as that
         of a laboratory outside the network, lets every other unit sign; in a code like "scc-lab", only that agency's.
         """
-        taker = self._standing(key)
-        if taker is None or taker.rank != "officer" or key == give.author:
+        if taker is None or taker.rank != "officer" or taker.key == give.author:
             return False
         to = give.fields.get("to")
         name = self.fold(to).strip() if isinstance(to, str) else ""
@@ -74,16 +81,39 @@ class Receivers:
             return self.voices.hears(give.agency, name, taker.agency)
         if owner == taker.agency and not taker.unit:
             return True  # an officer without a unit speaks for their agency's addressee (SPEC.md 11.1)
-        if owner not in (None, taker.agency) or self.workplace(key) == self.workplace(give.author):
+        if owner not in (None, taker.agency) or self.workplace(taker) == self.workplace(self.signer(give)):
             return False
         return not self._was_known(name, give.time_ms)
 
-    def _standing(self, key: bytes) -> Standing | None:
-        return self.ledger.authority.of(cast("PublicKey", key))
+    def may_hand_on(self, agency: str, custodian: Standing) -> bool:
+        """Return True if `agency` may give for the unit that got the exhibit under the certificate `custodian`.
+
+        The agency must have had an officer there, and the custodian must have left. Neither can be undone, so the
+        handover stays valid if the unit is staffed again. Cost: O(keys).
+        """
+        served = (certificate for certificate in self._certificates() if certificate.rank == "officer")
+        place = agency, self.workplace(custodian)
+        return self._has_left(custodian) and any(
+            (officer.agency, self.workplace(officer)) == place for officer in served
+        )
+
+    def _has_left(self, certificate: Standing) -> bool:
+        """Return True if the key has ended, or a later certificate has made it anything but an officer of that unit."""
+        career = self.ledger.postings.careers.of(certificate.key)
+        later = takewhile(lambda other: other.act != certificate.act, reversed(career))
+        unit = self.workplace(certificate)
+        return certificate.ended is not None or any(
+            other.rank != "officer" or self.workplace(other) != unit for other in later
+        )
+
+    def _certificates(self) -> Iterator[Standing]:
+        """Yield every certificate that counts, superseded ones too."""
+        careers = self.ledger.postings.careers
+        return (certificate for key in self.ledger.authority.standings for certificate in careers.of(key))
 
     def _is_called(self, standing: Standing, name: str) -> bool:
         """Return True if the folded `name` is a key's unit or agency, or consists of words of its officer's name."""
-        if name and name in (standing.agency, self.ledger.authority.unit_of(standing.key)):
+        if name and name in (standing.agency, self.ledger.authority.unit_under(standing)):
             return True
         words = set(_WORD.findall(name))
         return standing.rank == "officer" and bool(words) and words <= set(_WORD.findall(self.fold(standing.name)))
@@ -93,7 +123,7 @@ class Receivers:
 
         A namesake who is certified years later must not reopen an old handover.
         """
-        namesakes = (key for key in self.ledger.authority.standings.values() if self._is_called(key, name))
+        namesakes = (standing for standing in self._certificates() if self._is_called(standing, name))
         acts = (self.ledger.entry(standing.act) if standing.act else None for standing in namesakes)
         return any(act is None or act.time_ms <= time_ms for act in acts)
 
@@ -114,26 +144,28 @@ def custody(steps: Iterable[Operation], receivers: Receivers | None = None) -> l
 def _pair(give: Operation, takes: Sequence[Operation], receivers: Receivers | None) -> Handover:
     """Return the handover that begins with `give`, given the `take` steps that name it."""
     for take in takes:
-        if receivers.may_take(give, take.author) if receivers else take.author != give.author:
+        if receivers.may_take(give, receivers.signer(take)) if receivers else take.author != give.author:
             other_takes = tuple(other for other in takes if other is not take)
             return Handover(give, take, *compare_handover(give.fields, take.fields), other_takes)
     return Handover(give, other_takes=tuple(takes))
 
 
-def compute_possession(registrar: bytes, handovers: Sequence[Handover], receivers: Receivers) -> Possession:
-    """Return who holds the exhibit that the key `registrar` has registered.
+def compute_possession(registrar: Standing | None, handovers: Sequence[Handover], receivers: Receivers) -> Possession:
+    """Return who holds the exhibit that was registered under the certificate `registrar`.
 
     A unit holds it while it has received it more often than it has handed it on. A pending handover leaves it with the
     giver, and a handover by a unit that has never held it moves nothing.
     """
     by_giver: dict[str, list[Handover]] = {}
+    dissolved = _find_gives_for_dissolved(registrar, handovers, receivers)
     for handover in handovers:
-        by_giver.setdefault(receivers.workplace(handover.give.author), []).append(handover)
+        giver = dissolved.get(handover.give.id) or receivers.workplace(receivers.signer(handover.give))
+        by_giver.setdefault(giver, []).append(handover)
     past_holders = [receivers.workplace(registrar)]
     received, handed_on = Counter(past_holders), Counter[str]()
     for giver in past_holders:  # the list grows as the exhibit is followed
         for take in filter(None, (handover.take for handover in by_giver.get(giver, ()))):
-            taker = receivers.workplace(take.author)
+            taker = receivers.workplace(receivers.signer(take))
             if taker not in received:
                 past_holders.append(taker)
             received[taker] += 1
@@ -144,11 +176,31 @@ def compute_possession(registrar: bytes, handovers: Sequence[Handover], receiver
         if len(givers_moves) > received[giver]
         for handover in givers_moves
     }
-    return Possession(frozenset(received - handed_on), doubts)
+    return Possession(frozenset(received - handed_on), doubts, dissolved)
+
+
+def _find_gives_for_dissolved(
+    registrar: Standing | None, handovers: Sequence[Handover], receivers: Receivers
+) -> dict[EntryId, str]:
+    """Return, by id, the unit for which each of those `give` steps speaks that validly name one in `for_unit`.
+
+    Such a step names in `after` the `take` by which that unit got the exhibit, unless the unit registered it.
+    """
+    gives = [handover.give for handover in handovers if "for_unit" in handover.give.fields]
+    if not gives:
+        return {}
+    takers = {handover.take.id.hex(): receivers.signer(handover.take) for handover in handovers if handover.take}
+    units = {}
+    for give in gives:
+        custodian = takers.get(str(give.fields["after"])) if "after" in give.fields else registrar
+        unit = receivers.workplace(custodian)
+        if custodian and unit == give.fields["for_unit"] and receivers.may_hand_on(give.agency, custodian):
+            units[give.id] = unit
+    return units
 
 
 def find_changes_in_custody(
-    registrar: bytes, registered: Mapping[str, Any], handovers: Sequence[Handover], receivers: Receivers
+    registrar: Standing | None, registered: Mapping[str, Any], handovers: Sequence[Handover], receivers: Receivers
 ) -> dict[EntryId, dict[str, Any]]:
     """Return the `give` steps whose seal or mass is not what the giver's unit had recorded, each with what that was.
 
@@ -158,10 +210,10 @@ def find_changes_in_custody(
     takes = sorted((handover.take for handover in handovers if handover.take), key=lambda take: take.time_ms)
     receipts: dict[str, list[tuple[int, Mapping[str, Any]]]] = {receivers.workplace(registrar): [(0, registered)]}
     for take in takes:
-        receipts.setdefault(receivers.workplace(take.author), []).append((take.time_ms, take.fields))
-    changes = {}
+        receipts.setdefault(receivers.workplace(receivers.signer(take)), []).append((take.time_ms, take.fields))
+    changes, dissolved = {}, _find_gives_for_dissolved(registrar, handovers, receivers)
     for give in (handover.give for handover in handovers):
-        if own_receipts := receipts.get(receivers.workplace(give.author)):
+        if own_receipts := receipts.get(dissolved.get(give.id) or receivers.workplace(receivers.signer(give))):
             earlier_count = bisect_right(own_receipts, give.time_ms, key=lambda receipt: receipt[0])
             last = own_receipts[max(earlier_count - 1, 0)][1]
             if any(compare_with_last(last, give.fields)):

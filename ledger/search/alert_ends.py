@@ -4,12 +4,11 @@ from collections.abc import Iterator
 
 from keys.signing import PublicKey
 from ledger.authority.evaluate import Standing
-from ledger.entries.causal_past import read
 from ledger.entries.ledger import Ledger
 from ledger.records.document import ENDED, Document, SlotValue
 from ledger.records.state import AlertEnd
-from protocol.acts import Certify
 from protocol.body import END_CAUSES
+from protocol.entry import EntryId
 
 
 def list_ends(ledger: Ledger, alert: Document) -> list[AlertEnd]:
@@ -30,14 +29,26 @@ def is_unattended(ledger: Ledger, alert: Document) -> bool:
 def _holds_from_other_agency(ledger: Ledger, alert: Document, end: SlotValue) -> bool:
     """Return whether a coordinator wrote this end when nobody answered for the alert.
 
-    Neither the writer's demotion nor an officer whom the sending agency certifies later brings the alert back.
+    Neither the writer's demotion nor an officer whom the sending agency hires later brings the alert back. Nor does
+    moving an officer who answered for it make the end hold.
     """
-    ended_ms = max(end.time_ms, alert.time_ms)
-    for officer in _list_answering_officers(ledger, alert):
-        certificate = ledger.entry(officer.act) if officer.act is not None else None
-        if certificate is None or certificate.time_ms <= ended_ms:
-            return False
-    return _was_ever_coordinator(ledger, PublicKey(end.author))
+    entry = ledger.entry(end.op)
+    writer = ledger.postings.at(entry.key, entry.seq) if entry is not None else None
+    if writer is None or "coordinator" not in writer.roles:
+        return False
+    ended_ms, careers = max(end.time_ms, alert.time_ms), ledger.postings.careers
+    return all(
+        _date_of(ledger, certificate) > ended_ms
+        for officer in _list_answering_officers(ledger, alert)
+        for certificate in careers.of(officer.key)
+    )
+
+
+def _date_of(ledger: Ledger, certificate: Standing) -> int:
+    """Return the time of a certificate's act, or 0 if that cannot be read."""
+    act_id = EntryId(certificate.act or b"")
+    entry = ledger.entry(act_id)
+    return ledger.postings.act_dates.get(act_id, 0) if entry is None else entry.time_ms
 
 
 def _list_answering_officers(ledger: Ledger, alert: Document) -> Iterator[Standing]:
@@ -50,17 +61,3 @@ def _list_answering_officers(ledger: Ledger, alert: Document) -> Iterator[Standi
             is_serving = standing is not None and standing.rank == "officer" and standing.ended is None
             if standing and is_serving and (readers is None or key in readers) and authority.first_root(key) == agency:
                 yield standing
-
-
-def _was_ever_coordinator(ledger: Ledger, key: PublicKey) -> bool:
-    """Return whether a certificate by the key's own agency, in a part of a log that counts, made it a coordinator."""
-    authority = ledger.authority
-    for entry in ledger.acts:
-        signer = authority.of(entry.key)
-        if signer is None or not (authority.certifies(entry.key) and signer.counts(entry.seq)):
-            continue
-        act = read(entry) if bytes(key) in (entry.body or b"") else None
-        if isinstance(act, Certify) and (act.subject, act.rank) == (key, "officer") and "coordinator" in act.roles:  # noqa: SIM102
-            if authority.first_root(entry.key) == authority.first_root(key):
-                return True
-    return False

@@ -156,6 +156,7 @@ class ChangeFinder:
             ledger.emptied(),
             index.cuts_before(ledger, position.steps),
             [(agency, author_view(ledger.authority, key)) for key, agency in index.writers_before(position.steps)],
+            index.units_before(position.steps),
             sorted(index.terms().said.items()),
         ]
         return position._replace(fingerprint=int.from_bytes(sha256(repr(facts).encode()).digest()[:8], "big"))

@@ -33,6 +33,7 @@ class NewsKind(NamedTuple):
 
     type: str
     author: PublicKey
+    unit: str  # in which the record was written
     is_retracted: bool
     has_expired: bool
     import_file: str  # "" if somebody has written on the record, which is then news by itself
@@ -94,7 +95,7 @@ class OpenWorkIndex(Protocol):
         *,
         has_purpose: bool = False,
     ) -> Shortlist:
-        """Select the alerts or requests by `authors` that wait for other units, and not for `unit` itself."""
+        """Select the alerts or requests, by `authors` or written in `unit`, that wait for other units only."""
 
     def standing(self, unit: str, now_ms: int, most: int) -> Shortlist:
         """Select the newest alerts in force that a unit has acknowledged, or that it sent and all have; marked last."""

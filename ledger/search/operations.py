@@ -39,7 +39,7 @@ def operation_of(
     `said_ms` is the time that the body states, and `record` is the step's record. `acts` has the refs to leave out
     because they are not operations: a void act may never arrive here, and must not be shown as a missing operation.
     """
-    standing = ledger.authority.of(entry.key)
+    standing = ledger.postings.at(entry.key, entry.seq)
     agency, unit = (standing.agency, standing.serves) if standing is not None else ("", "")
     refs = tuple(ref for ref in entry.refs if ref not in acts) if entry.refs else ()
     apart = record is not None and ledger.is_apart(entry.id, record)

@@ -16,6 +16,7 @@ from keys.translatable import translatable, with_advice
 from node.api.calls.writing import SubmitAnswer, SubmitRequest
 from protocol.body import SALT_BYTES, with_acts, with_salt
 from protocol.codec import Value, decode, pack
+from protocol.correction import KIND as CORRECTION
 from protocol.entry import EntryId, NetworkId, Place, open_row, signed_bytes
 from protocol.frame import Draft, Run, sign_run
 from protocol.limits import (
@@ -33,17 +34,29 @@ if TYPE_CHECKING:  # a client only signs, so it should not load the code that ad
 
 _HEADER_BYTES = 400  # a generous estimate of an entry's size without its body and refs
 _REF_BYTES = 34
+_NAMES_CERTIFICATE = frozenset({"record", "step", "sealed"})
 BATCH_MAX = 500  # entries signed and submitted together
 _REQUEST_BYTES_MAX = 2 * FRAME_BYTES_MAX
 
 
-def naming(drafts: Sequence[Draft], acts: Sequence[EntryId]) -> list[Draft]:
-    """Return the drafts, with as many of `acts` as fit added to the refs of the first, to show what its writer knew."""
-    (kind, body, refs), *rest = drafts
-    added = [act for act in acts if act not in refs][: REFS_MAX - len(refs)]
-    if kind == "step" and added:
-        body = with_acts(body, added)
-    return [(kind, body, (*refs, *added)), *rest]
+def naming(drafts: Sequence[Draft], acts: Sequence[EntryId], certificate: EntryId | None = None) -> list[Draft]:
+    """Return the drafts with more refs, as far as they fit, to show what their writer knew (SPEC.md 4.3, 11.3).
+
+    Each record and step, sealed or not, names the writer's `certificate`. The first draft also names `acts`.
+    """
+    own = () if certificate is None else (certificate,)
+    return [
+        _with_refs(draft, [*(own if draft[0] in _NAMES_CERTIFICATE else ()), *(acts if index == 0 else ())])
+        for index, draft in enumerate(drafts)
+    ]
+
+
+def _with_refs(draft: Draft, acts: Sequence[EntryId]) -> Draft:
+    kind, body, refs = draft
+    added = [act for act in dict.fromkeys(acts) if act not in refs][: REFS_MAX - len(refs)]
+    if not added or kind == CORRECTION:  # there, one more ref could correct one more certificate
+        return draft
+    return kind, with_acts(body, added) if kind == "step" else body, (*refs, *added)
 
 
 def salted(drafts: Sequence[Draft], entropy: Entropy) -> list[Draft]:

@@ -6,8 +6,9 @@ same. `writing.py` signs entries and submits them.
 
 import socket
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from pathlib import Path
+from threading import get_ident
 from time import sleep
 from typing import TYPE_CHECKING, Final, Protocol, cast
 
@@ -228,6 +229,9 @@ def _consult_request(notes: "Sequence[JournalLine]", signer: PublicKey | None = 
     )
 
 
+_open_stores: Final[dict[tuple[int, Path], Node]] = {}  # by thread and home
+
+
 @contextmanager
 def open_node(home: Home, wait_s: float = _ANSWER_WAIT_S, *, coverage: Coverage | None = None) -> Iterator[Node]:
     """Open the node of a home: its daemon if one is running, or else its store. Raises HomeError if there is neither.
@@ -236,11 +240,20 @@ def open_node(home: Home, wait_s: float = _ANSWER_WAIT_S, *, coverage: Coverage 
     answers did not cover beyond this block.
     """
     node = _connect(home, coverage or Coverage(), wait_s)
+    if isinstance(node, _Direct):
+        _open_stores[get_ident(), home.path] = node
     try:
         yield node
     finally:
         if isinstance(node, _Direct):
+            _open_stores.pop((get_ident(), home.path), None)
             node.close()
+
+
+def borrow_node(home: Home) -> AbstractContextManager[Node]:
+    """Return `open_node(home)`, or the stopped node that this thread has open: its store cannot be opened twice."""
+    node = _open_stores.get((get_ident(), home.path))
+    return open_node(home) if node is None else nullcontext(node)
 
 
 def running_node(home: Home) -> Node:

@@ -10,14 +10,16 @@ node passes on.
 """
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import cached_property
+from itertools import groupby
 from typing import cast
 
 from keys.entropy import Entropy
 from keys.errors import FormatError
 from keys.signing import PublicKey, Signature, SigningKey, verify
+from ledger.authority.careers import Careers, Posting
 from ledger.authority.council import ActEntry
 from ledger.authority.evaluate import evaluate_held
 from ledger.compartments.catalogue import Catalogue, empty_catalogue
@@ -28,6 +30,7 @@ from ledger.compartments.scope import compartment
 from ledger.compartments.teams import TeamEntry, words
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived
+from ledger.entries.postings import Postings
 from ledger.entries.rows import StoredEntry
 from node.api.arguments import Request
 from node.api.calls.members import TeamsRequest
@@ -51,6 +54,8 @@ from protocol.entry import Entry, EntryId, NetworkId, open_header, signed_bytes
 from protocol.limits import ITEMS_MAX, SEQ_MAX
 from protocol.sealed_keys import KnownPosition
 
+_Units = dict[PublicKey, Sequence[tuple[int, bytes, str]]]
+
 
 @dataclass(frozen=True)
 class Sealed:
@@ -60,6 +65,19 @@ class Sealed:
     charter: Charter
     held: Catalogue
     rows: Sequence[Arrived]  # of kinds readers, keys and sealed, in order of arrival
+    # For each author who has several certificates: (first seq, certificate's id, unit), as the node reads their log.
+    units: Mapping[PublicKey, Sequence[tuple[int, bytes, str]]] = field(default_factory=dict)
+
+    @cached_property
+    def postings(self) -> Postings:
+        """Under which certificate each of these entries was written."""
+        careers = Careers(self.held.people.authority, self.held.people.acts)
+        stated = {}
+        for key, rows in self.units.items():
+            certificates = {certificate.act: certificate for certificate in careers.of(key)}
+            if all(act in certificates for _seq, act, _unit in rows):  # otherwise acts arrived between two requests
+                stated[key] = [Posting(seq, replace(certificates[EntryId(act)], unit=unit)) for seq, act, unit in rows]
+        return Postings(careers, stated, self.held.people.act_dates)
 
     @cached_property
     def entries(self) -> list[Arrived]:
@@ -94,7 +112,7 @@ class Sealed:
         if index is None:
             index = DecryptedIndex(InMemory(self.charter_file, self.charter, authority))
             index.viewers = frozenset([ring.public])
-        index.ledger.authority = authority
+        index.ledger.authority, index.ledger.postings = authority, self.postings
         index.decrypt(self.held, ring, self.entries)
         return index
 
@@ -179,15 +197,15 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None, *, with_hit
     """
     charter_file, charter = home.charter_file(), home.charter()
     named_entries: list[Entry] = []
-    rows, hit_spaces = [], list[Space]()
-    for arrival, is_disputed, entry in _fetch_rows(node, only, named_entries, skipped_spaces=hit_spaces):
+    rows, hit_spaces, units = [], list[Space](), _Units()
+    for arrival, is_disputed, entry in _fetch_rows(node, only, named_entries, units, skipped_spaces=hit_spaces):
         if entry.kind == "readers" and only is None and not with_hits:
             hit_spaces += _defined_hit_spaces(entry, charter.network_id)
         if entry.kind != "sealed" or entry.space not in hit_spaces:
             rows.append((arrival, is_disputed, entry))
     members = fetch_people(charter, node)  # after the rows, so that every act before a named place is among them
     return _add_verified_rows(
-        Sealed(charter_file, charter, empty_catalogue(charter.network_id, members), ()), rows, named_entries
+        Sealed(charter_file, charter, empty_catalogue(charter.network_id, members), (), units), rows, named_entries
     )
 
 
@@ -199,8 +217,9 @@ def fetch_more(sealed: Sealed, node: Node, only: Sequence[int]) -> Sealed:
     named_entries: list[Entry] = []
     fetched_arrivals = {arrived.arrival for arrived in sealed.rows}
     start = min([max(fetched_arrivals, default=-1) + 1, *only])
-    rows = [row for row in _fetch_rows(node, only, named_entries, start) if row[0] not in fetched_arrivals]
-    return _add_verified_rows(sealed, rows, named_entries)
+    units = _Units(sealed.units)
+    rows = [row for row in _fetch_rows(node, only, named_entries, units, start) if row[0] not in fetched_arrivals]
+    return _add_verified_rows(replace(sealed, units=units), rows, named_entries)
 
 
 def _add_verified_rows(
@@ -241,7 +260,7 @@ def fetch_people(charter: Charter, node: Node) -> People:
     ]
     authority = evaluate_held(charter, entries, forks, is_stored)
     counting = [act for act in entries if not act.beyond or act.key in authority.endorsed]
-    return people(authority, counting, forks)
+    return replace(people(authority, counting, forks), act_dates={act.id: act.time_ms for act in acts})
 
 
 def team_words(sealed: Sealed, node: Node, key: PublicKey) -> dict[str, list[TeamEntry]]:
@@ -291,12 +310,14 @@ def _fetch_rows(
     node: Node,
     only: Sequence[int] | None,
     named_entries: list[Entry],
+    units: _Units,
     start: int = 0,
     skipped_spaces: Sequence[Space] = (),
 ) -> Iterator[tuple[int, bool, Entry]]:
     """Yield (arrival, whether the node disputes it, entry) for every entry about compartments from `start` on.
 
     The entries at the log positions that `keys` entries name are appended to `named_entries`; an older node sends none.
+    `units` gets what `Sealed.units` holds.
     `skipped_spaces` has the compartments whose `sealed` entries are not needed, and the caller may add to it while
     iterating.
     """
@@ -313,6 +334,8 @@ def _fetch_rows(
             case {"rows": list() as rows, "cursor": None | int() as cursor}:
                 if isinstance(places := page.get("places"), list):
                     named_entries += _parse_entries(places)
+                for key, postings in groupby(page.get("postings") or (), key=lambda posting: posting[0]):
+                    units[key] = [(seq, act, unit) for _key, seq, act, unit in postings]
                 for row in rows:
                     match row:
                         case [int() as arrival, bool() as disputed, *entry]:

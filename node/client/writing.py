@@ -107,7 +107,7 @@ def _sign_batches(
         stop = done + batch_size(drafts[done : done + BATCH_MAX])
         now_ms = wall_ms()
         time_ms, batch = max(now_ms, time_ms), dated(drafts[done:stop], now_ms, time_ms)
-        ready_drafts = salted(naming(batch, acts), system_entropy)
+        ready_drafts = salted(naming(batch, acts, prepared.certificate), system_entropy)
         run, ids = sign_run(signer, prepared.network_id, place, ready_drafts, time_ms, spaces[done:stop])
         place, acts, done = Place(place.key, run.end, ids[-1]), (), stop
         yield run, ids
@@ -143,17 +143,21 @@ def resubmit(node: Node, public: PublicKey, key_path: Path, kind: str) -> None:
 @contextmanager
 def lock_key_file(key_path: Path) -> Iterator[None]:
     """Lock a key file for signing, waiting for any other process that has it. A process that dies loses its lock."""
-    try:
-        descriptor = os.open(key_path, os.O_RDWR)  # never written; some file systems lock only what could be
-    except OSError as error:
-        raise KeyFileError(
-            "{key_path} cannot be locked for signing: {strerror}", key_path=key_path, strerror=error
-        ) from None
-    try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX)
-        yield
-    finally:
-        os.close(descriptor)
+    while True:
+        try:
+            descriptor = os.open(key_path, os.O_RDWR)  # never written; some file systems lock only what could be
+        except OSError as error:
+            raise KeyFileError(
+                "{key_path} cannot be locked for signing: {strerror}", key_path=key_path, strerror=error
+            ) from None
+        try:
+            fcntl.flock(descriptor, fcntl.LOCK_EX)
+            # A new passphrase replaces the file, and a lock on the old one would keep nobody out.
+            if key_path.exists() and os.path.samestat(os.fstat(descriptor), key_path.stat()):
+                yield
+                return
+        finally:
+            os.close(descriptor)
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,6 +172,7 @@ class _NextPosition:
     now_ms: int  # by this machine's clock
     doubt: ClockDoubt | None  # a reason to distrust that clock, or None: see `node.text.clock_warnings.check_clock`
     awaited: str = ""  # why the node is still getting a lost store back, if it is
+    certificate: EntryId | None = None  # the key's present one
 
 
 def _fetch_next_position(node: Node, key: PublicKey, kind: str, capabilities: Sequence[str] = ()) -> _NextPosition:
@@ -187,8 +192,9 @@ def _fetch_next_position(node: Node, key: PublicKey, kind: str, capabilities: Se
             act_ids = tuple(EntryId(act) for act in acts if isinstance(act, bytes))
             clock_doubt = prepared.get("clock")
             awaited = prepared.get("awaited") or ""
+            certificate = EntryId(raw) if isinstance(raw := prepared.get("certificate"), bytes) else None
             return _NextPosition(
-                place, NetworkId(network_id), time_ms, act_ids, is_caught_up, now_ms, clock_doubt, awaited
+                place, NetworkId(network_id), time_ms, act_ids, is_caught_up, now_ms, clock_doubt, awaited, certificate
             )
         case _:
             raise not_understood()

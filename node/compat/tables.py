@@ -10,7 +10,7 @@ from node.app.reading.store import damage_notices
 from node.app.tables.column_formats import cleaned, is_total_label, number_in
 from node.app.tables.import_rows import ImportOptions, import_rows
 from node.app.tables.table_rows import ImportedRow
-from node.cli.commands.import_export.import_ import print_import
+from node.cli.commands.import_export.importing import print_import
 from node.cli.terminal.prompter import print_notices
 from protocol.frame import Draft
 from protocol.ids import EntryId

@@ -13,8 +13,8 @@ from typing import Final
 
 # The commands that manage an existing node or its keys. Those that create a node, or need none, are not among them.
 _NODE_COMMAND: Final = (
-    r"\bhamkor (certify|checkpoint|council|desk|export|forks|import|invite|log|officer|offline|online|peers|reindex"
-    r"|rekey|revoke|run|status|stolen|team|unlink|unlock|who)(?![\w-])"
+    r"\bhamkor (add|certify|checkpoint|conflicts|council|desk|evidence|export|forks|hits|import|invite|log|officer"
+    r"|offline|online|peers|reindex|rekey|review|revoke|run|status|stolen|team|unlink|unlock|who)(?![\w-])"
 )
 _command_builder: Final[ContextVar[Callable[[str], str] | None]] = ContextVar("command_builder", default=None)
 

@@ -65,3 +65,7 @@ Event: TypeAlias = Up | Got | Down | Refused
 
 class DialError(RemoteError):
     """An address could not be reached, or the machine that answers is not the node that the address names."""
+
+
+class KeyRefusedError(DialError):
+    """The node at an address answers, but does not accept this node's key."""

@@ -25,7 +25,7 @@ from keys.errors import RemoteError
 from keys.signing import PublicKey
 from node.home.addresses import address_of
 from node.system.proxy import ProxyServer
-from node.transport.event import DialError, Down, Event, Got, Refused, TransportLimits, Up
+from node.transport.event import DialError, Down, Event, Got, KeyRefusedError, Refused, TransportLimits, Up
 from node.transport.libp2p_patches import (
     DialTarget,
     FlowMeter,
@@ -34,6 +34,7 @@ from node.transport.libp2p_patches import (
     LostError,
     NotAllowedError,
     RawStream,
+    TurnedAwayError,
     parse_target,
     read_question,
     send_answer,
@@ -91,6 +92,7 @@ class Transport:
         self._dials_through = ProxyDialler(proxy) if proxy is not None else None
         self._identity = identity
         self._allowed = allowed
+        self.is_offline: Callable[[], bool] = lambda: False
         self._limits = limits
         self._nursery = nursery
         self._host = host
@@ -239,7 +241,8 @@ class Transport:
         if self._is_linked(target.peer):
             return
         if dial.failure is not None:
-            raise DialError(f"cannot reach {address}: {_describe_error(dial.failure)}") from dial.failure
+            kind = KeyRefusedError if isinstance(dial.failure, TurnedAwayError) else DialError
+            raise kind(f"cannot reach {address}: {_describe_error(dial.failure)}") from dial.failure
         if not in_time:
             raise DialError(f"cannot reach {address}: no answer within {timeout_s:g} s")
         raise DialError(f"{address}: the connection was dropped again at once")
@@ -304,7 +307,7 @@ class Transport:
     async def _handshake(self, raw: RawStream) -> Wire | None:
         """Authenticate an inbound connection within the limits.
 
-        Return None if it was a visitor, who has been answered.
+        Return None if it was a visitor, who has been answered, or if this node is offline.
         """
         host, port = raw.get_remote_address() or ("0.0.0.0", 0)  # noqa: S104  # it has already disconnected
         if len(self._handshakes) >= self._limits.strangers_max:
@@ -317,6 +320,8 @@ class Transport:
                 raw.be_patient(scope, _QUIET_FACTOR * self._limits.upgrade_timeout_s, self._limits.handshake_s_max)
                 expects = self._host is not None and self._host.expects()
                 if await self._identity.greet(raw, *((VISIT,) if expects else ())) != VISIT:
+                    if self.is_offline():  # after the handshake, the other side would think that its key is refused
+                        return None
                     address = f"/{'ip6' if ':' in host else 'ip4'}/{host}/tcp/{port}"
                     return await self._upgrade(raw, None, address, greeted=True)
                 question = await read_question(raw, QUESTION_BYTES_MAX)

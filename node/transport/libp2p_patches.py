@@ -99,6 +99,10 @@ class GoneError(LostError):
     """The other side closed the connection, or it was not needed. This is not a fault."""
 
 
+class TurnedAwayError(GoneError):
+    """The other side proved its key, learned ours, and closed the connection. That is how a node refuses a key."""
+
+
 class NotAllowedError(RemoteError):
     """The peer proved its key, but that key is not admitted."""
 
@@ -683,7 +687,7 @@ class Identity:
             except Exception as error:
                 if raw.ended:
                     reason = "it closed the connection after the handshake: perhaps it has not seen our certificate yet"
-                    raise GoneError(reason) from error
+                    raise TurnedAwayError(reason) from error
                 raise LostError("it knows no Yamux") from error
 
         if not dialled:

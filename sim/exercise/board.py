@@ -12,7 +12,7 @@ from typing import Final
 from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
 from ledger.records.field_values import names
-from ledger.records.view import author_view, summary
+from ledger.records.view import author_view, summary, writer_view
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from ledger.search.sqlite.sqlite_index import Search
@@ -90,7 +90,7 @@ class Board:
     def _make_deed(
         self, entry_id: str, type_name: str, step: str, author: bytes, time_ms: int, fields: Mapping[str, Value]
     ) -> Deed:
-        author_info = author_view(self._ledger.authority, author)
+        author_info = writer_view(self._ledger, author, bytes.fromhex(entry_id))
         to = names(fields.get("to")) if not step else ()
         about = summary(dict(fields))
         return Deed(

@@ -134,6 +134,7 @@ from sim.vectors.rules.erasure import make_erasure_vectors
 from sim.vectors.rules.event import make_event_vectors
 from sim.vectors.rules.handing import make_handing_vectors
 from sim.vectors.rules.opened import make_opened_vectors
+from sim.vectors.rules.posting import make_posting_vectors
 from sim.vectors.rules.readers import make_readers_vectors
 from sim.vectors.rules.unit import make_unit_vectors
 from sim.vectors.rules.workflow import make_workflow_vectors
@@ -1004,6 +1005,7 @@ FILES: Final[dict[str, Callable[[], tuple[str, list[Case], list[Case]]]]] = {
     "outlook": make_outlook_vectors,
     "merkle": merkle,
     "message": messages,
+    "posting": make_posting_vectors,
     "proof": proofs,
     "readers": make_readers_vectors,
     "reading": readings,

@@ -13,7 +13,7 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
 from ledger.search.sqlite.projection import Projection
-from node.cli.commands.trust.council import deciding_acts, why_not_propose
+from node.app.admin.council import deciding_acts, why_not_propose
 from node.client import writing
 from node.requests.handlers.router import RequestRouter
 from node.requests.views.checkpoints import CheckpointRequests

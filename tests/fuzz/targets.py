@@ -45,6 +45,7 @@ from protocol.charter import decode_charter_file, encode_charter_file, verify_ch
 from protocol.codec import decode, encode, pack
 from protocol.compartment import encode_readers, parse_readers
 from protocol.container import unpack_file
+from protocol.correction import encode_correction, parse_correction
 from protocol.desk import encode_desk, parse_desk
 from protocol.entry import EntryId, NetworkId, Place, entry_id, open_row, read_row, verify_entry
 from protocol.frame import decode_frame, encode_frame
@@ -186,6 +187,8 @@ def check_proof(raw: bytes) -> None:
 
 
 def check_act(raw: bytes) -> None:
+    with suppress(FormatError):
+        assert encode_correction(parse_correction(raw)) == raw
     assert encode_act(parse_act(raw)) == raw
 
 

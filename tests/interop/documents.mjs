@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { readBody } from "./bodies.mjs";
 import { attempt, encode, hex, isBytes, isInt, isMap, isText } from "./codec.mjs";
 import { mergeOf } from "./merge.mjs";
+import { postingsOf } from "./postings.mjs";
 
 const DAY = 86_400_000;
 const MONTH = 30.4375 * DAY;
@@ -34,12 +35,13 @@ const sawByPosition = (op, other) => claims(op, other) && !claims(other, op);
 
 /** The records and steps that count and can be read, ascending by id. */
 function operationsOf({ counting, judgement }) {
+  const { under } = postingsOf({ counting, judgement });
   const entries = [...counting.values()].flat().filter(({ kind, space }) => ["record", "step"].includes(kind) && !space)
     .map((entry) => ({ ...entry, body: entry.body ?? endOf(entry) })).filter(({ body }) => body);
   return entries.flatMap(({ id, key, seq, kind, body: bytes, refs, time }) => attempt(() => {
     const body = readBody(kind, bytes);
     const written = isInt(body.time_ms) ? Math.min(body.time_ms, time) : time;
-    const author = { key: hex(key), ...judgement.standing.get(hex(key)) };
+    const author = { key: hex(key), ...judgement.standing.get(hex(key)), ...under.get(hex(id)) };
     const [type, step, record] = kind === "record" ? [body.type, "", id] : [undefined, body.step, body.record];
     const seen = { saw: refs.map(hex), acts: listOf(body.acts).map(hex), seq, positions: positionsOf(body.saw) };
     return [{ id: hex(id), author, written, ...seen, fields: body.fields, type, step, record: hex(record) }];

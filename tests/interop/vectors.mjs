@@ -22,6 +22,7 @@ import { readHitCase } from "./hits.mjs";
 import { auditBundle, readMessage, readMessages, unpack } from "./ledger.mjs";
 import { playOpened } from "./opened.mjs";
 import { readOutlook } from "./outlook.mjs";
+import { postingsOf } from "./postings.mjs";
 import { checkProof } from "./proof.mjs";
 import { Compartments } from "./readers.mjs";
 import { answerTo } from "./reconcile.mjs";
@@ -188,9 +189,8 @@ function readWorkflow(ledger, { name, hex: _, ...maps }, charter, types) {
 }
 
 function readCustody(ledger, { record, handovers, holders, doubts, differing, changed }) {
-  const { agencies, standing, cutoffs } = ledger.judgement;
-  const certificates = [...standing].map(([key, one]) =>
-    ({ ...one, key, date: ledger.counting.get(one.certifier)?.[one.seq].time, hasEnded: cutoffs.has(key) }));
+  const { agencies, standing } = ledger.judgement;
+  const { certificates } = postingsOf(ledger);
   const exhibit = documentsOf(ledger).find(({ id }) => id === record);
   const found = custodyOf(exhibit, exhibit.author, { agencies, teams: teamsOf({ ...ledger, standing }), certificates });
   check(sorted(found) === sorted({ handovers, holders, doubts, differing, changed }), sorted(found));
@@ -342,6 +342,12 @@ function readers(charterFile, folder) {
     erasing: (_, one) => agrees(one, playErasing(one, charter.network, one.bundles.map((raw) => auditBundle(unhex(raw), charter, true)))),
     opened: (raw, one) => agrees(one, playOpened(one, charter.network, auditBundle(raw, charter, true))),
     stop: (raw, one) => agrees(one, playStop(one, charter.network, auditBundle(raw, charter, true))),
+    posting: (raw, { key, units }) => {
+      const ledger = auditBundle(raw, charter, true);
+      const { under } = postingsOf(ledger);
+      const found = ledger.counting.get(key).map(({ id }) => under.get(hex(id)).unit);
+      check(found.join() === units.join(), `other units: ${found}`);
+    },
     text: readText,
     unit: (raw, one) => {
       const ledger = auditBundle(raw, charter, true);

@@ -2,6 +2,7 @@
 
 import { ownerOf, speakers } from "./authority.mjs";
 import { claims, listOf } from "./documents.mjs";
+import { postingsOf } from "./postings.mjs";
 
 const HOURS = { urgent: 8, normal: 72, routine: 168 };
 const RELATIONS = { cancel: "cancels", update: "updates" };
@@ -65,7 +66,7 @@ export const alertStates = (alert, agencies, teams) => wordsOf(alert, agencies, 
 /** The records for which a node has yet to write a receipt. */
 export const receiptsOwed = (documents, key, standing) => documents.filter((one) =>
   ["alert", "rfi", "sop"].includes(one.type) && listOf(one.field("to")).includes(unitOf(standing)) &&
-  !one.steps.some(({ step, author }) => step === "receipt" && author.key === key)).map(({ id }) => id);
+  !one.steps.some(({ step, author }) => step === "receipt" && author.key === key && unitOf(author) === unitOf(standing))).map(({ id }) => id);
 
 /** The ids of the alerts that end an alert, ascending. */
 export function endersOf(alert, documents) {
@@ -84,9 +85,10 @@ export function endersOf(alert, documents) {
 }
 
 /** The ends with this cause that hold on a plain alert. */
-function endsOf(alert, cause, { counting, judgement: { standing, cutoffs } }) {
-  const dates = [...standing].filter(([key, one]) => one.rank === "officer" && one.agency === alert.originator && !cutoffs.has(key))
-    .map(([, { certifier, seq }]) => counting.get(certifier)[seq].time);
+function endsOf(alert, cause, ledger) {
+  const { standing, cutoffs } = ledger.judgement;
+  const answers = (key) => standing.get(key).rank === "officer" && standing.get(key).agency === alert.originator && !cutoffs.has(key);
+  const dates = postingsOf(ledger).certificates.filter(({ key }) => answers(key)).map(({ date }) => date);
   const isAbandoned = ({ written }) => dates.every((date) => date > Math.max(written, alert.written));
   return alert.values("end", cause).map(({ op }) => op)
     .filter((op) => op.author.agency === alert.originator || (op.author.roles.includes("coordinator") && isAbandoned(op)));

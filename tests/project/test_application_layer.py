@@ -91,3 +91,38 @@ def test_requests_are_sent_as_classes_and_not_by_name(folder: str) -> None:
         and texts(node.args[0])
     ]
     assert by_name == []
+
+
+SIGNING = re.compile(r"(^|\.)(sign|sign_charter|sign_run|sign_batch|write_key|open_store|lock_key_file|Mark\.open)$")
+MAY_READ_STORE = ("node/cli/commands/audit/",)  # an auditor does not trust what a node answers
+
+
+def forbidden_calls(tree: ast.AST, *, may_read_store: bool = False) -> list[ast.AST]:
+    """Return the calls that sign something, change a key's mark or open the store."""
+    calls = [(node, ast.unparse(node.func)) for node in ast.walk(tree) if isinstance(node, ast.Call)]
+    writers = ("write", "session.write", *(() if may_read_store else ("open_reader",)))
+    return [node for node, name in calls if SIGNING.search(name) or name in writers]
+
+
+def test_no_command_signs_or_opens_the_store_by_itself() -> None:
+    assert len(forbidden_calls(ast.parse("session.sign(); write(); open_reader(); file.write(); sign_acts()"))) == 3
+    assert [
+        place(path, node)
+        for path in sources("node/cli/commands")
+        for node in forbidden_calls(
+            parsed(path), may_read_store=path.relative_to(ROOT).as_posix().startswith(MAY_READ_STORE)
+        )
+    ] == []
+
+
+def test_no_command_imports_another() -> None:
+    """Nor does a module that commands share, or one command could reach another through it."""
+    commands = {f"node.cli.{row.module}" for row in COMMANDS.values()}
+    assert "node.cli.commands.trust.council" in commands
+    assert [
+        place(path, node)
+        for path in sources("node/cli/commands", "node/cli/views")
+        for node in ast.walk(parsed(path))
+        if isinstance(node, ast.ImportFrom)
+        and commands & {node.module, *(f"{node.module}.{alias.name}" for alias in node.names)}
+    ] == []

@@ -13,7 +13,19 @@ from tests.support.paths import ROOT
 from tests.support.ports import free_ports
 
 # Each page continues with the nodes and records of those before it.
-PAGES = ("setup", "operations", "networking", "keys", "officer", "sealing", "tables", "auditing", "api", "recovery")
+PAGES = (
+    "setup",
+    "operations",
+    "networking",
+    "keys",
+    "people",
+    "officer",
+    "sealing",
+    "tables",
+    "auditing",
+    "api",
+    "recovery",
+)
 PORT = re.compile(r"(?<=/tcp/)409\d\b")
 # A reader types passphrases when asked. This function supplies one to the commands that would ask.
 HAMKOR = """\

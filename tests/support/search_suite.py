@@ -252,6 +252,7 @@ class SearchSuite:
         spans = (end_ms - 1, end_ms), (end_ms, end_ms + 1)
         assert [list(index.timed(index.terms(), span, 0, marked=True)) for span in spans] == [[older[3]], []]
         assert index.writers_before(older[1].arrival) == [(office.mia.public, "mia")]
+        assert [(key, seq) for key, _unit, seq in index.units_before(older[1].arrival)] == [(office.mia.public, 0)]
         office.revoke(office.key("scc"), office.scc.public, None)
         assert not index.progress(ledger).is_settled
         office.follow(index)

@@ -89,8 +89,8 @@ class BoardTables(NewsTables):
         has_purpose: bool = False,
     ) -> Shortlist:
         with self.connection() as db:
-            keys = {*authors}
-            numbers = [number for number, key in db.execute("SELECT number, key FROM authors") if key in keys]
+            keys, rows = {*authors}, db.execute("SELECT number, key, unit FROM authors")
+            numbers = [number for number, key, own_unit in rows if key in keys or (unit and own_unit == unit)]
             if not numbers:
                 return Shortlist([])
             selector = _Selector(db, {"type": type_name, "unit": unit, "now": now_ms, "purpose": has_purpose})

@@ -77,7 +77,17 @@ class ChangeTables(CheckpointTables):
 
     def writers_before(self, stop: int) -> list[tuple[bytes, str]]:
         """Return the key and agency of each author of a record or step that arrived before `stop`."""
-        sql = f"SELECT key, agency FROM authors a WHERE {_has_entry_before('0')} ORDER BY key"  # noqa: S608
+        sql = f"SELECT DISTINCT key, agency FROM authors a WHERE {_has_entry_before('0')} ORDER BY key"  # noqa: S608
+        with self.connection() as db:
+            return db.execute(sql, {"stop": stop}).fetchall()
+
+    def units_before(self, stop: int) -> list[tuple[bytes, str, int]]:
+        """Return (key, unit, first seq) for each unit in which a key wrote a record or step before arrival `stop`."""
+        sql = (
+            "SELECT key, unit, (SELECT min(seq) FROM (SELECT min(seq) seq FROM docs WHERE author = number UNION ALL"  # noqa: S608
+            " SELECT min(seq) FROM steps WHERE author = number))"
+            f" FROM authors a WHERE {_has_entry_before('0')} ORDER BY key, unit"
+        )
         with self.connection() as db:
             return db.execute(sql, {"stop": stop}).fetchall()
 

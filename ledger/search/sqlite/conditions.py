@@ -56,6 +56,14 @@ def seizure_conditions(
     return [*where, "d.counts", "d.type = 'seizure'", "d.retracted = 0"], values
 
 
+def select_authors(query: Query, authors: frozenset[bytes]) -> tuple[str, list[object]]:
+    """Return SQL and parameters that select the numbers under which `authors` wrote in the query's units, or in any."""
+    sql = f"SELECT number FROM authors WHERE key IN ({', '.join('?' * len(authors))})"  # noqa: S608
+    if query.units:
+        sql += f" AND unit IN ({', '.join('?' * len(query.units))})"
+    return sql, [*sorted(authors), *query.units]
+
+
 def build_filters(
     query: Query, now_ms: int, authors: frozenset[bytes] | None, db: sqlite3.Connection
 ) -> tuple[list[str], list[object]]:
@@ -92,11 +100,11 @@ def build_filters(
         where.append(f"{at_ms} < ?")
         values.append(query.until_ms)
     if authors is not None:
-        keys = ", ".join(["?"] * len(authors))
+        numbers, parameters = select_authors(query, authors)
         # The + keeps SQLite from using the index of authors, with which it would sort all their records before it
         # returned the newest.
-        where.append(f"+d.author IN (SELECT number FROM authors WHERE key IN ({keys}))" if authors else "0")  # noqa: S608
-        values += sorted(authors)
+        where.append(f"+d.author IN ({numbers})" if authors else "0")
+        values += parameters if authors else []
     if query.near is not None:
         latitude, longitude, km = query.near
         db.create_function("metres", 4, distance_m, deterministic=True)

@@ -7,7 +7,6 @@ from decimal import Decimal
 from typing import Final, NamedTuple, TypeAlias
 
 from keys.errors import FormatError
-from keys.signing import PublicKey
 from ledger.authority.units import Voices
 from ledger.entries.eraser import Closed, is_erased
 from ledger.entries.ledger import Ledger
@@ -96,17 +95,17 @@ class Batch:
 _ParsedEntry: TypeAlias = "tuple[StoredEntry, Record | Step]"  # an entry and its parsed body
 
 
-def batch_of(kept: Sequence[StoredEntry], ledger: Ledger, numbers: Mapping[PublicKey, int]) -> Batch:
+def batch_of(kept: Sequence[StoredEntry], ledger: Ledger, numbers: Mapping[int, int]) -> Batch:
     """Return the index rows for these entries. Cost: about 20 us for an entry of 300 bytes.
 
-    `numbers` maps each author to their number in table `authors`.
+    `numbers` maps the arrival of each entry to its author's number in table `authors`.
     """
     batch = Batch(sealed=_list_sealing_arrivals(kept, ledger))
     kept = [_with_rebuilt_end(ledger, row) if _is_bare_step(row) else row for row in kept]
     batch.bare = [(ref, row.arrival, row.id) for row in filter(_is_bare_step, kept) for ref in row.refs]
     for start in range(0, len(kept), _CHUNK_ENTRIES):
         parsed = list(_parse_entries(kept[start : start + _CHUNK_ENTRIES], batch))
-        codes = [_index(row, content, ledger, batch, numbers[row.key]) for row, content in parsed]
+        codes = [_index(row, content, ledger, batch, numbers[row.arrival]) for row, content in parsed]
         words = index_words(
             [
                 SearchText(_collect_texts(content), entry_codes, _make_selector_tokens(content.fields))
@@ -122,7 +121,7 @@ def batch_of(kept: Sequence[StoredEntry], ledger: Ledger, numbers: Mapping[Publi
             if row.forked:
                 table = "docs" if row.kind == "record" else "steps"
                 batch.again.append(
-                    ForkedEntryWords(table, numbers[row.key], row.seq, row.id, (exact_words, coarse_words))
+                    ForkedEntryWords(table, numbers[row.arrival], row.seq, row.id, (exact_words, coarse_words))
                 )
     return batch
 

@@ -17,14 +17,14 @@ IS_SUPERSEDED: Final = (  # for a row `w` of `work`: its own agency has updated 
     "EXISTS (SELECT 1 FROM successors s WHERE s.earlier = w.record"
     " AND s.agency = (SELECT agency FROM authors WHERE number = w.author))"
 )
-_NOBODY: Final = -1  # the number of an author who has written nothing
-_NEW_DOCS: Final = "d.arrival >= max(:first, :after + 1) AND d.arrival < :stop AND d.counts AND d.author != :own"
+_OWN: Final = "(SELECT number FROM authors WHERE key = :own)"  # an author has a number for each unit that they wrote in
+_NEW_DOCS: Final = f"d.arrival >= max(:first, :after + 1) AND d.arrival < :stop AND d.counts AND d.author NOT IN {_OWN}"
 _NEW_STEPS: Final = (
     "steps s INDEXED BY steps_news CROSS JOIN docs d ON d.arrival = s.doc"
-    " WHERE s.type NOT IN ('receipt', 'read') AND s.arrival > :after AND s.author != :own"
+    f" WHERE s.type NOT IN ('receipt', 'read') AND s.arrival > :after AND s.author NOT IN {_OWN}"
 )
 _SPANS_SQL: Final = (  # the spans after that of `:after` in which others have written, with how many records
-    "SELECT span, count - coalesce((SELECT count FROM arrival_counts WHERE author = :own AND span = a.span), 0) others"  # noqa: S608
+    f"SELECT span, count - (SELECT total(count) FROM arrival_counts WHERE author IN {_OWN} AND span = a.span) others"  # noqa: S608
     f" FROM arrival_counts a WHERE author = {EVERYBODY} AND span > :after >> {SPAN_BITS} AND others > 0"
 )
 # SQLite evaluates both sides of AND in a column, but only one branch of `iif`.
@@ -63,14 +63,14 @@ _IS_OF_UNIT: Final = (  # the record with this arrival and author is to or from 
     " OR EXISTS (SELECT 1 FROM work_units WHERE doc = {0} AND unit = :unit))"
 )
 _CONCERNING_SQL: Final = (
-    f"SELECT s.arrival, d.record, d.arrival FROM {_NEW_STEPS} AND (d.author = :own OR (d.type IN ('alert', 'rfi')"  # noqa: S608
+    f"SELECT s.arrival, d.record, d.arrival FROM {_NEW_STEPS} AND (d.author IN {_OWN} OR (d.type IN ('alert', 'rfi')"  # noqa: S608
     f" AND {_IS_OF_UNIT.format('d.arrival', 'd.author')}))",
     "SELECT w.doc, w.record, w.doc FROM work_units u INDEXED BY work_units_unit CROSS JOIN work w ON w.doc = u.doc"  # noqa: S608
     " WHERE u.unit = :unit AND u.type = 'alert' AND u.waits = 0 AND u.until_ms > :now AND u.doc > :after"
-    f" AND w.author != :own AND NOT {IS_SUPERSEDED}",
+    f" AND w.author NOT IN {_OWN} AND NOT {IS_SUPERSEDED}",
     "SELECT w.doc, w.record, w.doc FROM successors s CROSS JOIN work w ON w.doc = s.doc"  # noqa: S608
     " CROSS JOIN work earlier INDEXED BY work_alerts ON earlier.type = 'alert' AND earlier.record = s.earlier"
-    " WHERE s.doc > :after AND w.end_ms > :now AND w.author != :own"
+    f" WHERE s.doc > :after AND w.end_ms > :now AND w.author NOT IN {_OWN}"
     f" AND {_IS_OF_UNIT.format('earlier.doc', 'earlier.author')}",
 )
 
@@ -83,17 +83,17 @@ class NewsTables(ChangeTables):
             f"SELECT (SELECT count(*) FROM docs d NOT INDEXED WHERE {_NEW_DOCS})"  # noqa: S608
             f" + (SELECT coalesce(sum(others), 0) FROM ({_SPANS_SQL}))"
             f" + (SELECT count(DISTINCT s.doc) FROM {_NEW_STEPS}"
-            " AND (d.arrival <= :after OR d.author = :own OR NOT d.counts))"
+            f" AND (d.arrival <= :after OR d.author IN {_OWN} OR NOT d.counts))"
         )
         with self.connection() as db:
-            values = {"after": after, "own": _find_number(db, except_author), **_bounds_of(after >> SPAN_BITS)}
+            values = {"after": after, "own": except_author, **_bounds_of(after >> SPAN_BITS)}
             return int(db.execute(sql, values).fetchone()[0])
 
     def new_records(self, after: int, reader: bytes, unit: str, now_ms: int, most: int) -> list[NewRecord]:
         records: list[NewRecord] = []
         with self.connection() as db:
-            values = {"after": after, "own": _find_number(db, reader), "unit": unit, "now": now_ms, "remarked": "[]"}
-            keys = dict(db.execute("SELECT number, key FROM authors"))
+            values = {"after": after, "own": reader, "unit": unit, "now": now_ms, "remarked": "[]"}
+            authors = _load_authors(db)
             spans = [
                 span
                 for span, _count in db.execute(f"{_SPANS_SQL} ORDER BY span DESC LIMIT :most", values | {"most": most})
@@ -101,7 +101,7 @@ class NewsTables(ChangeTables):
             for span in (*spans, after >> SPAN_BITS):
                 if len(records) < most:
                     rows = db.execute(_NEW_RECORDS_SQL, values | _bounds_of(span) | {"most": most - len(records)})
-                    records += (NewRecord(doc, record, _read_kind(kind, keys)) for doc, record, *kind in rows)
+                    records += (NewRecord(doc, record, _read_kind(kind, authors)) for doc, record, *kind in rows)
         return records
 
     def new_steps(self, after: int, reader: bytes) -> list[NewStep]:
@@ -110,11 +110,11 @@ class NewsTables(ChangeTables):
             f" FROM {_NEW_STEPS} AND d.counts GROUP BY s.doc, s.type, s.author"
         )
         with self.connection() as db:
-            return [*map(NewStep._make, db.execute(sql, _new_since(db, after, reader)))]
+            return [*map(NewStep._make, db.execute(sql, _new_since(after, reader)))]
 
     def new_to_read(self, after: int, reader: bytes, wanted: Collection[bytes]) -> dict[EntryId, int]:
         with self.connection() as db:
-            values = _new_since(db, after, reader)
+            values = _new_since(after, reader)
             arrivals = dict(db.execute(_NEW_TO_READ_SQL, values))
             if wanted:  # there is no index of ids
                 sql = f"SELECT d.record, d.arrival FROM docs d NOT INDEXED WHERE {_NEW_DOCS}"  # noqa: S608
@@ -128,46 +128,49 @@ class NewsTables(ChangeTables):
         lists = {"stepped": json.dumps([*stepped]), "remarked": json.dumps(remarked), "listed": json.dumps([*listed])}
         counts = Counter[NewsKind]()
         with self.connection() as db:
-            values = {**_new_since(db, after, reader), **lists, "unit": unit, "now": now_ms}
-            keys = dict(db.execute("SELECT number, key FROM authors"))
+            values = {**_new_since(after, reader), **lists, "unit": unit, "now": now_ms}
+            authors = _load_authors(db)
             for is_new, sql in _NEWS_COUNTS_SQL.items():
                 for count, *kind in db.execute(sql, values):
-                    counts[_read_kind(kind, keys, is_new=is_new)] += count
+                    counts[_read_kind(kind, authors, is_new=is_new)] += count
         return counts
 
     def concerning(self, after: int, reader: bytes, unit: str, now_ms: int) -> dict[EntryId, int]:
         with self.connection() as db:
             # A unit without a name concerns nobody, and NULL is equal to nothing.
-            values = {**_new_since(db, after, reader), "unit": unit or None, "now": now_ms}
+            values = {**_new_since(after, reader), "unit": unit or None, "now": now_ms}
             rows = [row for sql in _CONCERNING_SQL for row in db.execute(sql, values)]
         return {record: record_arrival for _arrival, record, record_arrival in sorted(rows, reverse=True)}
 
     def came_on(self, records: Iterable[bytes], after: int, except_author: bytes) -> list[tuple[int, EntryId, EntryId]]:
         sql = (
-            "SELECT arrival, id, record FROM steps INDEXED BY steps_record"
-            " WHERE record = ? AND arrival > ? AND author != ?"
+            "SELECT arrival, id, record FROM steps INDEXED BY steps_record"  # noqa: S608
+            f" WHERE record = :record AND arrival > :after AND author NOT IN {_OWN}"
         )
         with self.connection() as db:
-            own = _find_number(db, except_author)
-            return [row for record in records for row in db.execute(sql, (record, after, own))]
+            values = {"after": after, "own": except_author}
+            return [row for record in records for row in db.execute(sql, values | {"record": record})]
 
 
-def _new_since(db: sqlite3.Connection, after: int, reader: bytes) -> dict[str, int]:
+def _new_since(after: int, reader: bytes) -> dict[str, int | bytes]:
     """Return the parameters with which `_NEW_DOCS` and `_NEW_STEPS` select all that is new to a reader."""
-    return {"after": after, "own": _find_number(db, reader), "first": 0, "stop": SEQ_MAX}
+    return {"after": after, "own": reader, "first": 0, "stop": SEQ_MAX}
 
 
-def _read_kind(columns: Sequence[Any], keys: Mapping[int, PublicKey], *, is_new: bool = True) -> NewsKind:
-    """Convert the values of `_KIND_COLUMNS`. `keys` has the authors' keys by their numbers."""
+def _read_kind(
+    columns: Sequence[Any], authors: Mapping[int, tuple[PublicKey, str]], *, is_new: bool = True
+) -> NewsKind:
+    """Convert the values of `_KIND_COLUMNS`. `authors` is from `_load_authors`."""
     type_name, author, is_retracted, has_expired, import_file, is_owed = columns
     import_file = "" if is_owed else import_file
-    return NewsKind(type_name, keys[author], bool(is_retracted), bool(has_expired), import_file, bool(is_owed), is_new)
+    return NewsKind(
+        type_name, *authors[author], bool(is_retracted), bool(has_expired), import_file, bool(is_owed), is_new
+    )
 
 
-def _find_number(db: sqlite3.Connection, key: bytes) -> int:
-    """Return an author's number in the index."""
-    row = db.execute("SELECT number FROM authors WHERE key = ?", (key,)).fetchone()
-    return _NOBODY if row is None else int(row[0])
+def _load_authors(db: sqlite3.Connection) -> dict[int, tuple[PublicKey, str]]:
+    """Return the key and unit of each author, by their number."""
+    return {number: (key, unit) for number, key, unit in db.execute("SELECT number, key, unit FROM authors")}
 
 
 def _bounds_of(span: int) -> dict[str, int]:

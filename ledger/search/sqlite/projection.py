@@ -28,7 +28,7 @@ cannot be read is counted as malformed, and no search finds it.
 |             | without text names   |                                                                              |
 | `imports`   | import id            | its CRC-32, by which most new rows are known to be new; see `imports.py`     |
 | `identity`  | index                | a random number, by which a reader notices that it was built again           |
-| `authors`   | author of an entry   | its number in the other tables; the agency and unit by which they were read  |
+| `authors`   | author and unit      | its number in the other tables; see `authors.py`                             |
 
 `index_rows.py` makes an entry's rows. The tables of `comparison.py`, `current_words.py`, `work_rows.py` and
 `seizures/rows.py` are in the same file.
@@ -57,6 +57,7 @@ from ledger.authority.evaluate import Authority
 from ledger.authority.units import Voices
 from ledger.compartments.teams import KIND as TEAM
 from ledger.entries.ledger import Ledger
+from ledger.entries.postings import Postings
 from ledger.entries.rows import StoredEntry
 from ledger.records.document import WITHDRAWN, Document, Operation, changes
 from ledger.records.exhibits import Receivers
@@ -66,6 +67,8 @@ from ledger.records.workflow import WORKFLOWS, outline
 from ledger.search.language.folding import fold
 from ledger.search.operations import operation, step_operations, undisputed
 from ledger.search.reviews import review_ms
+from ledger.search.sqlite.authors import SCHEMA as AUTHORS_SCHEMA
+from ledger.search.sqlite.authors import author_number, find_misplaced, number_rows, renumber_steps
 from ledger.search.sqlite.comparison import SCHEMA as COMPARISON_SCHEMA
 from ledger.search.sqlite.comparison import CheckpointComparison
 from ledger.search.sqlite.connections import problem
@@ -149,9 +152,6 @@ CREATE TABLE links (
 CREATE INDEX links_target ON links (target);
 CREATE VIRTUAL TABLE spots USING rtree (doc, south, north, west, east);
 CREATE TABLE named (id BLOB NOT NULL, arrival INTEGER NOT NULL, PRIMARY KEY (id, arrival)) STRICT, WITHOUT ROWID;
-CREATE TABLE authors (
-  number INTEGER PRIMARY KEY, key BLOB NOT NULL UNIQUE, agency TEXT NOT NULL, unit TEXT NOT NULL
-) STRICT;
 CREATE TABLE sealed (arrival INTEGER PRIMARY KEY) STRICT;
 CREATE TABLE imports (crc INTEGER PRIMARY KEY) STRICT;
 CREATE TABLE bare (record BLOB NOT NULL, arrival INTEGER NOT NULL, id BLOB NOT NULL, PRIMARY KEY (record, arrival))
@@ -181,7 +181,7 @@ class Projection(Search):
 
     def __init__(self, path: Path) -> None:
         super().__init__(path)
-        self._authority: Authority | None = None  # as `_sync_authority` last saw it
+        self._postings: Postings | None = None  # as `_sync_authority` last saw them, with their authority
         self._voices = Voices()  # under that authority
         self._comparison = CheckpointComparison(self)
         with suppress(StorageError):  # each later call reports it, unless it works by then
@@ -209,14 +209,14 @@ class Projection(Search):
 
         Return how far the index advanced.
         """
-        authority = self._sync_authority(db, ledger)
+        self._sync_authority(db, ledger)
         cursor = state_of(db, "cursor")
         rows, next_cursor = _read_next_batch(ledger, cursor, most)
-        late_count = self._index_late_bodies(db, ledger, authority, cursor)
+        late_count = self._index_late_bodies(db, ledger, cursor)
         if next_cursor == cursor:
             return late_count
         self._check_free_space(sum(len(row.body) for row in rows if row.body is not None))
-        batch = batch_of(rows, ledger, _assign_author_numbers(db, dict.fromkeys(row.key for row in rows), authority))
+        batch = batch_of(rows, ledger, number_rows(db, ledger, rows))
         db.execute("BEGIN IMMEDIATE")
         sql = "UPDATE state SET value = ? WHERE name = 'cursor' AND value = ?"
         if not db.execute(sql, (next_cursor, cursor)).rowcount:
@@ -229,7 +229,7 @@ class Projection(Search):
         update_seizure_tables(db, ledger, first_new=cursor)
         db.execute("COMMIT")
         if any(row.kind == TEAM for row in rows):
-            self._authority = None
+            self._postings = None
             self._sync_authority(db, ledger)
         return next_cursor - cursor
 
@@ -253,7 +253,7 @@ class Projection(Search):
                 path=self._path,
             )
 
-    def _index_late_bodies(self, db: sqlite3.Connection, ledger: Ledger, authority: Authority, cursor: int) -> int:
+    def _index_late_bodies(self, db: sqlite3.Connection, ledger: Ledger, cursor: int) -> int:
         """Index some entries whose bodies arrived late. Return how many were examined.
 
         `cursor` is the index's arrival cursor. Entries beyond it will be indexed in the normal way.
@@ -269,11 +269,7 @@ class Projection(Search):
             for late_row in late_rows
             if late_row.arrival < cursor and db.execute(exists_sql, (late_row.arrival,)).fetchone() is None
         ]
-        batch = batch_of(
-            new_rows,
-            ledger,
-            _assign_author_numbers(db, dict.fromkeys(late_row.key for late_row in new_rows), authority),
-        )
+        batch = batch_of(new_rows, ledger, number_rows(db, ledger, new_rows))
         batch.sealed = []  # these were listed when they arrived, even without their bodies
         _insert(db, batch)
         applier = _StepApplier(db, ledger, self._voices)
@@ -287,20 +283,19 @@ class Projection(Search):
         db.execute("COMMIT")
         return next_position - start
 
-    def _sync_authority(self, db: sqlite3.Connection, ledger: Ledger) -> Authority:
+    def _sync_authority(self, db: sqlite3.Connection, ledger: Ledger) -> None:
         """Rebuild the records affected by changed cutoffs, authors' agencies and units, or who speaks for a unit.
 
-        Return the authority that the index now follows. If the ledger changes meanwhile, the next call notices.
+        If the ledger changes meanwhile, the next call notices.
         """
-        authority = ledger.authority
+        authority, postings = ledger.authority, ledger.postings
         cuts = {bytes(key): (size, _describe_cutoff(authority, key)) for key, size in ledger.cuts.items()}
         old_cuts = {bytes(key): (size, why) for key, size, why in db.execute("SELECT key, size, why FROM cuts")}
-        if cuts == old_cuts and authority is self._authority:
-            return authority
-        rows = db.execute("SELECT key, agency, unit FROM authors")
-        old_places = {PublicKey(key): (agency, unit) for key, agency, unit in rows}
-        moved_keys = [key for key, place in old_places.items() if _get_workplace(authority, key) != place]
-        changed_logs = [(bytes(key), 0) for key in moved_keys]
+        if cuts == old_cuts and postings is self._postings:
+            return
+        has_new_postings = postings.fingerprint != _read_counter(db, "postings")
+        misplaced = find_misplaced(db, postings, with_recertified=has_new_postings)
+        changed_logs = []
         for key in cuts.keys() | old_cuts.keys():
             if cuts.get(key) != old_cuts.get(key):
                 log = ledger.log(PublicKey(key))
@@ -318,11 +313,12 @@ class Projection(Search):
         for key, size in changed_logs:
             for sql in _RECORDS_BY:
                 affected_records |= {bytes(row[0]) for row in db.execute(sql, (key, size))}
-        if changed_logs or voices_hash != old_voices_hash:
+        if changed_logs or misplaced or has_new_postings or voices_hash != old_voices_hash:
             db.execute("BEGIN IMMEDIATE")
             db.execute("INSERT OR REPLACE INTO state VALUES ('voices', ?)", (voices_hash,))
-            places = [(*_get_workplace(authority, key), key) for key in moved_keys]
-            db.executemany("UPDATE authors SET agency = ?, unit = ? WHERE key = ?", places)
+            db.execute("INSERT OR REPLACE INTO state VALUES ('postings', ?)", (postings.fingerprint,))
+            renumber_steps(db, postings, misplaced)
+            affected_records |= {row.record for row in misplaced}
             db.execute("DELETE FROM cuts")
             db.executemany("INSERT INTO cuts VALUES (?, ?, ?)", [(key, *cut) for key, cut in cuts.items()])
             applier = _StepApplier(db, ledger, self._voices)
@@ -330,8 +326,7 @@ class Projection(Search):
                 applier.make_again(record)
             update_seizure_tables(db, ledger)
             db.execute("COMMIT")
-        self._authority = authority
-        return authority
+        self._postings = postings
 
     # -- the file ---------------------------------------------------------------------------------
 
@@ -363,9 +358,9 @@ class Projection(Search):
 
     def _make_tables(self, db: sqlite3.Connection) -> None:
         db.execute("PRAGMA journal_mode = WAL").fetchone()
-        tables = _SCHEMA + COMPARISON_SCHEMA + CURRENT_WORDS_SCHEMA + WORK_SCHEMA + SEIZURE_SCHEMA
+        tables = _SCHEMA + AUTHORS_SCHEMA + COMPARISON_SCHEMA + CURRENT_WORDS_SCHEMA + WORK_SCHEMA + SEIZURE_SCHEMA
         db.executescript(f"BEGIN IMMEDIATE; {tables} PRAGMA user_version = {SCHEMA_VERSION}; COMMIT;")
-        self._authority = None
+        self._postings = None
 
     def _ensure_schema(self) -> None:
         """Replace the index with an empty one, unless it is readable and has the current schema."""
@@ -450,12 +445,6 @@ def _describe_cutoff(authority: Authority, key: PublicKey) -> str:
         return "uncertified"
     cutoff = authority.cutoff(key)
     return "" if cutoff is None else f"{cutoff.seq} {cutoff.id.hex() if cutoff.id is not None else ''}"
-
-
-def _get_workplace(authority: Authority, key: PublicKey) -> tuple[str, str]:
-    """Return the agency and unit of a key. Both are empty if it is not certified."""
-    standing = authority.of(key)
-    return (standing.agency, standing.serves) if standing is not None else ("", "")
 
 
 # -- operations ---------------------------------------------------------------------------------------
@@ -544,7 +533,8 @@ class _StepApplier:
         )
         with suppress(FormatError):  # it was readable when it arrived
             batch = Batch()
-            add_doc(row, parse_record(entry.body or b""), self._ledger, batch, doc.author)
+            author = author_number(self._db, self._ledger.postings, entry.key, entry.seq)
+            add_doc(row, parse_record(entry.body or b""), self._ledger, batch, author)
             _delete_derived_rows(self._db, doc.arrival, record)
             delete_current_words(self._db, doc.arrival)
             self._db.execute("DELETE FROM docs WHERE arrival = ?", (doc.arrival,))
@@ -678,21 +668,6 @@ def _store(
         batch.spots.append((arrival, place[0], place[0], place[1], place[1]))
     add_field_rows(batch, arrival, document.record, type_name, fields)
     _insert(db, batch)
-
-
-def _assign_author_numbers(
-    db: sqlite3.Connection, keys: Iterable[PublicKey], authority: Authority
-) -> dict[PublicKey, int]:
-    """Return each author's number in table `authors`, adding the authors that are new."""
-    numbers: dict[PublicKey, int] = {}
-    for key in keys:
-        row = db.execute("SELECT number FROM authors WHERE key = ?", (key,)).fetchone()
-        if row is None:
-            sql = "INSERT INTO authors (key, agency, unit) VALUES (?, ?, ?) ON CONFLICT DO NOTHING"
-            db.execute(sql, (key, *_get_workplace(authority, key)))
-            row = db.execute("SELECT number FROM authors WHERE key = ?", (key,)).fetchone()
-        numbers[key] = row[0]
-    return numbers
 
 
 def _insert(db: sqlite3.Connection, batch: Batch) -> None:

@@ -213,10 +213,11 @@ class Search(BoardTables):
         `Index.came_for` has the details.
         """
         sql = (
-            "SELECT arrival, record, record FROM docs WHERE counts AND type IN ('alert', 'rfi') AND arrival > ?1"
+            "WITH own AS (SELECT number FROM authors WHERE key = ?2)"
+            " SELECT arrival, record, record FROM docs WHERE counts AND type IN ('alert', 'rfi') AND arrival > ?1"
             " UNION ALL SELECT s.arrival, s.id, s.record FROM steps s CROSS JOIN docs d ON d.arrival = s.doc"
             " WHERE s.arrival > ?1 AND s.type NOT IN ('receipt', 'read') AND (d.type IN ('alert', 'rfi')"
-            " OR (s.author != d.author AND d.author IN (SELECT number FROM authors WHERE key = ?2)))"
+            " OR (s.author NOT IN own AND d.author IN own))"
             " ORDER BY 1 DESC LIMIT ?3"
         )
         with self.connection() as db:

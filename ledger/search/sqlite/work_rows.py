@@ -223,7 +223,8 @@ def _outline_request(request: WorkRecord, receivers: Receivers) -> _Outline:
 
 
 def _outline_exhibit(exhibit: WorkRecord, receivers: Receivers) -> _Outline:
-    registrar = receivers.workplace(exhibit.author)
+    author = receivers.author(exhibit.author, exhibit.id)
+    registrar = receivers.workplace(author)
     if not exhibit.steps:
         return _Outline(QUIET if exhibit.is_marked else SETTLED, [_Concern("evidence", registrar, waits=False)])
     handovers = custody(exhibit.steps, receivers)
@@ -231,12 +232,12 @@ def _outline_exhibit(exhibit: WorkRecord, receivers: Receivers) -> _Outline:
     takers = [_Concern(GIVE, receivers.fold(str(give.fields.get("to"))), waits=True) for give in pending]
     if exhibit.is_marked:
         return _Outline(QUIET, [_Concern("evidence", registrar, waits=False), *takers])
-    possession = compute_possession(exhibit.author, handovers, receivers)
+    possession = compute_possession(author, handovers, receivers)
     holders = [_Concern("evidence", unit, waits=bool(pending)) for unit in sorted(possession.holders) or [registrar]]
     went_wrong = (
         possession.doubts
         or any(move.difference_g or move.seal_differs or move.other_takes for move in handovers)
-        or find_changes_in_custody(exhibit.author, exhibit.fields, handovers, receivers)
+        or find_changes_in_custody(author, exhibit.fields, handovers, receivers)
     )
     return _Outline(WAITING if pending else NOTABLE if went_wrong else QUIET, [*holders, *takers])
 

@@ -1,9 +1,9 @@
 """Requests about keys, agencies, units and teams."""
 
 from collections.abc import Sequence
-from typing import Annotated, TypedDict
+from typing import Annotated, NotRequired, TypedDict
 
-from node.api.arguments import RequiredText
+from node.api.arguments import RequiredText, Truthy
 from node.api.calls.rows import Author, SignedRow
 from node.api.request import NodeRequest
 
@@ -30,6 +30,9 @@ class KeyStanding(Author):
     uncertified: int
     forked_at: int | None
     ended: KeyEnd | None
+    # Only if `history` is asked for:
+    corrections: NotRequired[list[str]]  # ids of its certificates whose unit applies backwards
+    orders: NotRequired[list[str]]  # ids of the texts that it has ordered erased, and that are not erased yet
 
 
 class WhoRequest(NodeRequest[list[list[KeyStanding]]]):
@@ -37,6 +40,7 @@ class WhoRequest(NodeRequest[list[list[KeyStanding]]]):
 
     op = "who"
     name: RequiredText  # a person, an agency, a unit or the first digits of a key
+    history: Truthy = False  # if `name` is a whole key, also get what a new certificate for it would affect
 
 
 class AgenciesRequest(NodeRequest[dict[str, str]]):
@@ -56,6 +60,7 @@ class TeamRow(TypedDict):
 class TeamsAnswer(TypedDict):
     teams: list[TeamRow]
     signed: list[SignedRow]  # the entries that define them
+    dissolved: NotRequired[dict[str, list[str]]]  # units without an officer -> the agencies that had officers there
 
 
 class TeamsRequest(NodeRequest[TeamsAnswer]):

@@ -1,6 +1,6 @@
 """The request for the state of a node. A node that runs an older version may lack any key."""
 
-from typing import NotRequired, TypedDict
+from typing import Final, NotRequired, TypedDict
 
 from node.api.arguments import Truthy
 from node.api.calls.checkpoints import CheckpointStatus
@@ -75,6 +75,24 @@ class SoleReader(Author):
     ids: list[str]
 
 
+WRITTEN_AGAIN: Final = "written_again"  # the relation of the link from a record to the void one that it repeats
+
+
+class VoidRecord(TypedDict):
+    id: str
+    short: str
+    type: str  # "" if it is sealed
+    author: Author
+
+
+class VoidRecords(TypedDict):
+    """The records of this node's people that a revocation has made void, and that nobody has written again."""
+
+    count: int
+    rows: list[VoidRecord]  # the latest
+    unexamined: int  # further void entries, which may be records too
+
+
 class LedgerStatus(TypedDict):
     """The facts that follow from a ledger and its index alone."""
 
@@ -101,6 +119,7 @@ class LedgerStatus(TypedDict):
     acts_not_for_all: list[str]  # ids of acts that have no effect because they are sealed
     capped_logs: list[CappedLogRow]
     long_logs: list[str]  # names of this agency's keys that would lose entries if their logs were capped
+    void_records: NotRequired[VoidRecords | None]
 
 
 class StatusAnswer(LedgerStatus):
@@ -125,6 +144,7 @@ class StatusAnswer(LedgerStatus):
     offline: NotRequired[bool]
     unlinked: NotRequired[list[str]]  # the agencies with which it does not link
     cut_off_ms: NotRequired[int | None]  # since when it has had no link, if that is more than a day ago
+    refused_by: NotRequired[list[str]]  # if it has no link: the nodes that answer, and turn its key away
     not_heard: NotRequired[list[SilentNode]]
     far: NotRequired[int]  # nodes that it reaches only through others
     coming: NotRequired[IncomingEntries | None]

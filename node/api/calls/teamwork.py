@@ -162,12 +162,14 @@ class CustodyMove(TypedDict):
     others: NotRequired[list[UnauthorisedStep]]  # further steps that take it, which complete nothing
     doubt: NotRequired[str]  # "given_twice", "not_held" or "": see `StepCaveat`
     last_recorded: NotRequired[Fields]  # the seal and mass that the giver's unit had recorded; {} if "give" agrees
+    for_dissolved: NotRequired[str]  # the dissolved unit for which the giver's agency handed the exhibit on
     taker_holds: NotRequired[bool | None]  # the unit that took it holds it now
     may_take: NotRequired[bool | None]  # the key `by` of the request may complete it; only while it is pending
 
 
 @final
 class ExhibitRow(BoardRow):
+    may_hand_on: NotRequired[list[str]]  # only if its holder is dissolved: the agencies that had officers there
     exhibit_no: FieldValue
     object: FieldValue
     seal_no: FieldValue

@@ -33,7 +33,7 @@ def suggested_answers(session: Session, answers: Answers) -> dict[str, str]:
     if answers.type != "seizure":
         return _own_defaults(session, answers)
     suggestions = {"seized_at": _("now")}
-    owner = session.key[1]
+    owner = session.officer
     matches = send(session, FindRequest(words=f'type:seizure by:"{owner.name}"', limit=1))["hits"]
     if matches and not (matches[0].get("masked") or matches[0].get("retracted") or "import_id" in matches[0]["fields"]):
         fields = matches[0]["fields"]
@@ -48,7 +48,7 @@ def _own_defaults(session: Session, answers: Answers) -> dict[str, str]:
 
     A running number would either skip sealed records or reveal how many there are.
     """
-    owner = session.key[1]
+    owner = session.officer
     defaults = {name: str(value) for name, value in fill_record(answers.type, {}, owner, 0).items()}
     if answers.type in _NUMBER_FIELDS:
         began = datetime.fromtimestamp(answers.began_ms // 1000, ZONE)
@@ -85,13 +85,13 @@ def answer_menu(session: Session, question: Question, answers: Answers) -> list[
 
 def other_units(session: Session) -> list[tuple[str, str]]:
     """Return (short name, name and title) for each unit except the officer's own."""
-    rows = [row for row in send(session, UnitsRequest()) if row["unit"] != session.key[1].unit]
+    rows = [row for row in send(session, UnitsRequest()) if row["unit"] != session.officer.unit]
     return [(row["unit"], f"{row['unit']} {row['title']}".strip()) for row in rows]
 
 
 def _find_recent_seizures(session: Session) -> list[SearchMatch]:
     """Return the latest seizures of the officer's unit, except sealed and masked ones: the form may be unencrypted."""
-    owner = session.key[1]
+    owner = session.officer
     owner_filter = f"unit:{owner.unit}" if owner.unit else f"agency:{owner.agency}"
     matches: list[SearchMatch] = []
     for period in ("since:30d", "since:365d", ""):  # `find` does not sort by the time of the seizure

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
 from keys.translatable import translatable
+from node.api.calls.members import TeamsRequest, WhoRequest
 from node.api.calls.records import ShowRequest
 from node.api.calls.rows import Author
 from node.api.calls.teamwork import MoveRow, MovesRequest
@@ -15,6 +16,7 @@ from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
 from node.app.records.write import Target
+from protocol.codec import Value
 
 
 def load_moves(session: Session, target: Target) -> list[MoveRow]:
@@ -27,19 +29,25 @@ def load_moves(session: Session, target: Target) -> list[MoveRow]:
 
 
 def is_holder(owner: KeyOwner, current_holders: Sequence[Author]) -> bool:
-    """Return whether an officer or their unit is among an exhibit's `holders`."""
-    key, unit = owner.public.hex(), owner.unit or owner.agency
-    return any(holder["key"] == key or _unit_or_agency(holder) == unit for holder in current_holders)
+    """Return whether an officer's unit is among an exhibit's `holders`."""
+    return any(_unit_or_agency(holder) == (owner.unit or owner.agency) for holder in current_holders)
 
 
-def check_holder(session: Session, target: Target) -> list[MoveRow]:
-    """Raise UsageError unless the officer's unit holds the exhibit. Return its handovers."""
+def check_holder(session: Session, target: Target) -> tuple[list[MoveRow], dict[str, Value]]:
+    """Raise UsageError unless the officer may hand the exhibit over.
+
+    Return its handovers, and the fields that the `give` step needs if the unit that holds the exhibit is dissolved.
+    """
     record = send(session, ShowRequest(prefix=target.record.hex()))
     if record is None:
         raise not_understood()
     moves = load_moves(session, target)
     current_holders = holders(record["author"], moves)
-    if not is_holder(session.key[1], current_holders):
+    if is_holder(session.officer, current_holders):
+        return moves, {}
+    unit = current_holders[-1]["unit"]
+    agencies = dissolved_units(session).get(unit)
+    if agencies is None:
         raise UsageError(
             "{unit} ({name}) holds this exhibit.",
             unit=_unit_or_agency(current_holders[-1]),
@@ -48,7 +56,26 @@ def check_holder(session: Session, target: Target) -> list[MoveRow]:
                 "To hand it over, first accept it: hamkor evidence take {id}", id=target.record.hex()[:7]
             ),
         )
-    return moves
+    _check_may_hand_on(session, unit, agencies)
+    takes = [take["id"] for move in moves if (take := move["take"]) and take["author"] == current_holders[-1]]
+    return moves, {"for_unit": unit, **({"after": takes[-1]} if takes else {})}
+
+
+def dissolved_units(session: Session) -> dict[str, list[str]]:
+    """Return the units in which no unrevoked officer serves now, each with the agencies that had officers there."""
+    return send(session, TeamsRequest()).get("dissolved", {})
+
+
+def _check_may_hand_on(session: Session, unit: str, agencies: Sequence[str]) -> None:
+    """Raise UsageError unless the officer is a coordinator of one of the agencies that served in a dissolved unit."""
+    own_key = session.officer.public.hex()
+    own = [chain[0] for chain in send(session, WhoRequest(name=own_key)) if chain[0]["key"] == own_key]
+    if not own or own[0]["agency"] not in agencies or "coordinator" not in own[0]["roles"]:
+        raise UsageError(
+            "{unit} holds this exhibit, but no officer serves there now. A coordinator of {agencies} can hand it on.",
+            unit=unit,
+            agencies=", ".join(agencies),
+        )
 
 
 def check_taker(session: Session, target: Target, give_ids: Sequence[str]) -> None:

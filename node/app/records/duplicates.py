@@ -145,7 +145,7 @@ class TwinCheck:
 
     @cached_property
     def _owner(self) -> KeyOwner:
-        return self._session.key[1]
+        return self._session.officer
 
     def _extract_facts(self, fields: Mapping[str, Value]) -> SeizureFacts:
         """Return the facts by which one of the officer's new seizures is compared."""

@@ -160,7 +160,7 @@ def write_steps(session: Session, target: Target, drafts: list[Draft]) -> WriteR
     """Write steps on a record. If the record is sealed, they are sealed for its readers."""
     addressees = frozenset[str]()
     if target.type in ADDRESSED:  # the sender's steps are for the addressees, and theirs for the sender
-        units = target.to if session.key[1].unit == target.unit else [target.unit]
+        units = target.to if session.officer.unit == target.unit else [target.unit]
         addressees = frozenset(filter(None, units))
     if target.mine is None or target.readers is None:
         with _erasure_warning(session, target, drafts):
@@ -213,7 +213,7 @@ def write_record(
     session: Session, type_name: str, fields: Mapping[str, Value], *, to_units: bool = False, readers: Readers = None
 ) -> WriteResult:
     """Fill, check and write one record. An addressee that does not exist is a warning, or with `to_units` an error."""
-    filled = whole_ids(session, type_name, fill_record(type_name, fields, session.key[1], wall_ms()))
+    filled = whole_ids(session, type_name, fill_record(type_name, fields, session.officer, wall_ms()))
     return write_filled_record(session, type_name, filled, to_units=to_units, readers=readers)
 
 

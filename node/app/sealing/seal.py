@@ -181,7 +181,7 @@ def _stated_recipients(fields: Mapping[str, Value]) -> list[str]:
 
 def _other_places(session: Session, sealed: Sealed, audience: Definition) -> set[str]:
     """Return the readers' units and agencies other than the writer's. The record is sent once it has reached these."""
-    owner = session.key[1]
+    owner = session.officer
     places = {reader.unit or reader_text(sealed.held.people, Grantee(reader.agency)) for reader in audience.readers}
     return places - {owner.unit, owner.agency}
 

@@ -25,7 +25,7 @@ from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error,
 from node.client import Node
 from node.client.sealed_access import DecryptedView, fetch
 from node.requests.views.reader_names import compartment_text
-from node.requests.views.rows import author_row
+from node.requests.views.rows import writer_row
 from node.text.formatting import who_of
 from node.text.i18n import _
 from node.text.labels import type_label
@@ -142,7 +142,7 @@ def _check_tlp(decrypted: DecryptedView, record: EntryId, audience: Definition) 
 
 def _refusal(decrypted: DecryptedView, record: EntryId, *, within_agency: bool = False) -> LocalError:
     """Return the error that only a record's own agency may share it; with `within_agency`, beyond the officer's."""
-    author = author_row(decrypted.sealed.held.people.authority, decrypted.opened.records.items[record].entry.key)
+    author = writer_row(decrypted.opened.ledger, decrypted.opened.records.items[record].entry.key, record)
     short_id, mark, agency = record.hex()[:7], decrypted.opened.mark(record), author["agency"]
     hint = translatable("Ask {name}: hamkor comment {id}", name=who_of({"author": author}), id=short_id)
     if within_agency:

@@ -8,7 +8,7 @@ from contextlib import closing
 
 from keys.errors import ClockError
 from keys.signing import PublicKey, SigningKey
-from ledger.entries.causal_past import acts_to_name
+from ledger.entries.causal_past import acts_to_name, certificate_to_name
 from ledger.entries.clock_check import find_clock_problem
 from ledger.entries.ledger import Ledger
 from node.api.calls.imports import StickRequest
@@ -88,7 +88,7 @@ def _sign_and_commit(home: Home, ledger: Ledger, signer: SigningKey, drafts: lis
     place = Place(me, 0, None) if log is None else Place(me, log.size, log.id)
     mark.check(place.seq, place.prev)
     at_ms = max(now_ms, 0 if log is None else log.time_ms)
-    batch = naming(dated(drafts, now_ms, at_ms), acts_to_name(ledger, me))
+    batch = naming(dated(drafts, now_ms, at_ms), acts_to_name(ledger, me), certificate_to_name(ledger, me))
     _commit(ledger, sign_batch(signer, ledger.network_id, mark, place, batch, at_ms)[0])
 
 

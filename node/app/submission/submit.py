@@ -60,7 +60,7 @@ def submit_form(
     move_plate_words(questions, answers)
     check_form(answers)
     readers = choose_readers(session, answers, readers)
-    fields = fill_record(answers.type, answers.fields(questions), session.key[1], wall_ms())
+    fields = fill_record(answers.type, answers.fields(questions), session.officer, wall_ms())
     fields = whole_ids(session, answers.type, fields)
     confirm_exhibit_mass(session, answers.type, fields)
     readers = complete_readers(session, answers.type, fields, readers)

@@ -2,7 +2,6 @@
 
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import cache, partial
 from typing import TYPE_CHECKING, Any, Final, NotRequired, TypedDict, cast
 
 from keys.errors import UsageError
@@ -20,7 +19,7 @@ from node.api.row_state import update_state
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.client import Node
-from node.requests.views.rows import author_row, conflict_rows, link_rows, plain_fields
+from node.requests.views.rows import conflict_rows, link_rows, plain_fields, writer_row
 from node.requests.views.states import state_row
 
 if TYPE_CHECKING:
@@ -94,12 +93,11 @@ def read_plain(
     later_alerts: Mapping[str, list[RelatedAlert]],
 ) -> Iterator[ExportedState]:
     """Yield the state of each plain record. `may_show` has the marked records whose reading was logged."""
-    author_of = cache(partial(author_row, ledger.authority))
     for entry, state in states.with_entries(records):
         followers = later_alerts.get(entry.id.hex())
         is_hidden = bool(state.mark) and state.id not in may_show
         if state.document is not None and not followers and not is_hidden:
-            yield _exported_state(ledger, state, state.document, author_of(entry.key))
+            yield _exported_state(ledger, state, state.document, writer_row(ledger, entry.key, entry.id))
             continue
         row = state_row(ledger, index, state, entry)
         if followers:

@@ -5,7 +5,7 @@ the exhibit. The second takes the result of the first, and signs.
 """
 
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from keys.errors import UsageError
 from node.api.calls.rows import Fields
@@ -52,6 +52,7 @@ class HeldExhibit:
 
     exhibit: Target
     last_condition: ExhibitCondition  # when it was last taken over, or else registered; "" for what was not stated
+    for_dissolved: Mapping[str, Value] = field(default_factory=dict)  # fields that name the holder, if it is dissolved
 
 
 def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
@@ -60,7 +61,10 @@ def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
     It warns if the exhibit was given already: a handover cannot be withdrawn, so both would stay on record.
     """
     exhibit = target_of(session, id_, "evidence")
-    moves = check_holder(session, exhibit)
+    moves, for_dissolved = check_holder(session, exhibit)
+    if for_dissolved:
+        message = _("No officer serves in {unit} now. You hand this exhibit on for that unit.")
+        notify(Notice(message.format(unit=for_dissolved["for_unit"])))
     for move in moves:
         if move["take"] is None:
             warning = _(
@@ -69,7 +73,8 @@ def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
             notify(Notice(warning.format(taker=move["give"].get("to", "-")), is_alarm=True))
     takes = [move["take"] for move in moves if move["take"] is not None]
     latest = takes[-1] if takes else exhibit.values
-    return HeldExhibit(exhibit, ExhibitCondition(str(latest.get("seal_no") or ""), str(latest.get("net_mass_g") or "")))
+    condition = ExhibitCondition(str(latest.get("seal_no") or ""), str(latest.get("net_mass_g") or ""))
+    return HeldExhibit(exhibit, condition, for_dissolved)
 
 
 def give_exhibit(
@@ -86,6 +91,7 @@ def give_exhibit(
     If the seal or the mass is not the one that was last recorded, warn, and ask a person in any case.
     """
     give = stated_fields(to=to, seal_no=condition.seal_no, net_mass_g=condition.mass_g) | dict(fields)
+    give |= held.for_dissolved
     warn_of_plain_step(session, held.exhibit)
     last: Fields = {"seal_no": held.last_condition.seal_no, "net_mass_g": held.last_condition.mass_g}
     changes = [] if session.json else describe_condition_changes(last, fill_step("evidence", "give", give, wall_ms()))
@@ -150,8 +156,9 @@ def list_exhibits(session: Session, seizure: Target | None = None) -> list[Exhib
 
 
 def can_give(session: Session, exhibit: ExhibitRow) -> bool:
-    """Return whether the officer or their unit holds an exhibit."""
-    return is_holder(session.key[1], holders(exhibit["author"], exhibit.get("moves") or ()))
+    """Return whether the officer's unit holds an exhibit, or a dissolved unit in which their agency served does."""
+    officer, current_holders = session.officer, holders(exhibit["author"], exhibit.get("moves") or ())
+    return is_holder(officer, current_holders) or officer.agency in exhibit.get("may_hand_on", ())
 
 
 def takeable_gives(exhibits: Collection[ExhibitRow]) -> dict[str, CustodyStep]:
@@ -172,8 +179,10 @@ def move_warnings(move: CustodyMove) -> list[str]:
 
 
 def move_doubts(move: CustodyMove) -> list[str]:
-    """Say why a handover is in doubt, what changed while the giver held the exhibit, and who else signed for it."""
+    """Say why a handover is in doubt or unusual, what changed before it, and who else signed for it."""
     doubts = [caveat_text(doubt)] if (doubt := move.get("doubt")) else []
+    if unit := move.get("for_dissolved"):
+        doubts.append(_("handed on for the dissolved unit {unit}").format(unit=unit))
     doubts += describe_condition_changes(move.get("last_recorded"), move["give"])
     return doubts + [
         f"{step['short']}  {_('taken')}  {who_of(step)}: {caveat_text('completes_nothing')}"

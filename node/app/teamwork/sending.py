@@ -53,7 +53,7 @@ def resolve_units(session: Session, typed_names: Sequence[str]) -> list[str]:
     from node.app.forms.unit_lookup import UnitNames  # imported late: programs need none of it
 
     with session.node() as node:
-        unit_names = UnitNames(node, session.key[1].unit)
+        unit_names = UnitNames(node, session.officer.unit)
     return unit_names.meant(", ".join(typed_names))
 
 
@@ -130,5 +130,5 @@ def quote_answered(session: Session, target: Target) -> None:
 
 def is_from_own_unit(session: Session, target: Target) -> bool:
     """Return whether the officer's unit sent this question or alert, so that an answer goes to its addressees."""
-    owner = session.key[1]
+    owner = session.officer
     return bool(target.to) and (owner.unit or owner.agency) == (target.unit or target.agency)

@@ -50,15 +50,15 @@ def brevity_of(limits: ScreenLimits | None, news_max: int = SEQ_MAX) -> Brevity:
 def own_unit(session: Session, status: StatusAnswer) -> str:
     """Return the officer's unit, or else the node's."""
     officer, own_node = officer_of(session), status.get("node")
-    if officer and officer[1].unit:
-        return officer[1].unit
+    if officer and (unit := session.as_certified(officer[1]).unit):
+        return unit
     return (own_node["unit"] or own_node["name"]) if own_node else ""
 
 
 def receiver_names(session: Session, unit: str) -> list[str]:
     """Return the names under which an exhibit may be given to this officer: the unit's, the agency's and their own."""
     officer = officer_of(session)
-    return [unit, officer[1].agency, officer[1].name] if officer else [unit]
+    return [unit, officer[1].agency, session.as_certified(officer[1]).name] if officer else [unit]
 
 
 def load_duties(node: Node, request: WaitingRequest) -> list[WaitingRow]:

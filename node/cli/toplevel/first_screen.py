@@ -87,7 +87,7 @@ def _describe_missing_officer(session: Session) -> str:
 def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, silent_links: int) -> list[str]:
     """Return the heading with the node, the officer and the links, and in red whatever is wrong with the node."""
     from node.app.reading.status import links, next_command, sentence, troubles
-    from node.requests.status.facts import requires_attention
+    from node.requests.status.facts import requires_attention, status_notices
 
     officer, own_node = officer_of(session), status["node"]
     node_name = own_node["name"] if own_node and own_node["name"] else _("node without a name")
@@ -109,6 +109,8 @@ def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, si
         lines += hanging_lines("", sentence(status, next_command(Home(session.home_path))), 2, red)
     elif peer_count and not linked and not stale_warning:
         lines += hanging_lines("", _("NO CONNECTION: new alerts and answers do not reach you"), 2, red)
+    for _label, notice in status_notices(status, "trouble", "void_records"):
+        lines += hanging_lines("", notice.with_advice(), 2, red)
     if stale_warning and status["running"]:
         lines += hanging_lines("", stale_warning, 2, red)
     return lines

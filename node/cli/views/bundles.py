@@ -1,10 +1,15 @@
-"""Prints what became of the entries in a bundle."""
+"""Prints what became of the entries in a bundle or a copy."""
 
 from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
 from node.api.calls.imports import ImportAnswer
-from node.cli.terminal.output import say
+from node.app.core.session import Session
+from node.cli.terminal.output import note, print_json, say
 from node.text.i18n import _
+
+if TYPE_CHECKING:
+    from node.app.admin.copy import CopyResult
 
 
 def print_admitted(answer: ImportAnswer) -> None:
@@ -16,11 +21,23 @@ def print_admitted(answer: ImportAnswer) -> None:
                 count=answer["bodies"]
             )
         )
-    if answer["set_aside"]:
+    if void_count := answer["set_aside"].get("void"):
+        say(_("left out: {count} entries that are void, because their keys were revoked").format(count=void_count))
+    if waiting := {reason: count for reason, count in answer["set_aside"].items() if reason != "void"}:
         text = _("set aside: {counts} (their certificates or earlier entries have not arrived yet)")
-        say(text.format(counts=counts_text(answer["set_aside"])))
+        say(text.format(counts=counts_text(waiting)))
 
 
 def counts_text(counts: Mapping[str, int]) -> str:
     """Return named counts in one line, such as "gap 2, room 1"."""
     return ", ".join(f"{name} {count}" for name, count in counts.items())
+
+
+def print_copy(session: Session, copy: "CopyResult") -> None:
+    if session.json:
+        print_json({"folder": str(copy.folder), "entries": copy.entries, "root": copy.root})
+    else:
+        text = _("{folder}: {entries} entries, ledger root {root}; the copy has no key, and is not a node")
+        say(text.format(folder=copy.folder, entries=copy.entries, root=copy.root.hex()[:16]))
+    if not copy.is_complete:
+        note(_("other nodes attest entries that this node has not received; audit the copy to see which"))

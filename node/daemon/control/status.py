@@ -47,6 +47,7 @@ def running_status(driver: Driver, sources: Sources, counts: dict[str, int] | No
         "disagreements": disagreements(driver),
         "clock": own_clock(driver),
         "cut_off_ms": _cut_off_ms(driver),
+        "refused_by": _refused_by(driver),
         "offline": driver.offline,
         "unlinked": sorted(driver.unlinked),
         "not_heard": sources.absent(),
@@ -64,6 +65,12 @@ def _failed_proxy(driver: Driver) -> list[FailedPart]:
     """Return the proxy as a failed part if it is unusable and the node has no link. With a link, it may dial nobody."""
     why = "" if driver.transport is None or driver.engine.peers or driver.offline else driver.transport.proxy_trouble()
     return [{"part": "peers", "why": str(why), "told": cast("SentenceParts", serialize_message(why))}] if why else []
+
+
+def _refused_by(driver: Driver) -> list[str]:
+    """Return the names of the nodes that refuse this one, if no other accepts it."""
+    keys = set() if driver.engine.peers or driver.offline else driver.dialler.refusing_nodes()
+    return sorted(author_row(driver.ledger.authority, key)["name"] or key.hex()[:12] for key in keys)
 
 
 def _cut_off_ms(driver: Driver) -> int | None:

@@ -18,6 +18,7 @@ from node.daemon.support.signal import RepeatingEvent
 from node.engine.link_choice import LinkChoice
 from node.home.layout import whole_address
 from node.system.clock import now, retry_wait_s
+from node.transport.event import KeyRefusedError
 from node.transport.host import DialError, Transport
 from node.transport.libp2p_patches import parse_target
 
@@ -29,6 +30,7 @@ _LONG_HEAD_START_S: Final = (
 _HURRY_S: Final = 2.0  # after `online` the head start is short, because the others do not know that this node is back
 _HURRIED_START_S: Final = 0.2  # not zero: if both come online at once, two handshakes would take twice the time
 _DIAL_EVERY_S: Final = 0.5  # between checks of who is not connected
+_REFUSALS_MIN: Final = 2
 
 
 class Dialler:
@@ -62,6 +64,7 @@ class Dialler:
         self._rng = rng
         self.online = RepeatingEvent()  # signal it to dial everybody at once
         self.wrong: list[str] = []  # the invalid addresses in the settings
+        self._refusals: dict[str, int] = {}  # how many of the latest dials of an address were turned away in a row
         self._addresses: tuple[int, Authority | None, Mapping[PublicKey, Sequence[str]]] = (-1, None, {})
         self._nodes: tuple[Authority | None, frozenset[PublicKey]] = (None, frozenset())
 
@@ -73,12 +76,14 @@ class Dialler:
         tried: dict[str, tuple[int, float]] = {}  # address -> (failures, not before)
         under_way: set[str] = set()  # dials run in parallel, so a silent address delays no other
         hurry_until_s = float("-inf")
+        transport.is_offline = self._is_offline
         async with trio.open_nursery() as nursery:
             while True:
                 online = self.online.next
                 addresses = {} if self._is_offline() else self._addresses_to_dial(transport)
                 for address in tried.keys() - addresses.keys():
                     del tried[address]
+                    self._refusals.pop(address, None)
                 longest_s = _LONG_HEAD_START_S if trio.current_time() > hurry_until_s else _HURRIED_START_S
                 for address, head_start_s in self._choose(addresses, tried, under_way).items():
                     first_s = trio.current_time() + min(head_start_s, longest_s)
@@ -130,7 +135,9 @@ class Dialler:
             await transport.dial(address)
         except DialError as error:
             log.debug("dial failed", extra={"address": address, "error": str(error)})
+            self._refusals[address] = self._refusals.get(address, 0) + 1 if isinstance(error, KeyRefusedError) else 0
         else:
+            self._refusals.pop(address, None)
             tried[address] = (0, trio.current_time() + retry_wait_s(0))
         finally:
             under_way.discard(address)
@@ -156,6 +163,10 @@ class Dialler:
                 head_start_s = _HEAD_START_S if can_be_dialled and key < self._me else 0.0
                 head_starts[address] = min(head_start_s, head_starts.get(address, head_start_s))
         return dict(sorted(head_starts.items()))
+
+    def refusing_nodes(self) -> set[PublicKey]:
+        """Return the nodes that keep turning this node's key away. Once may be a connection that broke."""
+        return {_node_at(address) for address, count in self._refusals.items() if count >= _REFUSALS_MIN}
 
     def given_nodes(self) -> frozenset[PublicKey]:
         """Return the nodes whose addresses are in the settings."""

@@ -14,7 +14,7 @@ import trio
 
 from keys.errors import BusyError, HamkorError, IndexDamagedError, StorageError
 from keys.signing import PublicKey, SigningKey
-from ledger.entries.causal_past import acts_to_name
+from ledger.entries.causal_past import acts_to_name, certificate_to_name
 from ledger.entries.clock_check import find_clock_problem
 from ledger.entries.ingest import Outcome
 from ledger.entries.ledger import CommitResult, Ledger
@@ -228,7 +228,7 @@ class NodeWriter:
                 if run.end > self._ledger.heads.get(me).size:
                     await self._ask(partial(submitted, run))  # signed before a crash, never admitted
             drafts = await trio.to_thread.run_sync(make)  # costs O(logs) for a checkpoint
-            acts = acts_to_name(self._ledger, me)
+            acts, certificate = acts_to_name(self._ledger, me), certificate_to_name(self._ledger, me)
             while drafts:
                 log_state = self._ledger.log(me)
                 size, last = (log_state.size, log_state.id) if log_state is not None else (0, None)
@@ -237,7 +237,8 @@ class NodeWriter:
                 intended_ms = time_ms if self._ledger.charter.founded_ms <= time_ms <= now_ms else now_ms
                 entry_time_ms = max(intended_ms, log_state.time_ms if log_state is not None else 0)
                 count = batch_size(drafts)
-                batch, drafts = naming(dated(drafts[:count], intended_ms, entry_time_ms), acts), drafts[count:]
+                batch = naming(dated(drafts[:count], intended_ms, entry_time_ms), acts, certificate)
+                drafts = drafts[count:]
                 place, batch_spaces, spaces = Place(me, size, last), spaces[:count], spaces[count:]
                 run, _ids = sign_batch(
                     self._signer, self._ledger.network_id, mark, place, batch, entry_time_ms, batch_spaces

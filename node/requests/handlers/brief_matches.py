@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from ledger.authority.evaluate import Standing
 from node.requests.views.alert_chain import validity_of
-from node.requests.views.rows import author_row, plain_fields
+from node.requests.views.rows import plain_fields, writer_row
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -27,7 +28,7 @@ class BriefMatches:
     def __init__(self, sources: Sources, field_names: Iterable[str]) -> None:
         self._field_names = frozenset(field_names)
         self._sources = sources
-        self._authors: dict[bytes, Author] = {}
+        self._authors: dict[Standing | None, Author] = {}
 
     def row_of(self, hit: Hit, entry: Entry, state: RecordState) -> SearchMatch | None:
         """Return the brief row of a match, or None if a few fields cannot describe it, as if they are in conflict."""
@@ -36,8 +37,9 @@ class BriefMatches:
             return None
         if state.type == "seizure" and not _names_a_drug(state.fields.get("items")):
             return None
-        if entry.key not in self._authors:
-            self._authors[entry.key] = author_row(ledger.authority, entry.key)
+        certificate = ledger.postings.at(entry.key, entry.seq)
+        if certificate not in self._authors:
+            self._authors[certificate] = writer_row(ledger, entry.key, entry.id)
         record_id = entry.id.hex()
         return {
             "id": record_id,
@@ -46,7 +48,7 @@ class BriefMatches:
             "type": state.type,
             "seq": entry.seq,
             "time_ms": document.time_ms,
-            "author": self._authors[entry.key],
+            "author": self._authors[certificate],
             "refs": [],
             "status": "ok",  # a record that does not count has no document
             "marked": state.mark,

@@ -21,7 +21,7 @@ from node.requests.audit_log.journal import SEARCH, JournalLine
 from node.requests.handlers.record import entry_at, record_of_row
 from node.requests.views.key_lookup import standings_named
 from node.requests.views.periods import period_ms
-from node.requests.views.rows import author_row, entry_row
+from node.requests.views.rows import author_row, entry_row, writer_row
 from node.requests.views.sources import Sources
 from protocol.body import Consultation, parse_consultation, parse_search
 from protocol.entry import Entry, EntryId
@@ -84,7 +84,7 @@ def logged_reading(sources: Sources, entry: Entry) -> LoggedReading | None:
         **_reading_row(sources, reading, entry.time_ms, signed=_is_signed(sources, entry, reading)),
         "id": entry.id.hex(),
         "short": short_id(ledger, entry.id),
-        "node": author_row(ledger.authority, entry.key),
+        "node": writer_row(ledger, entry.key, entry.id),
         "status": ledger.status(entry),
     }
     return row

@@ -3,6 +3,8 @@
 from keys.signing import PublicKey
 from ledger.authority.evaluate import Standing
 from ledger.entries.causal_past import read
+from ledger.entries.eraser import find_ordered_texts
+from ledger.entries.ledger import Ledger
 from ledger.entries.versions import lacking
 from node.api.calls.members import AgenciesRequest, CannotRequest, KeyStanding, OutdatedNode, WhoRequest
 from node.requests.views.key_lookup import standings_named
@@ -21,6 +23,10 @@ def who(sources: Sources, request: WhoRequest) -> list[list[KeyStanding]]:
         [standing_row(ledger, link) for link in ledger.authority.chain(standing.key)]
         for standing in standings_named(ledger.authority, request.name)
     ]
+    if chains and chains[0][0]["key"] == folded:  # every command of an officer asks so for their own certificate
+        if request.history:
+            _add_history(ledger, PublicKey(bytes.fromhex(folded)), chains[0][0])
+        return chains
     certificates = {act.subject: act for entry in ledger.acts if isinstance(act := read(entry), Certify)}
     for key, act in sorted(certificates.items()):
         is_match = key.hex().startswith(folded) or folded in act.name.casefold()
@@ -28,6 +34,14 @@ def who(sources: Sources, request: WhoRequest) -> list[list[KeyStanding]]:
             row = standing_row(ledger, Standing(key, "uncertified", act.name, act.agency, act.unit, act.roles))
             chains.append([{**row, "name": act.name, "agency": act.agency, "unit": act.unit}])
     return chains
+
+
+def _add_history(ledger: Ledger, key: PublicKey, row: KeyStanding) -> None:
+    postings, log = ledger.postings, ledger.log(key)
+    right = postings.careers.replacements(key, postings.corrections).values()
+    row["corrections"] = sorted({certificate.act.hex() for certificate in right if certificate.act})
+    with ledger.storage.read() as view:
+        row["orders"] = [] if log is None else [text.hex() for text in find_ordered_texts(view, log)]
 
 
 def cannot(sources: Sources, request: CannotRequest) -> list[OutdatedNode]:

@@ -7,7 +7,7 @@ from keys.errors import AdmissionError, BusyError
 from keys.signing import PublicKey
 from keys.translatable import either, translatable
 from ledger.authority.evaluate import Authority, Standing
-from ledger.entries.causal_past import acts_to_name
+from ledger.entries.causal_past import acts_to_name, certificate_to_name
 from ledger.entries.clock_check import find_clock_problem
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import find_nodes_lacking_any
@@ -45,6 +45,7 @@ def prepare(sources: Sources, request: PrepareRequest) -> PrepareAnswer:
         "time_ms_min": log.time_ms if log is not None else 0,
         "name": standing.name,
         "acts": list(acts_to_name(ledger, key)),
+        "certificate": certificate_to_name(ledger, key),
         "whole": sources.whole() or (not ledger.awaited and alone(ledger.authority, sources.me)),
         "awaited": _AWAITED if ledger.awaited else "",
         "clock": doubt_row(find_clock_problem(ledger, key, wall_ms() if request.now_ms is None else request.now_ms)),

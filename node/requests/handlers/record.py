@@ -19,7 +19,7 @@ from node.requests.views.boards import amendment_ids
 from node.requests.views.caveats import add_caveats, add_replaced
 from node.requests.views.erasures import check_there, erasure_view, gone_view
 from node.requests.views.named_step import describe_named_step
-from node.requests.views.rows import author_row, document_state, entry_row, history_rows
+from node.requests.views.rows import author_row, document_state, entry_row, history_rows, writer_row
 from protocol.body import parse_record
 from protocol.limits import SAW_MAX
 
@@ -46,13 +46,15 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
     answer: records.ShowAnswer
     if stored is None:
         answer = {**marked_views(sources, [entry])[0], "steps": steps}
+        if entry.kind == "record" and answer["status"] == "void":  # a colleague may have written it again
+            answer["linked_from"] = _back_links(sources, entry.id)
     else:
         row, document = entry_row(ledger, entry), stored[1]
         state = sources.current_states(marked=bool(request.why)).of_document(row["type"], document)
         answer = {
             **row,
             **document_state(ledger, document),
-            "linked_from": _back_links(sources, document),
+            "linked_from": _back_links(sources, document.record),
             **sources.reviews.of(row["type"], document, state),
             **validity_of(ledger, sources.index, state),
             "steps": steps,
@@ -72,9 +74,9 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
     return answer
 
 
-def _back_links(sources: Sources, document: Document) -> list[records.BackLink]:
+def _back_links(sources: Sources, record: bytes) -> list[records.BackLink]:
     """Return the links from other records to this one."""
-    links = sources.index.links_to(document.record)
+    links = sources.index.links_to(record)
     marks = record_marks(sources.ledger, sources.index, [source for source, _ in links])
     return [
         {"relation": relation, "from": source.hex(), "short": short_id(sources.ledger, source), "marked": marks[source]}
@@ -115,7 +117,7 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         "type": type_name,
         "agency": document.agency,
         "marked": document_mark(document),
-        "author": author_row(sources.ledger.authority, document.author),
+        "author": writer_row(sources.ledger, document.author, document.record),
         "to": names(document.fields().get("to")),
         "named": entry.id.hex(),
         "live": {slot: [op.hex() for op in ops] for slot in document.slots if (ops := document.live([slot]))},

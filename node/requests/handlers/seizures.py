@@ -15,7 +15,7 @@ from node.api.calls.seizures import (
     SeizureQuestionsRequest,
 )
 from node.requests.handlers.search import agency_of
-from node.requests.views.rows import author_row
+from node.requests.views.rows import writer_row
 from node.requests.views.sources import Sources
 
 _FACTS_MAX: Final = 10_000  # in one answer, which is then about 1 MB
@@ -25,11 +25,11 @@ _BRIEF_FIELDS: Final = ("seized_at", "region", "place", "vehicles", "items")
 
 def facts(sources: Sources, request: SeizureFactsRequest) -> SeizureFactsAnswer:
     """Return the facts of the seizures on the requested days, except for those that the caller's unit reported."""
-    authority = sources.ledger.authority
+    authority, careers, own = sources.ledger.authority, sources.ledger.postings.careers, (request.agency, request.unit)
     other_authors = frozenset(
         bytes(key)
-        for key, standing in authority.standings.items()
-        if (standing.agency, authority.unit_of(key)) != (request.agency, request.unit)
+        for key in authority.standings
+        if any((standing.agency, authority.unit_under(standing)) != own for standing in careers.of(key))
     )
     rows: list[list[Any]] = []
     for day in request.days:
@@ -39,7 +39,9 @@ def facts(sources: Sources, request: SeizureFactsRequest) -> SeizureFactsAnswer:
             for report in sources.index.seizure_facts(query, limit, now_ms=sources.clock(), authors=other_authors):
                 amounts = [[substance, unit, repr(amount)] for substance, unit, amount in report.amounts]
                 rows.append([*report[:5], list(report.plates), amounts])
-    return {"rows": rows[:_FACTS_MAX], "more": len(rows) > _FACTS_MAX}
+    # Somebody who has moved has reports in the caller's unit and in another.
+    others = [row for row in rows[:_FACTS_MAX] if (row[1], row[2]) != own]
+    return {"rows": others, "more": len(rows) > _FACTS_MAX}
 
 
 def briefs(sources: Sources, request: SeizureBriefsRequest) -> list[SeizureBrief | None]:
@@ -75,7 +77,7 @@ def _load_brief(sources: Sources, record: bytes) -> SeizureBrief | None:
             return {
                 "id": record.hex(),
                 "short": short_id(sources.ledger, record),
-                "author": author_row(sources.ledger.authority, entry.key),
+                "author": writer_row(sources.ledger, entry.key, entry.id),
                 "fields": {name: field for name, field in document.fields().items() if name in _BRIEF_FIELDS},
             }
     return None

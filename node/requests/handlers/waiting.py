@@ -49,9 +49,9 @@ def _add_messages(
     sources: Sources, request: WaitingRequest, type_name: str, incoming: list[WaitingRow], outgoing: list[WaitingRow]
 ) -> tuple[int, int]:
     """Add the rows of the open alerts or questions to the two lists. Return how many more belong in each."""
-    unit, boards, index, authority = request.unit, sources.boards, sources.index, sources.ledger.authority
+    unit, boards, index = request.unit, sources.boards, sources.index
     voices, now_ms, has_purpose = index.voices(sources.ledger), sources.clock(), bool(request.why)
-    own_keys = {key for key in authority.standings if key == request.by or (unit and authority.unit_of(key) == unit)}
+    own_keys = [] if request.by is None else [request.by]
     owed_max, own_max = boards.open_max(type_name, request.owed_max), boards.open_max(type_name, request.own_max)
     to_answer = index.owed(type_name, unit, now_ms, owed_max, has_purpose=has_purpose)
     awaited = index.awaited(type_name, unit, own_keys, now_ms, own_max, has_purpose=has_purpose)
@@ -61,7 +61,7 @@ def _add_messages(
         owing = units_owing(row, marked_too=False)
         if unit in owing:
             incoming.append(row)
-        elif owing and document.author in own_keys:
+        elif owing and (document.author in own_keys or (unit and row["author"]["unit"] == unit)):
             outgoing.append(row)
     unlisted_count = to_answer.unlisted
     if unlisted_count and request.also:

@@ -165,6 +165,7 @@ class DecryptedIndex:
             self._start_index(
                 InMemory(old_ledger.charter_file, old_ledger.charter, old_ledger.authority, beside=old_ledger.beside)
             )
+            self.ledger.postings = old_ledger.postings
             entries = list(self.records.items.values())
         self.hidden = hidden
         self.ledger.add(self.records.shown(entries, hidden))

@@ -88,7 +88,7 @@ class SealedReader:
         self._me = key.public
         self._ring = Ring(key)
         self._search = search
-        self._basis: tuple[object, Mapping[PublicKey, int]] = (None, {})  # the authority and cuts behind the catalogue
+        self._basis: tuple[object, Mapping[PublicKey, int]] = (None, {})  # the postings and cuts behind the catalogue
         self._catalogue: Catalogue | None = None
         self._keys_checked_for: Catalogue | None = None  # the catalogue at the last search for our keys
         self._index: DecryptedIndex | None = None
@@ -208,8 +208,8 @@ class SealedReader:
         """
         if ledger.emptied() != self._erasure_count:  # nothing of an erased text may stay in memory
             self._erasure_count, self._catalogue, self._index = ledger.emptied(), None, None
-        catalogue, index, (authority, cuts) = self._catalogue, self._index, self._basis
-        if catalogue is not None and index is not None and ledger.authority is authority and ledger.cuts == cuts:
+        catalogue, index, (postings, cuts) = self._catalogue, self._index, self._basis
+        if catalogue is not None and index is not None and ledger.postings is postings and ledger.cuts == cuts:
             return catalogue, index
         self._basis_token = system_entropy(16)
         members = people(ledger.authority, ledger.acts, first_forks(ledger))
@@ -219,7 +219,9 @@ class SealedReader:
             and ledger.cuts == cuts
             and _has_same_membership(members, catalogue.people)
         ):
-            self._basis = ledger.authority, cuts
+            self._basis = ledger.postings, cuts
+            index.ledger.beside, index.ledger.authority = ledger, ledger.authority
+            index.take(())  # a unit may have been corrected
             return catalogue, index
         self._restart_scan()
         catalogue = empty_catalogue(ledger.network_id, members)
@@ -231,7 +233,7 @@ class SealedReader:
             catalogue,
             self._update_disputed(ledger, disputed, find_other_agency_users(members, self._me) | {self._me}),
         )
-        self._basis = ledger.authority, ledger.cuts
+        self._basis = ledger.postings, ledger.cuts
         return catalogue, self._index
 
     def _update_disputed(
@@ -241,6 +243,7 @@ class SealedReader:
         decrypted = self._index.records.items.values() if self._index is not None else ()
         if self._index is not None and all(disputed.get(arrived.entry.id) == arrived.disputed for arrived in decrypted):
             self._index.ledger.authority, self._index.viewers = ledger.authority, viewers
+            self._index.ledger.beside = ledger
             self._index.take(())  # a viewer may have changed agency, which changes what is hidden
             return self._index
         memory = InMemory(ledger.charter_file, ledger.charter, ledger.authority, beside=ledger)

@@ -17,6 +17,7 @@ from node.text.clock_warnings import clock_rows, is_clock_wrong
 from node.text.cut_list import cut_list
 from node.text.formatting import abbreviate_list, last_heard, when
 from node.text.i18n import _, noted
+from node.text.labels import type_label
 from node.text.notices import Notice, notice_of
 from node.text.teams import team_rows
 from protocol import list_limits
@@ -143,6 +144,31 @@ def _explain_cut_off(answer: StatusAnswer) -> _Lines:
     yield _("CUT OFF"), Notice(text.format(time=when(answer["cut_off_ms"])), command="hamkor peers")
 
 
+def _explain_refusal(answer: StatusAnswer) -> _Lines:
+    text = _(
+        "these nodes answer, but refuse this node: {names}. Its key was revoked, they lack its certificate, or they "
+        "have blocked its agency. What is written here reaches nobody"
+    )
+    yield _("REFUSED"), Notice(text.format(names=", ".join(answer["refused_by"])), _("ask your agency's admin"))
+
+
+def _explain_void_records(answer: StatusAnswer) -> _Lines:
+    if (void := answer["void_records"]) is None:
+        return
+    rows = void["rows"][: list_limits.STATUS_ROWS]
+    names = [
+        f"{row['short']} {type_label(row['type']) if row['type'] else _('sealed')} ({row['author']['name']})"
+        for row in rows
+    ]
+    if void["count"] > len(rows):
+        names.append(_("and {count} more").format(count=void["count"] - len(rows)))
+    if void["unexamined"]:
+        names.append(_("and perhaps others among {count} more entries").format(count=void["unexamined"]))
+    text = _("these records are void, because their author's key was revoked: {records}")
+    advice = _("a colleague can write one again: hamkor add --again {id}").format(id=rows[0]["short"]) if rows else ""
+    yield _("VOID"), Notice(text.format(records=", ".join(names)), advice)
+
+
 def _explain_open_forks(answer: StatusAnswer) -> _Lines:
     text = _("these keys of your agency signed two different entries with the same number: {names}; revoke them")
     yield _("FORKS"), Notice(text.format(names=", ".join(answer["open_forks"])), command="hamkor revoke")
@@ -180,11 +206,16 @@ def _explain_lacking_keys(answer: StatusAnswer) -> _Lines:
         if not reader["helpers"] and reader.get("people"):
             text = _("{name} ({agency}) cannot read their sealed records until one of these people reads them: {names}")
             yield _("lacks keys"), text.format(name=name, agency=agency, names=", ".join(reader["people"]))
+        elif not reader["helpers"]:
+            text = _(
+                "{name} ({agency}) cannot read some sealed records, and no present reader is known to have their key"
+            )
+            yield _("lacks keys"), text.format(name=name, agency=agency)
         else:
             text = _(
                 "{name} ({agency}) cannot read their sealed records yet; one of these nodes must be running: {nodes}"
             )
-            yield _("lacks keys"), text.format(name=name, agency=agency, nodes=", ".join(reader["helpers"]) or "-")
+            yield _("lacks keys"), text.format(name=name, agency=agency, nodes=", ".join(reader["helpers"]))
 
 
 def _explain_unopened_targets(answer: StatusAnswer) -> _Lines:
@@ -252,11 +283,13 @@ FACTS: Final = (
         detail=agreement,
     ),
     StatusFact("clock", alarm=lambda answer: is_clock_wrong(answer["clock"]), trouble=clock_rows),
+    StatusFact("refused_by", alarm=True, trouble=_explain_refusal),
     StatusFact("cut_off_ms", alarm=True, trouble=_explain_cut_off),
     StatusFact("open_forks", alarm=True, trouble=_explain_open_forks),
     StatusFact("capped_logs", alarm=needs_new_key, trouble=capped_in_use, detail=capped_before),
     StatusFact("desk_unopened", alarm=True, trouble=_explain_unopened_targets),
     # Other problems
+    StatusFact("void_records", trouble=_explain_void_records),
     StatusFact("forks", trouble=_value_line(noted("FORKS"), "{forks}", "hamkor forks")),
     StatusFact("acts_not_for_all", trouble=_explain_sealed_acts),
     StatusFact("arrived", trouble=_explain_index_lag),

@@ -11,6 +11,7 @@ from node.api.calls.status import CappedLogRow, FailedPart, LedgerStatus, Status
 from node.home import Home
 from node.home.health import list_failed_parts, why_cannot_sign
 from node.home.write_check import why_unwritable
+from node.requests.status.void_records import find_void_records
 from node.requests.views.clocks import clock_view
 from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
@@ -51,6 +52,7 @@ def ledger_status(sources: Sources, counts: Mapping[str, int] | None = None, *, 
         "acts_not_for_all": [act.id.hex() for act in not_for_all(ledger)],
         "capped_logs": _capped_log_rows(sources),
         "long_logs": _long_logs(sources),
+        "void_records": find_void_records(sources) if indexed else None,
     }
 
 

@@ -28,7 +28,7 @@ from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from node.api.calls.records import ChainMember
 from node.api.calls.rows import RelatedAlert, Validity
-from node.requests.views.rows import author_row
+from node.requests.views.rows import writer_row
 from protocol import list_limits
 from protocol.codec import Value
 from protocol.ids import EntryId
@@ -64,7 +64,7 @@ def _describe_chain(ledger: Ledger, index: Index, state: RecordState, alert: Doc
             "short": short_id(ledger, end.step.op),
             "cause": end.cause,
             "time_ms": end.step.time_ms,
-            "author": author_row(ledger.authority, end.step.author),
+            "author": writer_row(ledger, end.step.author, end.step.op),
         }
     if state.later_alerts:
         # Another agency's cancellation is binding if its writer could end the alert.
@@ -140,7 +140,7 @@ def _alert_row(ledger: Ledger, alert: Document) -> RelatedAlert:
         "id": alert.record.hex(),
         "short": short_id(ledger, alert.record),
         "time_ms": alert.time_ms,
-        "author": author_row(ledger.authority, alert.author),
+        "author": writer_row(ledger, alert.author, alert.record),
         "marked": document_mark(alert),
         "to": names(fields.get("to")),
         "relation": relation_of(alert),

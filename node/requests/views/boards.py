@@ -24,8 +24,9 @@ from ledger.records.workflow import (
 )
 from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
+from node.api.row_duties import holding_units
 from node.requests.views.alert_chain import validity, with_all_targets
-from node.requests.views.rows import author_row
+from node.requests.views.rows import author_row, writer_row
 from node.system.clock import wall_ms
 from protocol import list_limits
 from protocol.limits import NEVER_MS, SEQ_MAX
@@ -166,7 +167,9 @@ class Boards:
         """Return the row of a procedure, with who has acknowledged it and which of `officers` still have to."""
         authority, fields = self._ledger.authority, document.fields()
         units = names(fields.get("to"))
-        progress = compute_procedure_progress(self._load_steps(document), document.agency)
+        steps = self._load_steps(document)
+        progress = compute_procedure_progress(steps, document.agency)
+        acks = {(step.author, step.time_ms): step.id for step in steps if step.step == "ack"}
         first_ack_ms = {ack.officer: ack.acknowledged_ms for ack in progress if ack.acknowledged_ms is not None}
         addressed = {key for key in officers if not units or authority.unit_of(key) in units}
         return {
@@ -176,7 +179,8 @@ class Boards:
             "units": units,
             "in_force_from": fields.get("in_force_from"),
             "acknowledged": [
-                {**author_row(authority, key), "time_ms": time_ms} for key, time_ms in first_ack_ms.items()
+                {**writer_row(self._ledger, key, acks[key, time_ms]), "time_ms": time_ms}
+                for key, time_ms in first_ack_ms.items()
             ],
             "missing": [author_row(authority, key) for key in sorted(addressed - set(first_ack_ms))],
             "changed_since": [author_row(authority, ack.officer) for ack in progress if ack.acknowledged_ms is None],
@@ -203,7 +207,7 @@ class Boards:
     def exhibit_row(self, document: Document, receivers: Receivers, caller: bytes | None = None) -> teamwork.ExhibitRow:
         """Return the row of an exhibit, with every handover as both sides recorded it."""
         fields = document.fields()
-        return {
+        row: teamwork.ExhibitRow = {
             **self._common_keys("evidence", document),
             "exhibit_no": plain(fields.get("exhibit_no")),
             "object": plain(fields.get("object")),
@@ -211,6 +215,9 @@ class Boards:
             "net_mass_g": plain(fields.get("net_mass_g")),
             "moves": self._moves(document, receivers, caller),
         }
+        if agencies := self._ledger.postings.careers.dissolved_units.get(holding_units(row)[-1]):
+            row["may_hand_on"] = agencies
+        return row
 
     def list_moves(self, request: teamwork.MovesRequest) -> list[teamwork.MoveRow]:
         return [
@@ -222,17 +229,22 @@ class Boards:
     def _moves(self, document: Document, receivers: Receivers, caller: bytes | None) -> list[teamwork.CustodyMove]:
         """Return an exhibit's handovers, with who holds it and which of them `caller` may complete."""
         handovers = custody(self._load_steps(document), receivers)
-        possession = compute_possession(document.author, handovers, receivers)
-        changes = find_changes_in_custody(document.author, document.fields(), handovers, receivers)
+        registrar = receivers.author(document.author, document.record)
+        possession = compute_possession(registrar, handovers, receivers)
+        changes = find_changes_in_custody(registrar, document.fields(), handovers, receivers)
         moves = []
         for handover in handovers:
             move = self._move(handover)
             move["doubt"] = possession.doubts.get(handover.give.id, "")
             move["last_recorded"] = changes.get(handover.give.id, {})
+            if unit := possession.dissolved.get(handover.give.id):
+                move["for_dissolved"] = unit
             if handover.take is not None:
-                move["taker_holds"] = receivers.workplace(handover.take.author) in possession.holders
+                move["taker_holds"] = receivers.workplace(receivers.signer(handover.take)) in possession.holders
             elif caller is not None:
-                move["may_take"] = receivers.may_take(handover.give, caller)
+                move["may_take"] = receivers.may_take(
+                    handover.give, self._ledger.authority.of(cast("PublicKey", caller))
+                )
             moves.append(move)
         return moves
 
@@ -253,7 +265,7 @@ class Boards:
             "id": step.id.hex(),
             "short": short_id(self._ledger, step.id),
             "time_ms": step.time_ms,
-            "author": author_row(self._ledger.authority, step.author),
+            "author": writer_row(self._ledger, step.author, step.id),
         }
         own_fields = {name: plain(field) for name, field in step.fields.items()}
         return cast("teamwork.CustodyStep", {**own_fields, **row})
@@ -303,14 +315,14 @@ class Boards:
         updates.sort(key=lambda step: (step.time_ms, step.id))
         fields: Fields = {name: plain(field) for name, field in document.fields().items()}
         versions = {name: values[0] for name, values in document.standing(FIELD)}
-        writers = {name: version.author for name, version in versions.items()}
+        writers = {name: (version.author, version.op) for name, version in versions.items()}
         for step in updates:
             for name in _UPDATED_FIELDS.intersection(step.fields):
                 version = versions.get(name)
                 is_corrected_later = version and version.op != document.record and version.time_ms > step.time_ms
                 if not is_corrected_later:
-                    fields[name], writers[name] = plain(step.fields[name]), step.author
-        authors = {name: author_row(self._ledger.authority, writers[name]) for name in _NAMING_FIELDS if name in fields}
+                    fields[name], writers[name] = plain(step.fields[name]), (step.author, step.id)
+        authors = {name: writer_row(self._ledger, *writers[name]) for name in _NAMING_FIELDS if name in fields}
         return {
             **self._common_keys(type_name, document),
             "fields": fields,
@@ -383,7 +395,7 @@ class Boards:
             "id": document.record.hex(),
             "short": short_id(self._ledger, document.record),
             "type": type_name,
-            "author": author_row(self._ledger.authority, document.author),
+            "author": writer_row(self._ledger, document.author, document.record),
             "time_ms": document.time_ms,
             "to": addressees,
             "summary": summary(fields),
@@ -404,7 +416,7 @@ class Boards:
             "short": short_id(self._ledger, step.id),
             "time_ms": step.time_ms,
             "step": step.step,
-            "author": author_row(self._ledger.authority, step.author),
+            "author": writer_row(self._ledger, step.author, step.id),
         }
 
 
@@ -471,7 +483,7 @@ def receipts_due(ledger: Ledger, projection: Index, me: PublicKey, after: int) -
             if stored is None or unit not in names(stored[1].fields().get("to")):
                 continue
             steps = step_operations(ledger, projection.workflow_steps_of(listed.record))
-            if not any(step.author == me and step.step == "receipt" for step in steps):
+            if not any((step.author, step.step, step.unit) == (me, "receipt", unit) for step in steps):
                 due.append((listed.arrival, listed.record))
     return [record for _, record in sorted(due)], last_indexed
 

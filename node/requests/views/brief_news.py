@@ -4,16 +4,18 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
+from typing import cast
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.records.causes import cause_of_end
+from ledger.records.view import describe_author
 from ledger.search.index import Index
 from ledger.search.marked_records import has_late_marks
 from ledger.search.open_work import NewRecord, NewsKind
 from node.api.calls.news import IMPORTED_ROWS_MIN, NewsGroup, NewsRequest
+from node.api.calls.rows import Author
 from node.requests.views.boards import clamp_rows
-from node.requests.views.rows import author_row
 from protocol import list_limits
 from protocol.entry import EntryId
 
@@ -110,9 +112,11 @@ def _without_content(kind: NewsKind) -> NewsKind:
 
 
 def _build_group(ledger: Ledger, kind: NewsKind, count: int) -> NewsGroup:
+    authority, postings = ledger.authority, reversed(ledger.postings.of(kind.author))
+    in_unit = (posting.certificate for posting in postings if authority.unit_under(posting.certificate) == kind.unit)
     return {
         "type": kind.type,
-        "author": author_row(ledger.authority, kind.author),
+        "author": cast("Author", describe_author(authority, kind.author, next(in_unit, authority.of(kind.author)))),
         "cause": cause_of_end(is_retracted=kind.is_retracted, relation="", has_expired=kind.has_expired),
         "import_file": kind.import_file,
         "owed": kind.is_owed,

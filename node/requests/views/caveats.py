@@ -44,8 +44,9 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
         receivers = Receivers(ledger, index.voices(ledger), fold)
         handovers = custody(steps, receivers)
         caveats = {take.id: "completes_nothing" for handover in handovers for take in handover.other_takes}
-        caveats |= compute_possession(document.author, handovers, receivers).doubts
-        changes = find_changes_in_custody(document.author, document.fields(), handovers, receivers)
+        registrar = receivers.author(document.author, document.record)
+        caveats |= compute_possession(registrar, handovers, receivers).doubts
+        changes = find_changes_in_custody(registrar, document.fields(), handovers, receivers)
         for row in rows:
             if last_recorded := changes.get(EntryId(bytes.fromhex(row["id"]))):
                 row["last_recorded"] = last_recorded

@@ -39,7 +39,7 @@ from node.api.calls.checkpoints import (
     ReceiptsRow,
 )
 from node.requests.views.checkpoint_writer import ALARM
-from node.requests.views.rows import author_row
+from node.requests.views.rows import author_row, writer_row
 from node.system.clock import wall_ms
 from protocol import list_limits
 from protocol.body import Alarm, parse_alarm
@@ -198,7 +198,7 @@ class CheckpointRequests:
             "short": short_id(ledger, entry.id),
             "seq": entry.seq,
             "time_ms": entry.time_ms,
-            "author": author_row(ledger.authority, entry.key),
+            "author": writer_row(ledger, entry.key, entry.id),
             "status": ledger.status(entry),
             "verdict": None,
             "fault": "",
@@ -288,7 +288,7 @@ class CheckpointRequests:
                     "kind": entry.kind,
                     "time_ms": entry.time_ms,
                     "status": ledger.status(entry),
-                    "author": author_row(ledger.authority, entry.key),
+                    "author": writer_row(ledger, entry.key, entry.id),
                     "nodes": self._node_receipts(view, entry),
                 }
                 for entry in entries
@@ -304,7 +304,10 @@ class CheckpointRequests:
         for node in sorted(nodes):
             first = self._first_attesting(view, log, node, entry.seq) if is_on_our_branch and log is not None else None
             if first is not None or authority.is_node(node):
-                rows.append({**author_row(authority, node), "checkpoint": first})
+                owner = (
+                    writer_row(self._ledger, node, bytes.fromhex(first["id"])) if first else author_row(authority, node)
+                )
+                rows.append({**owner, "checkpoint": first})
         return sorted(rows, key=lambda row: f"{row['unit']} {row['name']}")
 
     def _first_attesting(self, view: Reader, log: LogState, node: PublicKey, seq: int) -> CheckpointRow | None:

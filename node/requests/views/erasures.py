@@ -13,7 +13,7 @@ from ledger.entries.eraser import goes_with, is_erased, text_state, void_texts, 
 from ledger.entries.versions import versions
 from ledger.records.view import short_id
 from node.requests.views.key_lookup import best_matching_keys, key_name_error
-from node.requests.views.rows import author_row
+from node.requests.views.rows import author_row, writer_row
 from protocol.body import parse_consultation
 from protocol.erasure import TEXTS, parse_erasure
 from protocol.limits import CLOCK_QUIET_MS, SEQ_MAX
@@ -57,7 +57,7 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
         "short": short_id(ledger, entry.id),
         "kind": entry.kind,
         "time_ms": entry.time_ms,
-        "author": author_row(ledger.authority, entry.key),
+        "author": writer_row(ledger, entry.key, entry.id),
         "can_go": entry.kind in TEXTS,
         "state": text.state,
         "words": _order_rows(ledger, text),

@@ -25,7 +25,7 @@ from node.requests.views.alert_chain import validity
 from node.requests.views.boards import clamp_rows
 from node.requests.views.brief_news import select_news
 from node.requests.views.caveats import add_caveats
-from node.requests.views.rows import author_row, entry_row
+from node.requests.views.rows import entry_row, writer_row
 from node.requests.views.sealed_rows import stretches
 from node.text.entities import people_in
 from protocol import list_limits
@@ -67,7 +67,7 @@ class News:
                 "short": short_id(self._ledger, record.id),
                 "state": state,
                 "steps": steps,
-                "author": author_row(self._ledger.authority, record.key),
+                "author": writer_row(self._ledger, record.key, record.id),
             }
             for record, state, steps in losses
         ]
@@ -167,7 +167,7 @@ class News:
         self, type_name: str, document: Document, entry_ids: list[EntryId], arrival: int, caller: bytes, now_ms: int
     ) -> NewsRow | None:
         """Return a record's row, or None if none of its new entries is news. `entry_ids` has the latest first."""
-        record, authority = document.record, self._ledger.authority
+        record = document.record
         step_entries = (self._ledger.entry(entry_id) for entry_id in reversed(entry_ids) if entry_id != record)
         steps = [self._news_step(step) for step in step_entries if step and self._is_other_person(step.key, caller)]
         is_new = record in entry_ids and document.author != caller
@@ -175,7 +175,7 @@ class News:
             return None
         add_caveats(self._ledger, self._projection, type_name, document, steps)
         unit = self._unit_of(caller)
-        fields, author = document.fields(), author_row(authority, document.author)
+        fields, author = document.fields(), writer_row(self._ledger, document.author, record)
         addressees = names(fields.get("to"))
         row: NewsRow = {
             "id": record.hex(),

@@ -11,7 +11,7 @@ from ledger.records.view import plain, short_id, slot_name
 from ledger.search.index import Index
 from ledger.search.returning import find_returns
 from node.api.calls.erasures import ReturningAnswer, ReturningRequest
-from node.requests.views.rows import author_row
+from node.requests.views.rows import writer_row
 from protocol import list_limits
 from protocol.body import is_alert_end, rebuild_alert_end
 from protocol.entry import Entry
@@ -42,7 +42,7 @@ def list_returning(ledger: Ledger, index: Index, request: ReturningRequest) -> R
                 "id": record.document.record.hex(),
                 "short": short_id(ledger, record.document.record),
                 "type": record.type,
-                "author": author_row(ledger.authority, record.document.author),
+                "author": writer_row(ledger, record.document.author, record.document.record),
                 "time_ms": record.document.time_ms,
                 "marked": document_mark(record.document),
                 "values": {slot_name(slot): plain(value) for slot, value in record.values},

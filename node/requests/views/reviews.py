@@ -11,7 +11,7 @@ from ledger.search.current import CurrentStates
 from ledger.search.reviews import last_review, review_ms
 from node.requests.views.alert_chain import validity
 from node.requests.views.boards import clamp_rows
-from node.requests.views.rows import author_row
+from node.requests.views.rows import writer_row
 from protocol.schema import review_months
 
 if TYPE_CHECKING:
@@ -79,7 +79,7 @@ class Reviews:
         if review is not None:
             state["reviewed"] = {
                 "time_ms": review.time_ms,
-                "author": author_row(self._ledger.authority, review.author),
+                "author": writer_row(self._ledger, review.author, review.op),
                 "reason": str(review.value.get("reason")) if isinstance(review.value, dict) else "",
             }
         return state
@@ -100,7 +100,7 @@ class Reviews:
             "short": short_id(self._ledger, due.record),
             "kind": "record",
             "type": due.type,
-            "author": author_row(self._ledger.authority, document.author),
+            "author": writer_row(self._ledger, document.author, document.record),
             "time_ms": document.time_ms,
             "due_ms": due.due_ms,
             "closed": due.closed,

@@ -46,6 +46,11 @@ def author_row(authority: Authority, key: bytes) -> Author:
     return cast("Author", view.author_view(authority, key))
 
 
+def writer_row(ledger: Ledger, key: bytes, entry_id: bytes) -> Author:
+    """Return the author of an entry, with the unit in which it was written."""
+    return cast("Author", view.writer_view(ledger, key, entry_id))
+
+
 def entry_row(ledger: Ledger, entry: Entry) -> EntryView:
     """Return an entry's header, author, status and content. "marked" is the entry's own mark, not the current one."""
     return cast("EntryView", view.entry_view(ledger, entry))

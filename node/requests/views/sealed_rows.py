@@ -85,7 +85,7 @@ def _build_page(ledger: Ledger, arrivals: Sequence[int], next_cursor: int | None
     """Return the answer with the entries at these arrivals, or with as many of them as fit."""
     rows: list[list[Any]] = []
     places: set[KnownPosition] = set()
-    size_bytes = 0
+    size_bytes, authors = 0, set["PublicKey"]()
     arrived_entries = (
         arrived
         for first, count in stretches(arrivals)
@@ -94,6 +94,7 @@ def _build_page(ledger: Ledger, arrivals: Sequence[int], next_cursor: int | None
     )
     for arrived in arrived_entries:
         rows.append([arrived.arrival, arrived.disputed, *_signed_row(arrived.entry)])
+        authors.add(arrived.entry.key)
         size_bytes += len(arrived.entry.body or b"")
         if arrived.entry.kind == "keys":
             with suppress(FormatError):  # a malformed entry names nothing
@@ -101,7 +102,13 @@ def _build_page(ledger: Ledger, arrivals: Sequence[int], next_cursor: int | None
         if size_bytes > _PAGE_BYTES_MAX or len(places) > PAGE_MAX:
             next_cursor = arrived.arrival + 1
             break
-    return {"rows": rows, "cursor": next_cursor, "places": list(_headers_at(ledger, places))}
+    answer: SealedAnswer = {"rows": rows, "cursor": next_cursor, "places": list(_headers_at(ledger, places))}
+    postings = [
+        [key, posting.first_seq, posting.certificate.act, posting.certificate.unit]
+        for key in sorted(authors.intersection(ledger.postings.careers.recertified))
+        for posting in ledger.postings.of(key)
+    ]
+    return {**answer, "postings": postings} if postings else answer
 
 
 def _headers_at(ledger: Ledger, places: set[KnownPosition]) -> Iterator[SignedRow]:

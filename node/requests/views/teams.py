@@ -41,4 +41,9 @@ def teams_view(ledger: Ledger) -> TeamsAnswer:
         }
         for owner, unit in sorted(definitions, key=lambda owner_and_unit: owner_and_unit[::-1])
     ]
-    return {"teams": rows, "signed": [[entry.header, entry.signature, entry.body] for entry in team_entries]}
+    answer: TeamsAnswer = {
+        "teams": rows,
+        "signed": [[entry.header, entry.signature, entry.body] for entry in team_entries],
+    }
+    dissolved = ledger.postings.careers.dissolved_units
+    return {**answer, "dissolved": dissolved} if dissolved else answer

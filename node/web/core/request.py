@@ -26,7 +26,7 @@ from node.app.reading.status import status_notice, trouble_notices
 from node.app.teamwork.news import certificate_notices
 from node.client import Node
 from node.client.delivery import unsent_notice
-from node.requests.status.facts import requires_attention
+from node.requests.status.facts import requires_attention, status_notices
 from node.system.clock import wall_ms
 from node.text.coverage import coverage_warning
 from node.text.formatting import exercise_banner
@@ -71,6 +71,7 @@ class PageCall:
             return False
         passphrase = self.passphrase if ":passphrase" in self.form else None
         self.shift, self.session = shift, PageSession(self.workplace.home, shift, key, passphrase)
+        shift.owner = self.session.as_certified(shift.owner)  # the officer may move during a shift
         self.session.node_passphrase = str(self.form.get(":node-passphrase", "")).encode()
         if shift.purpose_address and f"{self.path}/".startswith(f"{shift.purpose_address}/") and not self._is_renewal:
             self.session.why = shift.purpose
@@ -193,6 +194,7 @@ class PageCall:
         """Return the lines on the node's state for the foot of a screen, each with whether it is an alarm."""
         status = self.status
         alarms = [notice.text for notice in trouble_notices(status)][:1] if requires_attention(status) else []
+        alarms += [notice.text for _label, notice in status_notices(status, "trouble", "void_records")]
         alarms += filter(None, [self.shift.unsent])
         return [(status_notice(status).text, not status["peers"]), *((line, True) for line in alarms)]
 

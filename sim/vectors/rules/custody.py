@@ -101,6 +101,13 @@ def _make_addressee_cases() -> Iterator[Case]:
     yield story.expect("an officer is named by whole words, in either alphabet", "imt-4")
 
     story = _CustodyStory()
+    addressee, other = story.add_officer("Z. Sobirova", "scc", "imt-4"), story.add_officer("Z. Yo", "scc", "imt-5")
+    give = story.give(_POLICE, "\N{LATIN CAPITAL LETTER C}обирова")
+    story.take(other, give, completes=False)
+    story.take(addressee, give)
+    yield story.expect("a stray letter of the other alphabet is read as the one that it looks like", "imt-4")
+
+    story = _CustodyStory()
     give = story.give(_POLICE, "Central laboratory")
     story.take(story.add_officer("A. Colleague", "mia", "mia-hq"), give, completes=False)
     story.take(_CENTRE, give)
@@ -166,6 +173,27 @@ def _make_condition_cases() -> Iterator[Case]:
     yield story.expect(name, "mia-hq", differing=[lighter, resealed], changed=[changed])
 
 
+def _make_departure_cases() -> Iterator[Case]:
+    """Yield cases about an exhibit whose custodian has moved or left."""
+    story = _CustodyStory()
+    colleague = story.add_officer("Colleague", "mia", "mia-south")
+    early = story.give(colleague, "scc-hq", for_unit="mia-hq")
+    yield story.expect("nobody hands on for a custodian who is still there", "mia-hq", doubts={early: "not_held"})
+
+    story = _CustodyStory()
+    story.at(1).hire("mia", _POLICE, "officer", "mia", unit="mia-south")
+    yield story.expect("an exhibit stays with its unit when its custodian moves", "mia-hq")
+    foreign = story.give(_CENTRE, "scc-hq", for_unit="mia-hq")
+    yield story.expect("another agency does not hand on for a dissolved unit", "mia-hq", doubts={foreign: "not_held"})
+    story.take(_CUSTOMS, story.give(story.add_officer("Colleague", "mia", "mia-north"), "scc-hq", for_unit="mia-hq"))
+    yield story.expect("an agency hands on for its dissolved unit", "scc-hq", doubts={foreign: "not_held"})
+
+    story = _CustodyStory()
+    story.revoke("mia", _POLICE, 1)
+    story.take(_CUSTOMS, story.give(story.add_officer("Colleague", "mia", "mia-north"), "scc-hq", for_unit="mia-hq"))
+    yield story.expect("an agency hands on for a custodian who was revoked", "scc-hq")
+
+
 def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `custody.json`."""
     about = (
@@ -173,4 +201,5 @@ def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
         " `give` the `take` that completes it, or null; `holders`; `doubts` by `give`; `differing`: the `give`s whose"
         " `take` states another seal or mass; `changed`: those that state another than their unit had recorded."
     )
-    return about, [*_make_addressee_cases(), *_make_holder_cases(), *_make_condition_cases()], []
+    cases = [*_make_addressee_cases(), *_make_holder_cases(), *_make_condition_cases(), *_make_departure_cases()]
+    return about, cases, []

@@ -303,6 +303,13 @@ def _make_end_cases() -> Iterator[Case]:
     yield story.cause_case(name, {by_officer: "", abandoned: "cancelled"})
 
     story = _WorkflowStory().at(1)
+    story.hire("scc", coordinator, "officer", "scc", "coordinator")
+    attended = story.at(2).alert()
+    story.at(3).write(coordinator, "step", encode_step(attended, "end", {"cause": "cancelled"}), [attended])
+    story.at(4).hire("mia", _ASKER, "officer", "mia", unit="mia-south")
+    yield story.cause_case("an officer who has moved still answers for an alert", {attended: ""})
+
+    story = _WorkflowStory().at(1)
     alert = story.record(_OFFICER, "alert", headline="A white van", kind="alert", to=["scc-hq"])
     story.at(2).step(_OFFICER, alert, "amend", set={"headline": "A grey van"})
     story.at(3).step(_OFFICER, alert, "ack")

@@ -356,7 +356,7 @@ def shrink_store(home: Path) -> None:
         (damage_nothing, ["certify", "mia.card", "--key", "mia.key"], SECRET, 2, "is an agency"),
         (damage_nothing, ["certify", "tosheva.key", "--key", "mia.key"], SECRET, 11, "a hamkor card is expected"),
         (damage_nothing, ["certify", "tosheva.card", "--key", "tosheva.key"], SECRET, 4, "key of rank agency"),
-        (damage_nothing, ["certify", "b/node.card", "--key", "scc.key"], "", 4, "wrong passphrase"),
+        (damage_nothing, ["unit", "imt-4", "--title", "T", "--key", "scc.key"], "", 4, "wrong passphrase"),
         (damage_nothing, ["unit", "imt-4", "--title", "T", "--region", "surxon", "--key", "mia.key"], SECRET, 2,
          "ISO 3166-2"),
         (damage_nothing, ["charter", "sign", "charter", "--key", "tosheva.key"], SECRET, 4, "key of rank agency"),

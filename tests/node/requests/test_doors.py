@@ -206,7 +206,7 @@ def commands(parser: argparse.ArgumentParser, name: str = "") -> Iterator[tuple[
 
 
 MAKING = {  # commands that make or check files of keys, acts and charters: no record is near them
-    "restore", "version",
+    "restore", "version", "officer passphrase", "agency passphrase",
     "agency new", "agency card", "charter draft", "charter sign", "charter merge", "charter show", "charter verify",
     "certify", "unit", "council propose admit", "council propose remove", "council propose rekey",
     "council propose threshold", "council approve", "council show", "revoke", "rekey", "init", "join", "officer new",

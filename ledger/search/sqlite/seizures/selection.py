@@ -17,7 +17,7 @@ from ledger.search.index import DoubleReports, PlacedMatch, Total
 from ledger.search.likeness import SeizureFacts, select_by_amount, select_by_plate, sum_amounts
 from ledger.search.query import Query
 from ledger.search.same_event import SeizureGroups, group_events
-from ledger.search.sqlite.conditions import ENDLESS_MS, Condition, period_of, seizure_conditions
+from ledger.search.sqlite.conditions import ENDLESS_MS, Condition, period_of, seizure_conditions, select_authors
 from ledger.search.sqlite.seizures.rows import FULL_VIEW, MONTH_START, POSSIBLE, REPEATED_WITH_MORE, UNMARKED_VIEW
 from protocol.entry import EntryId
 from protocol.zone import ZONE_OFFSET_S
@@ -279,8 +279,8 @@ class SeizureSelection:
             if query.regions:
                 parts.append(_is_one_of("s.region", query.regions))
             if self._authors is not None:
-                is_wanted, keys = _is_one_of("key", sorted(self._authors))
-                parts.append((f"s.author IN (SELECT number FROM authors WHERE {is_wanted})", keys))  # noqa: S608
+                numbers, parameters = select_authors(query, self._authors)
+                parts.append((f"s.author IN ({numbers})", parameters))
         sql = f"FROM {tables} WHERE {' AND '.join(condition for condition, _values in parts if condition)}"
         return sql, [value for _condition, values in parts for value in values]
 

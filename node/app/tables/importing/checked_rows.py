@@ -73,7 +73,7 @@ class RowChecker:
         self._session, self._file_name, self._options = session, file_name, options
         self._agency = session.key[1].agency
         self._quoted_agency = quoted(self._agency)
-        filler = partial(record_filler, owner=session.key[1], now_ms=wall_ms(), choose=self._choose_once, typed=False)
+        filler = partial(record_filler, owner=session.officer, now_ms=wall_ms(), choose=self._choose_once, typed=False)
         self._filler_of_type = cache(filler)
         self._row_id_prefix = f'["row", {quoted(file_name)},'
 

@@ -1,11 +1,8 @@
 """`hamkor erased`: show who erased a text and why, and which nodes have erased it; or list all removals."""
 
-from collections.abc import Iterable
-
 from keys.errors import UsageError
 from node.api.calls.erasures import ErasureAnswer
 from node.api.calls.inquiries import RemovedRequest
-from node.api.calls.records import ErasureOrderRow, ShowAnswer
 from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.gaps import left_out_notices
@@ -15,7 +12,7 @@ from node.cli.parsing.arguments import Parser, add_why, runs
 from node.cli.parsing.options import add_cursor, add_period
 from node.cli.terminal.output import note, print_json, say, say_row
 from node.cli.terminal.prompter import print_notices
-from node.cli.views.entry_page import entry_head
+from node.cli.views.erasure_page import print_orders
 from node.cli.views.gaps import print_page_notice
 from node.text.formatting import when, who_of
 from node.text.i18n import _, translate
@@ -54,7 +51,7 @@ def erased(
         print_json(row)
         return status
     say_row(state_line(row))
-    _print_orders(row["words"])
+    print_orders(row["words"])
     if row["state"] != "kept" and (foreign_steps := foreign_steps_text(row)):
         say("  " + _("this includes steps by other agencies: {agencies}").format(agencies=foreign_steps))
     if row["state"] == "erased":
@@ -86,25 +83,6 @@ def _list_removals(session: Session, request: RemovedRequest) -> int:
     if request.all:
         note(_("Retractions of sealed records are not listed. Void entries are not passed on: a node may hold more."))
     return status
-
-
-def gone_page(found: ShowAnswer) -> None:
-    """Print what `show` says of an erased or closed text: its header, and who ordered the erasure."""
-    state = found["gone"]["state"]
-    header: ShowAnswer = {**found, "status": state, "sealed": None}
-    if state == "closed":
-        header["told"], header["note"] = None, ""
-    entry_head(header)
-    _print_orders(found["gone"]["words"])
-    if state == "erased":
-        say("  " + _("to prove that it existed: hamkor prove {id} -o FILE").format(id=found["short"]))
-
-
-def _print_orders(orders: Iterable[ErasureOrderRow]) -> None:
-    """Print the time, signer, ground and reason of each order to erase."""
-    for order in orders:
-        ground = translate(GROUND_DESCRIPTIONS[order["ground"]]) if order["ground"] else _("taken back")
-        say_row(f"  {when(order['time_ms'])}  {who_of(order)}  {ground}: {order['reason']}")
 
 
 def _print_progress(row: ErasureAnswer) -> None:

@@ -5,11 +5,12 @@ from pathlib import Path
 from shlex import join
 
 from keys.errors import LocalError
+from node.app.admin.copy import make_copy
 from node.app.core.files import numbered_paths
 from node.app.core.session import Session
-from node.cli.commands.admin.copy import copy
 from node.cli.parsing.arguments import Parser, add_why, runs
 from node.cli.terminal.output import say
+from node.cli.views.bundles import print_copy
 from node.home.command_lines import command_for
 from node.home.layout import SETTINGS
 from node.system.clock import machine_ms
@@ -30,8 +31,8 @@ def backup(session: Session, *, folder: Path) -> int:
         raise LocalError("{path} is a node folder or a copy of one; give another folder for backups", path=folder)
     moment = datetime.fromtimestamp(machine_ms() // 1000, UTC).astimezone()
     dated = next(path for path in numbered_paths(folder / f"hamkor-{moment:%Y-%m-%d-%H%M%S}") if not path.exists())
-    status = copy(session, folder=dated)
+    print_copy(session, make_copy(session, dated))
     if not session.json:
         say(_("The backup does not include root keys or officers' keys. If this node is lost, run:"))
         say("  " + command_for(session.home_path, join(["restore", str(dated)])))
-    return status
+    return 0

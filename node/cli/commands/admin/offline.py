@@ -1,7 +1,7 @@
 """`hamkor offline`: close every link until 'online' or a restart."""
 
 from node.app.core.session import Session
-from node.cli.commands.admin.online import set_links
+from node.cli.commands.admin.links import set_links
 from node.cli.parsing.arguments import Parser, runs
 
 

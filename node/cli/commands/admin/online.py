@@ -1,11 +1,8 @@
 """`hamkor online`: open links again."""
 
-from node.api.calls.operating import LinksRequest
-from node.api.request import send
 from node.app.core.session import Session
+from node.cli.commands.admin.links import set_links
 from node.cli.parsing.arguments import Parser, runs
-from node.cli.terminal.output import print_json, say
-from node.text.i18n import _
 
 
 def declare(parser: Parser) -> None:
@@ -14,17 +11,3 @@ def declare(parser: Parser) -> None:
 
 def online(session: Session) -> int:
     return set_links(session, up=True)
-
-
-def set_links(session: Session, *, up: bool) -> int:
-    """Have the node open or close all its links."""
-    answer = send(session, LinksRequest(up=up))
-    if session.json:
-        print_json(answer)
-    else:
-        say(
-            _("online: connections are allowed")
-            if up
-            else _("offline: all connections are closed until 'hamkor online' or a restart")
-        )
-    return 0

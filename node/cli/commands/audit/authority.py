@@ -12,10 +12,10 @@ from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.app.reading.purpose import consult
 from node.app.reading.store import open_reader
-from node.cli.commands.trust.who import ended_words
 from node.cli.parsing.arguments import Parser, add_why, runs
 from node.cli.terminal.output import note, print_json, red, say, table
 from node.cli.views.entry_page import entry_line
+from node.cli.views.key_changes import ended_words
 from node.client.offline import up_to_date
 from node.text.formatting import when, who_of
 from node.text.i18n import _

@@ -11,7 +11,7 @@ from node.app.core.session import Session
 from node.app.reading.purpose import prompt_for_purpose
 from node.app.reading.sealed import cannot_decrypt_error, decrypt_with_own_key, note_reading
 from node.client.sealed_access import DecryptedView, fetch
-from node.requests.views.rows import author_row
+from node.requests.views.rows import writer_row
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.body import parse_step
@@ -58,7 +58,7 @@ def confirm_disclosure(session: Session, shown: Shown) -> bool:
         return True
     if limits_sharing(mark):
         opened = shown.decrypted.opened
-        author = author_row(opened.ledger.authority, opened.records.items[shown.record].entry.key)
+        author = writer_row(opened.ledger, opened.records.items[shown.record].entry.key, shown.record)
         text = _(
             "{id} is marked {mark}, and anyone who gets the proof can read it. Share the proof only if {agency} "
             "agrees, or the law requires it."

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from node.app.core.session import Session
-from node.cli.commands.enrol.cards import add_card, new_key
+from node.cli.commands.enrol.cards import add_card, add_passphrase_command, new_key
 from node.cli.parsing.arguments import Parser, add_passphrase, command, subcommands
 from node.text.i18n import _
 
@@ -27,6 +27,7 @@ def declare(parser: Parser) -> None:
     )
     add_passphrase(sub, creates=True)
     add_card(commands, "hamkor agency card scc.key")
+    add_passphrase_command(commands, "hamkor agency passphrase --key scc.key", "agency")
 
 
 def new_agency(session: Session, *, name: str, title: str, key: Path | None, output: Path | None, kdf: str) -> int:

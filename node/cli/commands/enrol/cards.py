@@ -4,6 +4,7 @@ from pathlib import Path
 
 from keys.keyfile import MAGIC, load_key_file, read_owner
 from keys.translatable import translatable
+from node.app.admin.passphrase import change_passphrase
 from node.app.core.file_input import begins
 from node.app.core.files import card_path, read_card, write_new
 from node.app.core.interaction import can_ask
@@ -79,6 +80,33 @@ def add_card(named: Commands, example: str) -> None:
     parser = command(named, "card", show_card, summary, example)
     parser.add_argument("card", type=Path, metavar="FILE", help=_("a card, or its key file"))
     add_passphrase(parser)
+
+
+def add_passphrase_command(named: Commands, example: str, *ranks: str) -> None:
+    """Add the subcommand `passphrase`, for keys of these ranks."""
+    parser = command(named, "passphrase", passphrase, _("change the passphrase of a key file"), example)
+    parser.description = _("With --passphrase-fd, the first line is the old passphrase and the second is the new one.")
+    parser.add_argument("--key", metavar="FILE", type=Path, required="agency" in ranks, help=_("the key file"))
+    add_passphrase(parser)
+    parser.add_argument(
+        "--kdf",
+        choices=("interactive", "moderate", "sensitive"),
+        help=_("how costly it is to guess the passphrase (default: as before)"),
+    )
+    parser.set_defaults(ranks=ranks)
+
+
+def passphrase(session: Session, *, ranks: tuple[str, ...], kdf: str | None) -> int:
+    """Run `officer passphrase` or `agency passphrase`."""
+    path = session.key[0]
+    owner = change_passphrase(session, path, *ranks, kdf=kdf)
+    if session.json:
+        print_json({"key": owner.public, "key_file": str(path)})
+    else:
+        say(_("{path} has a new passphrase; the key of {name} is the same.").format(path=path, name=owner.name))
+        say(_("Older copies of that file still open with the old passphrase."))
+        say(_("If somebody may have both, replace the key: hamkor rekey"))
+    return 0
 
 
 def show_card(session: Session, *, card: Path) -> int:

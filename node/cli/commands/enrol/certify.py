@@ -1,27 +1,31 @@
-"""`hamkor certify`: certify nodes, officers or admins of your agency by their cards."""
+"""`hamkor certify`: certify nodes, officers or admins of your agency by their cards, or change their certificates."""
 
-from collections.abc import Sequence
-from dataclasses import replace
 from pathlib import Path
 
 from keys.errors import KeyFileError, UsageError
-from keys.keyfile import KeyOwner, read_owner
-from keys.signing import PublicKey, SigningKey
-from node.app.core.files import read_card, read_cards
-from node.app.core.input_errors import as_usage_error
-from node.app.core.interaction import can_ask
+from keys.keyfile import read_owner
+from keys.signing import PublicKey
+from ledger.authority.evaluate import Standing
+from node.app.admin.certify import (
+    CertificateChange,
+    CertifyPlan,
+    draft_certificates,
+    plan_certificates,
+    sign_certificates,
+)
+from node.app.core.files import read_cards
+from node.app.core.interaction import can_ask, confirmed
 from node.app.core.session import Session
-from node.app.enrolment.new_key import roles_of
-from node.cli.commands.enrol.cards import card_text
 from node.cli.commands.enrol.namesakes import with_own_names
 from node.cli.parsing.arguments import Parser, add_signing, list_of, runs
-from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.output import alarm, note, print_json, say
+from node.cli.views.exposure import print_sealed_rows
+from node.cli.views.key_changes import say_left_behind
 from node.client import open_node
 from node.client.sealed_access import fetch_people
 from node.home import Home
 from node.text.i18n import _
-from protocol.acts import Certify, encode_act
-from protocol.card import Card
+from protocol.acts import Certify
 
 
 def declare(parser: Parser) -> None:
@@ -32,14 +36,16 @@ def declare(parser: Parser) -> None:
         "--key", metavar="FILE", type=Path, required=True, help=_("the agency's root key, or an admin's")
     )
     parser.add_argument(
-        "--rank", choices=("admin", "node", "officer"), help=_("the rank to give, instead of the one on the cards")
+        "--rank",
+        choices=("admin", "node", "officer"),
+        help=_("the rank to give, instead of the present one or the card's"),
     )
-    parser.add_argument("--unit", help=_("the unit, instead of the one on the cards; '' for none"))
+    parser.add_argument("--unit", help=_("the unit, instead of the present one or the card's; '' for none"))
     parser.add_argument(
         "--role",
         action="append",
         choices=("officer", "coordinator", "auditor", "admin"),
-        help=_("a role to give, instead of those on the cards; may be repeated"),
+        help=_("a role to give, instead of the present ones or the card's; may be repeated"),
     )
     parser.add_argument(
         "--name", help=_("a different name, if somebody else has or had the name on the card (one card only)")
@@ -47,6 +53,10 @@ def declare(parser: Parser) -> None:
     parser.add_argument(
         "--same-person", action="store_true", help=_("confirm that a name used before belongs to the same person")
     )
+    parser.add_argument(
+        "--correct", action="store_true", help=_("the earlier unit was mistyped: apply this one to earlier entries too")
+    )
+    parser.add_argument("--yes", action="store_true", help=_("do not ask before signing"))
     add_signing(parser)
 
 
@@ -60,37 +70,49 @@ def certify(
     role: list[str] | None,
     name: str | None = None,
     same_person: bool = False,
+    correct: bool = False,
 ) -> int:
-    """Run `hamkor certify`, which signs one certificate for each card in the certifier's log."""
+    """Run `hamkor certify`, which signs a certificate for each card unless the present one says the same."""
     if not cards:
         note(_("To do this by telephone instead: hamkor invite --key {key}").format(key=key))
     applicants = read_cards(cards or [Path("-")])
     if name is not None and len(applicants) != 1:
         raise UsageError("--name can be used with only one card")
-    applicants = applicants if name is None else [replace(applicants[0], name=name)]
-    home = session.home
-    for card in applicants if can_ask() else ():
-        note(_("To be certified: {card}").format(card=card_text(card)))
-    owner = session.key_owner(key, "agency", "admin")
-    acts = [certificate(card, owner, rank, unit, role) for card in applicants]
+    home, owner = session.home, session.key_owner(key, "agency", "admin")
     with open_node(home) as node:
         people = fetch_people(home.charter(), node)
+    acts = draft_certificates(people.authority, owner, applicants, rank=rank, unit=unit, roles=role, name=name)
     acts = with_own_names(people, owner.public, acts, same_person=same_person)
-    with as_usage_error():
-        drafts = [("act", encode_act(act), ()) for act in acts]
-    signer, _owner = session.unlock(key, "agency", "admin", signs="act")
-    with open_node(home) as node:
-        ids = session.sign(node, signer, key, "act", drafts)
+    plan = plan_certificates(session, people, owner.public, acts, correct=correct)
+    if not session.json:
+        _print_plan(plan)
+    is_change = any(change.before and (change.is_needed or change.corrects) for change in plan.changes)
+    if is_change and can_ask() and not confirmed(yes=session.yes):
+        note(_("nothing was signed"))
+        return 1
+    ids = sign_certificates(session, key, plan)
     if session.json:
-        print_json({"ids": ids, "certified": [act.subject for act in acts]})
+        changes = [_describe_change(change) for change in plan.changes]
+        print_json(
+            {
+                "ids": ids,
+                "certified": [act.subject for act in acts],
+                "changes": changes,
+                "left_behind": plan.left_behind,
+            }
+        )
     else:
-        for act, entry_id in zip(acts, ids, strict=True):
-            say(
-                f"{entry_id.hex()[:10]}  "
-                + _("{agency} certifies {name}: {roles}").format(
-                    agency=owner.agency, name=act.name, roles=", ".join(map(_, act.roles or (act.rank,)))
+        for change, entry_id in zip(plan.changes, ids, strict=True):
+            act, text = change.act, _("{agency} certifies {name}: {roles}")
+            if not change.is_needed:
+                text = (
+                    _("the unit of {name} is corrected")
+                    if change.corrects
+                    else _("{name} is already certified like this")
                 )
-            )
+            roles = ", ".join(map(_, act.roles or (act.rank,)))
+            say(f"{entry_id.hex()[:10]}  {text.format(agency=owner.agency, name=act.name, roles=roles)}")
+        acts = [change.act for change in plan.changes if change.before is None]
         if any(act.subject == _own_node_key(home) for act in acts):
             say(
                 _(
@@ -103,12 +125,68 @@ def certify(
     return 0
 
 
-def certify_own_node(session: Session, home: Home, signer: SigningKey, owner: KeyOwner, key_path: Path) -> None:
-    """Sign the certificate of a new home's node, and store it in that home."""
-    with as_usage_error():
-        body = encode_act(certificate(read_card(home.card_path), owner))
-    with open_node(home) as node:
-        session.sign(node, signer, key_path, "act", [("act", body, ())])
+def _print_plan(plan: CertifyPlan) -> None:
+    """Print each certificate before and after, and everything else that changes with it."""
+    for change in plan.changes:
+        if change.before is None and can_ask():
+            note(_("To be certified: {card}").format(card=_certificate_text(change.act)))
+        elif change.before is not None and (change.is_needed or change.corrects):
+            _print_change(change, change.before)
+    if plan.uncertified:
+        text = _("These keys and their entries become invalid until they are certified again: {names}")
+        alarm(text.format(names=", ".join(standing.name for standing in plan.uncertified)))
+    if plan.reinstated:
+        text = _(
+            "This cancels the revocation of {names}: they can read and write again. Revoke them again right "
+            "afterwards: hamkor revoke"
+        )
+        alarm(text.format(names=", ".join(standing.name for standing in plan.reinstated)))
+    say_left_behind(plan.left_behind, is_revocation=False)
+
+
+def _print_change(change: CertificateChange, before: Standing) -> None:
+    say(_("before: {certificate}").format(certificate=_certificate_text(before)))
+    say(_("after: {certificate}").format(certificate=_certificate_text(change.act)))
+    units = {"old": (change.corrects or [before])[0].unit or "-", "new": change.act.unit or "-"}
+    if change.corrects:
+        alarm(_("What was written in {old} will belong to {new}, also in earlier figures.").format(**units))
+    elif before.unit != change.act.unit:
+        say(_("What was written so far stays with {old}. If that unit was mistyped, add --correct.").format(**units))
+    for text, ids in (
+        (_("This key's orders to erase these texts lapse, so they can be read again: {ids}"), change.lapsing_orders),
+        (_("This key's earlier orders to erase these texts count again: {ids}"), change.reviving_orders),
+    ):
+        if ids:
+            alarm(text.format(ids=", ".join(text_id[:10] for text_id in ids)))
+    if change.still_reads is not None:
+        say(
+            _("Sealed records that this key can read now, and will still be able to read: {count}").format(
+                count=len(change.still_reads)
+            )
+        )
+        print_sealed_rows(change.still_reads)
+
+
+def _certificate_text(certificate: Certify | Standing) -> str:
+    text = _("{rank} {name} of {agency}, unit {unit}").format(
+        rank=_(certificate.rank), name=certificate.name, agency=certificate.agency, unit=certificate.unit or "-"
+    )
+    return "; ".join(filter(None, (text, ", ".join(_(role) for role in certificate.roles if role != certificate.rank))))
+
+
+def _describe_change(change: CertificateChange) -> dict[str, object]:
+    """Return what --json says of one key."""
+    terms = ("rank", "name", "unit", "roles")
+    return {
+        "key": change.act.subject,
+        "before": change.before and {term: getattr(change.before, term) for term in terms},
+        "after": {term: getattr(change.act, term) for term in terms},
+        "signed": change.is_needed,
+        "corrects": [certificate.act for certificate in change.corrects],
+        "lapsing_orders": change.lapsing_orders,
+        "reviving_orders": change.reviving_orders,
+        "still_reads": change.still_reads,
+    }
 
 
 def _own_node_key(home: Home) -> PublicKey | None:
@@ -117,35 +195,3 @@ def _own_node_key(home: Home) -> PublicKey | None:
         return read_owner(home.key_path).public
     except KeyFileError:  # a copy, or the home of another account
         return None
-
-
-def certificate(
-    card: Card,
-    owner: KeyOwner,
-    other_rank: str | None = None,
-    unit: str | None = None,
-    roles: Sequence[str] | None = None,
-) -> Certify:
-    """Build the certificate that a card asks for, with any overrides. Raises UsageError if `owner` may not issue it."""
-    if card.rank == "agency":
-        raise UsageError(
-            "{name} is an agency, which cannot be certified; agencies are listed in the charter", name=card.name
-        )
-    if card.agency != owner.agency:
-        raise UsageError(
-            "{name} belongs to {agency}; {own} can certify only its own people and nodes",
-            name=card.name,
-            agency=card.agency,
-            own=owner.agency,
-        )
-    rank = other_rank or card.rank
-    if owner.rank == "admin" and rank == "admin":
-        raise UsageError(
-            "{owner} is an admin; only the agency's root key can make {name} an admin",
-            owner=owner.name,
-            name=card.name,
-        )
-    granted_roles = card.roles if roles is None and rank == card.rank else roles_of(rank, roles or ())
-    return Certify(
-        card.key, rank, card.name, card.agency, card.unit if unit is None else unit, granted_roles, card.consent
-    )

@@ -4,6 +4,7 @@ from pathlib import Path
 
 from keys.entropy import system_entropy
 from keys.errors import AdmissionError
+from node.app.admin.founding import unlock_founder
 from node.app.core.file_input import begins, handed
 from node.app.core.files import read_cards, rewrite, write_new
 from node.app.core.input_errors import as_usage_error
@@ -21,9 +22,7 @@ from protocol.charter import (
     decode_charter_file,
     draft_charter,
     encode_charter_file,
-    founder_name,
     merge_charters,
-    sign_charter,
     verify_charter,
 )
 from protocol.spoken_words import WORDS_BYTES, to_words
@@ -93,11 +92,9 @@ def draft(session: Session, *, cards: list[Path], network: str, threshold: int, 
 def sign(session: Session, *, charter: Path, key: Path, output: Path | None) -> int:
     """Run `hamkor charter sign`, which adds a signature to the file or to a copy of it."""
     signed = _read_charter(charter)
-    check_founding_date(signed.charter.founded_ms, wall_ms(), insisted=session.clock_is_right)
-    founder_name(signed.charter, session.key_owner(key, "agency").public)  # refuses before the passphrase is asked for
-    signer, _owner = session.unlock(key, "agency")
+    founder = unlock_founder(session, signed, key)
     warn_if_unanimous(signed.charter.threshold, len(signed.charter.agencies))
-    signed = sign_charter(signed, signer)
+    signed = founder.add_signature(signed)
     if output is None and not begins(charter, b"hamkor "):  # it came by mail, and goes back so
         return _print_charter(session, signed, to_text(encode_charter_file(signed)))
     rewrite(output or charter, encode_charter_file(signed))

@@ -12,24 +12,23 @@ Over a call the machines talk to each other; by mail people carry the same files
 import os
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from threading import Lock
 from typing import Final, Protocol
 
 from keys.entropy import system_entropy
-from keys.errors import FormatError, HamkorError, HomeError, LocalError, NetworkMismatchError, UsageError
-from keys.keyfile import COSTS, KeyOwner, read_owner
-from keys.mark import Mark, mark_path
+from keys.errors import FormatError, HomeError, LocalError, NetworkMismatchError, UsageError
+from keys.keyfile import KeyOwner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
-from keys.translatable import translatable
-from node.api.submit import other_network_error, refuse_other_network
+from node.app.admin.council import is_unanimous
+from node.app.admin.founding import FoundingKey, check_root_key, draw_root_key, save_root_key
 from node.app.core.file_input import all_handed
-from node.app.core.files import card_path, check_folder_of, write_key
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
+from node.app.enrolment.invitation import invitation_of
 from node.app.enrolment.new_home import (
     NodePlan,
     create_node_key,
@@ -41,17 +40,23 @@ from node.app.enrolment.new_home import (
     take_in,
 )
 from node.app.enrolment.visit import Visit, WrongWordsError
-from node.cli.commands.enrol.certify import certify_own_node
-from node.cli.commands.enrol.invite import invitation_of
-from node.cli.commands.enrol.new_node import add_node_options, ask_unattended, confirm_own_node, say_where_it_listens
+from node.cli.commands.enrol.new_node import (
+    add_node_options,
+    ask_names,
+    ask_option,
+    ask_unattended,
+    confirm_own_node,
+    is_code,
+    say_how_to_run,
+    say_where_it_listens,
+    say_words,
+)
 from node.cli.commands.enrol.reachability import warn_if_unreachable
-from node.cli.commands.enrol.setup import ask_names, ask_option, is_code, say_how_to_run, say_words
-from node.cli.commands.enrol.threshold import ask_threshold, is_unanimous, warn_if_unanimous
+from node.cli.commands.enrol.threshold import ask_threshold, warn_if_unanimous
 from node.cli.parsing.arguments import Parser, add_clock, list_of, runs
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.prompt import needed
 from node.client.enrolment import hosting
-from node.client.writing import lock_key_file
 from node.daemon.links.enrolment_host import Meeting
 from node.home import Home, open_home
 from node.home.addresses import address_of, as_typed, host_and_port, reachable_at
@@ -68,7 +73,6 @@ from protocol.charter import (
     draft_charter,
     encode_charter_file,
     merge_charters,
-    sign_charter,
     verify_charter,
 )
 from protocol.invitation import decode_invitation, encode_invitation
@@ -194,9 +198,7 @@ class _Founder:
     ) -> None:
         self._session = session
         self._plan = plan
-        self._signer = signer
-        self._owner = owner
-        self._key_path = key_path
+        self._key = FoundingKey(signer, owner, key_path)
         # The passphrase is asked for now, so that the other founders do not have to wait for it.
         self._node_key = create_node_key(session, plan, planned_settings(plan))
 
@@ -217,7 +219,7 @@ class _Founder:
         guests.tell(encode_charter_file(signed))
         if others and not self._compare_words(signed):
             return None
-        signed = sign_charter(signed, self._signer)
+        signed = self._key.add_signature(signed)
         for raw in guests.gather("charter", others) if others else ():
             signed = merge_charters(signed, decode_charter_file(raw))
         verify_charter(signed)
@@ -233,14 +235,14 @@ class _Founder:
     def join(self, card: bytes, host: Host) -> Home | None:
         """Take part in the founding as a guest. Return the new home, or None if the words differed."""
         signed = decode_charter_file(host.exchange(card, "charter"))
-        if all(agency.key != self._signer.public for agency in signed.charter.agencies):
+        if all(agency.key != self._key.owner.public for agency in signed.charter.agencies):
             raise LocalError("this charter does not include your agency: it is an old one, or from another network")
         check_founding_date(signed.charter.founded_ms, wall_ms(), insisted=self._session.clock_is_right)
         warn_if_unanimous(signed.charter.threshold, len(signed.charter.agencies))
         if not self._compare_words(signed):
             host.finish(_MISMATCH)
             return None
-        signed = sign_charter(signed, self._signer)
+        signed = self._key.add_signature(signed)
         invitation = decode_invitation(host.exchange(encode_charter_file(signed), "invitation"))
         if verify_charter(decode_charter_file(invitation.charter_file)).network_id != signed.charter.network_id:
             raise NetworkMismatchError("this invitation is for a different network than the signed charter")
@@ -273,21 +275,8 @@ class _Founder:
     def _create_first_node(self, charter_file: bytes) -> Home:
         """Create and certify this agency's first node. If that fails, no home remains and the key can found again."""
         with new_home(self._session, charter_file, self._plan, keeps_files=True, key=self._node_key) as home:
-            try:
-                certify_own_node(self._session, home, self._signer, self._owner, self._key_path)
-            except BaseException:
-                self._forget_certificate(home)
-                raise
+            self._key.certify_first_node(self._session, home)
         return home
-
-    def _forget_certificate(self, home: Home) -> None:
-        """Reset the key's mark. The certificate has reached only the home, which is about to be removed."""
-        with suppress(HamkorError), lock_key_file(self._key_path):  # the error that led here is the one to report
-            mark = Mark.open(mark_path(self._key_path), self._signer.public)
-            if mark.seq == 0:
-                refuse_other_network(mark, home.charter().network_id)
-                mark.pending = ()
-                mark.adopt(0, None)
 
 
 def _encode_invitation(home: Home, addresses: Sequence[str] = ()) -> bytes:
@@ -574,44 +563,17 @@ def _check_plan(session: Session, plan: FoundingPlan, *, hosts: bool) -> None:
         )
 
 
-def _check_root_key(path: Path, plan: FoundingPlan) -> None:
-    """Raise an error if the existing root key at `path` could not certify the first node."""
-    owner = read_owner(path)
-    if owner.rank != "agency":
-        return  # `unlock` reports that
-    if owner.agency != plan.agency:
-        raise LocalError("{path} is the key of {own}, not of {agency}", path=path, own=owner.agency, agency=plan.agency)
-    mark = Mark.open(mark_path(path), owner.public)
-    if mark.seq is not None:
-        why = translatable(
-            "{path} was already used in another network, and a key can be used in only one. Nothing was changed. To "
-            "found a new network, name a file for a new root key: --key {new}",
-            path=path,
-            new=path.with_stem(f"{path.stem}-2"),
-        )
-        raise other_network_error(mark, 0, why)
-    mark.check(0, None)
-
-
 def _open_or_create_root_key(session: Session, *, plan: FoundingPlan) -> tuple[SigningKey, KeyOwner, Path]:
     """Unlock the agency's root key, or create it if its file does not exist. Return it with its owner and path."""
     path: Path = plan.key or Path(f"{plan.agency}.key")
     if path.exists():
-        _check_root_key(path, plan)
+        check_root_key(path, plan.agency)
         return *session.unlock(path, "agency"), path
-    signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
-    card = Card("agency", signer.public, plan.title or "", plan.agency or "")
-    with as_usage_error():
-        encode_card_file(card, signer)
-    check_folder_of(path)
+    signer, card = draw_root_key(path, plan.title or "", plan.agency or "")
     if not session.json:
-        say(
-            _("{path} will be the root key of {agency}: all its certificates depend on this key.").format(
-                path=path, agency=plan.agency
-            )
-        )
-    write_key(path, signer, session.passphrase(card.name, new=True), card, card_path(path), COSTS[plan.kdf])
-    return signer, KeyOwner(signer.public, "agency", card.name, card.agency, ""), path
+        text = _("{path} will be the root key of {agency}: all its certificates depend on this key.")
+        say(text.format(path=path, agency=plan.agency))
+    return signer, save_root_key(session, path, signer, card, plan.kdf), path
 
 
 def _is_file_of_kind(file: bytes, kind: str) -> bool:

@@ -3,17 +3,23 @@
 import argparse
 from ipaddress import ip_address
 
-from keys.errors import UsageError
+from keys.errors import FormatError, UsageError
+from ledger.authority.evaluate import Authority
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
-from node.app.enrolment.new_home import NodePlan
+from node.app.enrolment.new_home import NodePlan, node_named
 from node.cli.parsing.arguments import add_passphrase
 from node.cli.terminal.output import note, say
+from node.cli.terminal.prompt import line, needed
 from node.client.enrolment import split_address
 from node.home import Home
 from node.home.addresses import PORT, address_of, host_and_port
-from node.system.systemd import is_service_home
-from node.text.i18n import _
+from node.home.command_lines import command_for
+from node.system.systemd import is_service_home, passphrase_lines, systemctl_line
+from node.text.i18n import _, translate
+from protocol.charter import Charter
+from protocol.shape import code
+from protocol.spoken_words import WORDS_BYTES, to_words
 
 
 def add_node_options(parser: argparse.ArgumentParser) -> None:
@@ -104,3 +110,93 @@ def ask_unattended(session: Session, plan: NodePlan) -> None:
             )
         )
     plan.no_passphrase = agreed("  " + _("Must this node start unattended, without a passphrase?"), default=False)
+
+
+def ask_free_name(authority: Authority, *, plan: NodePlan) -> None:
+    """Ask for the node's name until no certified node of its agency has it. Raises UsageError without a terminal."""
+    while True:
+        if plan.name is None:
+            plan.name = ask_option("name", _("What is the node called?"))
+        namesake = node_named(authority, plan.agency or "", plan.name)
+        if namesake is None:
+            return
+        error = UsageError(
+            "{agency} has a certified node called {name} already ({key}); choose another name, or revoke it first",
+            agency=namesake.agency,
+            name=namesake.name,
+            key=namesake.key.hex()[:12],
+        )
+        if not can_ask():
+            raise error
+        note(f"  {translate(error.told)}")
+        plan.name = None
+
+
+def ask_names(*, plan: NodePlan) -> None:
+    """Ask for the node's name and unit if they are missing. Raises UsageError if nobody can be asked."""
+    if plan.name is None:
+        plan.name = ask_option("name", _("What is the node called?"))
+    if plan.unit is None:
+        plan.unit = _ask_unit(plan.name)
+
+
+def _ask_unit(node_name: str) -> str:
+    """Ask for a unit's code.
+
+    The default is the node's name, since a node without a unit gets nothing sealed for one.
+    """
+    offered = node_name.lower() if is_code(node_name.lower()) else ""
+    question = _("Which unit is this machine for?") + (f" [{offered}]" if offered and can_ask() else "")
+    while True:
+        unit = ask_option("unit", question, may_be_empty=True).lower() or offered
+        if unit == "-":
+            return ""
+        if is_code(unit):
+            return unit
+        note("  " + _("use Latin letters and digits, such as imt-4; for no unit, type -"))
+
+
+def is_code(text: str) -> bool:
+    """Return whether a text can be the short name of a unit or an agency."""
+    try:
+        code({"unit": text}, "unit")
+    except FormatError:
+        return False
+    return True
+
+
+def ask_option(name: str, question: str, *, may_be_empty: bool = False) -> str:
+    """Ask for the value of the missing option `name`. Raises UsageError if nobody can be asked."""
+    if not can_ask():
+        raise UsageError("{question} Answer with --{name}", question=question, name=name)
+    return line(f"  {question} > ") if may_be_empty else needed(question)
+
+
+def say_how_to_run(session: Session, plan: NodePlan) -> None:
+    """Print the commands that start the new node, below a sentence that announces them."""
+    needs_passphrase = is_service_home(session.home_path) and not plan.no_passphrase
+    for text in (*(passphrase_lines() if needs_passphrase else ()), run_command(session)):
+        say(f"  {text}")
+    if needs_passphrase:
+        say(_("The first command asks for the node's passphrase, and stores it in systemd."))
+
+
+def run_command(session: Session) -> str:
+    """Return the command that starts the new node."""
+    if is_service_home(session.home_path):
+        return systemctl_line("enable --now")
+    return command_for(session.home_path, "run")
+
+
+def say_words(charter: Charter) -> None:
+    """Print the words by which people confirm that they have the same network."""
+    say(
+        _("Network {name}, agencies: {agencies}. Check words:").format(
+            name=charter.network, agencies=agency_names(charter)
+        )
+    )
+    say(f"  {to_words(charter.network_id[:WORDS_BYTES])}")
+
+
+def agency_names(charter: Charter) -> str:
+    return ", ".join(agency.name for agency in charter.agencies)

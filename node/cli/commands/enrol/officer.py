@@ -6,7 +6,7 @@ from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.app.core.typed_text import text_of
 from node.app.enrolment.new_key import new_key_path, node_place, roles_of
-from node.cli.commands.enrol.cards import add_card, new_key
+from node.cli.commands.enrol.cards import add_card, add_passphrase_command, new_key
 from node.cli.commands.enrol.officer_key import ask_for_key, send_card, waiting_key
 from node.cli.parsing.arguments import Parser, add_passphrase, command, subcommands
 from node.text.i18n import _
@@ -37,6 +37,7 @@ def declare(parser: Parser) -> None:
     sub.add_argument("-o", "--output", type=Path, required=not can_ask(), metavar="FILE")
     add_passphrase(sub, creates=True)
     add_card(commands, "hamkor officer card tosheva.key")
+    add_passphrase_command(commands, "hamkor officer passphrase --key tosheva.key", "officer", "admin")
 
 
 def new_officer(

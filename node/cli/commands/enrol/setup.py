@@ -5,35 +5,36 @@ reports when it is certified (SPEC.md 19.3). With --key, the node is certified h
 so an agency whose only node has died can come back through any other.
 """
 
-from io import BytesIO
 from pathlib import Path
 
-from keys.errors import FormatError, HamkorError, LocalError, UsageError
-from keys.mark import Mark, mark_path
+from keys.errors import HamkorError, LocalError, UsageError
 from keys.signing import PublicKey
-from ledger.authority.evaluate import Authority
+from node.app.admin.founding import certify_new_node
 from node.app.core.file_input import handed
 from node.app.core.interaction import Likeliest, Unranked, agreed, can_ask, choose
 from node.app.core.session import Session
-from node.app.enrolment.new_home import NodePlan, authority_in, new_home, node_named, own_key, refuse_home, take_in
+from node.app.enrolment.new_home import NodePlan, authority_in, new_home, own_key, refuse_home, take_in
 from node.app.enrolment.visit import Visit, inviting_agency, why_not_certified
-from node.app.reading.store import open_reader, write_bundle
-from node.cli.commands.enrol.certify import certify_own_node
-from node.cli.commands.enrol.new_node import add_node_options, ask_unattended, confirm_own_node, say_where_it_listens
+from node.cli.commands.enrol.new_node import (
+    add_node_options,
+    agency_names,
+    ask_free_name,
+    ask_names,
+    ask_unattended,
+    confirm_own_node,
+    say_how_to_run,
+    say_where_it_listens,
+    say_words,
+)
 from node.cli.commands.enrol.officer_key import ask_for_key
 from node.cli.parsing.arguments import Parser, add_clock, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say
-from node.cli.terminal.prompt import line, needed
-from node.client.writing import lock_key_file
 from node.home import Home
 from node.home.addresses import address_of
-from node.home.command_lines import command_for
-from node.system.systemd import is_service_home, passphrase_lines, systemctl_line
+from node.system.systemd import is_service_home
 from node.text.i18n import _, translate
 from protocol.charter import Charter, decode_charter_file, verify_charter
-from protocol.invitation import Invitation, decode_invitation, encode_invitation
-from protocol.shape import code
-from protocol.spoken_words import WORDS_BYTES, to_words
+from protocol.invitation import Invitation, decode_invitation
 from protocol.text_form import to_text
 from protocol.visit import Answer
 
@@ -85,7 +86,7 @@ def _set_up_by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
     invitation = decode_invitation(answer.file)
     charter = verify_charter(decode_charter_file(invitation.charter_file))
     if not session.json:
-        say(_("Network {name}, agencies: {agencies}").format(name=charter.network, agencies=_agency_names(charter)))
+        say(_("Network {name}, agencies: {agencies}").format(name=charter.network, agencies=agency_names(charter)))
     home, file = _create_node(session, invitation, visit.addresses(), plan=plan, inviter=answer.node)
     if not session.json:
         say(_("Waiting for {host} to confirm ...").format(host=visit.host))
@@ -175,7 +176,9 @@ def _create_node(
     ask_unattended(session, plan)
     with new_home(session, invitation.charter_file, plan, keeps_files=key_path is not None, members=names) as home:
         take_in(home, invitation, also or ())
-        file = _certify(session, home, key_path, by_code=bool(also)) if key_path else home.card_path.read_bytes()
+        file = (
+            certify_new_node(session, home, key_path, by_code=bool(also)) if key_path else home.card_path.read_bytes()
+        )
     if not session.json:
         say_where_it_listens(home, plan)
     return home, file
@@ -198,82 +201,6 @@ def _ask_agency(names: list[str], inviting: str) -> str:
             return agency
 
 
-def _certify(session: Session, home: Home, key_path: Path, *, by_code: bool) -> bytes:
-    """Certify the new node, and return an invitation with only that certificate, which fits into a visit."""
-    signer, owner = session.unlock(key_path, "agency", "admin")
-    with open_reader(home) as ledger:
-        head = ledger.heads.get(signer.public)
-    with lock_key_file(key_path):
-        mark = Mark.open(mark_path(key_path), signer.public)
-        if mark.lost and by_code:  # the host has just sent all that it holds of this log, whereas a file may be old
-            mark.adopt(head.size, head.id)
-    certify_own_node(session, home, signer, owner, key_path)
-    bundle = BytesIO()
-    with open_reader(home) as ledger:
-        write_bundle(ledger, bundle.write, {signer.public: head.size})
-    return encode_invitation(Invitation(home.charter_file(), bundle.getvalue(), ()))
-
-
-def ask_free_name(authority: Authority, *, plan: NodePlan) -> None:
-    """Ask for the node's name until no certified node of its agency has it. Raises UsageError without a terminal."""
-    while True:
-        if plan.name is None:
-            plan.name = ask_option("name", _("What is the node called?"))
-        namesake = node_named(authority, plan.agency or "", plan.name)
-        if namesake is None:
-            return
-        error = UsageError(
-            "{agency} has a certified node called {name} already ({key}); choose another name, or revoke it first",
-            agency=namesake.agency,
-            name=namesake.name,
-            key=namesake.key.hex()[:12],
-        )
-        if not can_ask():
-            raise error
-        note(f"  {translate(error.told)}")
-        plan.name = None
-
-
-def ask_names(*, plan: NodePlan) -> None:
-    """Ask for the node's name and unit if they are missing. Raises UsageError if nobody can be asked."""
-    if plan.name is None:
-        plan.name = ask_option("name", _("What is the node called?"))
-    if plan.unit is None:
-        plan.unit = _ask_unit(plan.name)
-
-
-def _ask_unit(node_name: str) -> str:
-    """Ask for a unit's code.
-
-    The default is the node's name, since a node without a unit gets nothing sealed for one.
-    """
-    offered = node_name.lower() if is_code(node_name.lower()) else ""
-    question = _("Which unit is this machine for?") + (f" [{offered}]" if offered and can_ask() else "")
-    while True:
-        unit = ask_option("unit", question, may_be_empty=True).lower() or offered
-        if unit == "-":
-            return ""
-        if is_code(unit):
-            return unit
-        note("  " + _("use Latin letters and digits, such as imt-4; for no unit, type -"))
-
-
-def is_code(text: str) -> bool:
-    """Return whether a text can be the short name of a unit or an agency."""
-    try:
-        code({"unit": text}, "unit")
-    except FormatError:
-        return False
-    return True
-
-
-def ask_option(name: str, question: str, *, may_be_empty: bool = False) -> str:
-    """Ask for the value of the missing option `name`. Raises UsageError if nobody can be asked."""
-    if not can_ask():
-        raise UsageError("{question} Answer with --{name}", question=question, name=name)
-    return line(f"  {question} > ") if may_be_empty else needed(question)
-
-
 def _say_what_to_send(session: Session, file: bytes, *, plan: NodePlan) -> None:
     if session.key_option is None:
         say(
@@ -293,37 +220,7 @@ def _say_what_to_send(session: Session, file: bytes, *, plan: NodePlan) -> None:
     say_how_to_run(session, plan)
 
 
-def say_how_to_run(session: Session, plan: NodePlan) -> None:
-    """Print the commands that start the new node, below a sentence that announces them."""
-    needs_passphrase = is_service_home(session.home_path) and not plan.no_passphrase
-    for text in (*(passphrase_lines() if needs_passphrase else ()), run_command(session)):
-        say(f"  {text}")
-    if needs_passphrase:
-        say(_("The first command asks for the node's passphrase, and stores it in systemd."))
-
-
-def run_command(session: Session) -> str:
-    """Return the command that starts the new node."""
-    if is_service_home(session.home_path):
-        return systemctl_line("enable --now")
-    return command_for(session.home_path, "run")
-
-
 def is_theirs(charter: Charter) -> bool:
     """Print the network's words, and ask whether the others on the telephone have the same."""
     say_words(charter)
     return agreed(_("Do the others have the same words?"), default=False)
-
-
-def say_words(charter: Charter) -> None:
-    """Print the words by which people confirm that they have the same network."""
-    say(
-        _("Network {name}, agencies: {agencies}. Check words:").format(
-            name=charter.network, agencies=_agency_names(charter)
-        )
-    )
-    say(f"  {to_words(charter.network_id[:WORDS_BYTES])}")
-
-
-def _agency_names(charter: Charter) -> str:
-    return ", ".join(agency.name for agency in charter.agencies)

@@ -1,14 +1,10 @@
 """Warns of a council that one lost root key would block for good, and offers a way out."""
 
 from keys.errors import UsageError
+from node.app.admin.council import is_unanimous
 from node.app.core.interaction import choose
 from node.cli.terminal.output import alarm, note
 from node.text.i18n import _
-
-
-def is_unanimous(threshold: int, count: int) -> bool:
-    """Return whether all `count` agencies must agree. No root key can then be replaced: its owner has no vote on it."""
-    return threshold >= count
 
 
 def warn_if_unanimous(threshold: int, count: int) -> None:

@@ -5,14 +5,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from keys.errors import LocalError, UsageError
-from keys.keyfile import KeyOwner
-from keys.signing import PublicKey
-from ledger.authority.units import owner_of
+from keys.errors import UsageError
 from ledger.compartments.people import People
-from ledger.hits.desks import DESK, AgencyDesk, build_desk
-from node.api.calls.status import StatusRequest
-from node.api.request import send
+from ledger.hits.desks import AgencyDesk, build_desk
+from node.app.admin.desk import plan_desk, sign_desk
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed
 from node.app.core.results import WriteResult
@@ -21,13 +17,11 @@ from node.app.hits.queries import load_desks
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import hanging_lines, note, print_json, say_lines
 from node.cli.views.written import print_delivery
-from node.client import Node
 from node.client.sealed_access import fetch, fetch_people
 from node.text.i18n import _
-from protocol.acts import Certify, encode_act
+from protocol.acts import Certify
 from protocol.codec import Value
-from protocol.desk import DeskBody, encode_desk
-from protocol.frame import Draft
+from protocol.desk import encode_desk
 
 _HOUR_MS: Final = 3_600_000
 
@@ -63,74 +57,21 @@ def desk(session: Session, *, phone: str | None, unit: str | None, round_: int |
             raise UsageError("setting up a desk needs the agency's root key, or an admin's: --key FILE")
         owner = session.key_owner(key, "agency", "admin")
         old_desk = desks.get(owner.agency)
-        body, certificate = _plan_desk(node, people, owner, old_desk, unit)
+        body, certificate = plan_desk(node, people, owner, old_desk, unit)
         round_ms = round_ * _HOUR_MS if round_ else body.round_ms
         body = replace(body, phone=" ".join((phone or body.phone).split()), round_ms=round_ms)
         if not any(map(str.isdigit, body.phone)):
             raise UsageError("--phone takes a telephone number, such as '+998 90 123 45 67'")
         with as_usage_error():
-            draft: Draft = (DESK, encode_desk(body), ())
+            encode_desk(body)
         if not _confirm_desk(session, people, build_desk(people, owner.agency, body), old_desk, certificate):
             note(_("nothing was signed"))
             return 1
-        signer, _owner = session.unlock(key, "agency", "admin", signs=DESK, node=node)
-        if certificate is not None:
-            session.sign(node, signer, key, "act", [("act", encode_act(certificate), ())])
-            people = fetch_people(sealed.charter, node)
-            if certificate.subject not in build_desk(people, owner.agency, body).members:
-                raise LocalError("this node's certificate from another key takes priority; sign with that key")
-        ids = session.sign(node, signer, key, DESK, [draft])
+        ids = sign_desk(session, node, key, body, certificate)
+        people = people if certificate is None else fetch_people(sealed.charter, node)
     _print_desks(session, people, desks | {owner.agency: build_desk(people, owner.agency, body)})
     print_delivery(session, WriteResult(tuple(ids)))
     return 0
-
-
-def _plan_desk(
-    node: Node, people: People, owner: KeyOwner, old_desk: AgencyDesk | None, unit: str | None
-) -> tuple[DeskBody, Certify | None]:
-    """Return the desk's entry, and a certificate if one is needed to give the desk a node.
-
-    The certificate puts this node into the desk's unit. That is possible only if this node has no unit yet.
-    """
-    node_row = send(node, StatusRequest()).get("node")
-    local_node = people.authority.of(PublicKey(bytes.fromhex(node_row["key"]))) if node_row else None
-    awaits_certificate = bool(node_row) and local_node is None
-    local_node = (
-        local_node
-        if local_node is not None and local_node.agency == owner.agency and local_node.ended is None
-        else None
-    )
-    if people.member(owner.agency) != people.agency(owner.public):
-        raise LocalError("the key of {name} does not belong to a council member of this network", name=owner.name)
-    unit = (
-        unit
-        or (old_desk.body.unit if old_desk else "")
-        or (people.authority.unit_of(local_node.key) if local_node else "")
-    )
-    if (
-        local_node is not None
-        and not local_node.unit
-        and unit == local_node.name
-        and owner_of(unit, people.authority.agencies) is None
-    ):
-        unit = f"{owner.agency}-desk"
-    if not unit and awaits_certificate:
-        raise UsageError("this node's certificate has not arrived yet; try again when it has synced, or give --unit")
-    if owner_of(unit, people.authority.agencies) != owner.agency:
-        raise UsageError(
-            "a desk must be a unit of your own agency, such as {agency}-hq: run this at that unit's node, or give "
-            "--unit",
-            agency=owner.agency,
-        )
-    body = replace(old_desk.body, unit=unit, number=old_desk.body.number + 1) if old_desk else DeskBody(unit, "")
-    new_desk = build_desk(people, owner.agency, body)
-    if new_desk.nodes & new_desk.members:
-        return body, None
-    if local_node is None or local_node.unit:
-        raise UsageError("{unit} has no node; certify one for it first: hamkor certify CARD --unit {unit}", unit=unit)
-    acts = (act for _signer, act in people.leaving.certified() if act.subject == local_node.key)
-    consent = next((act.consent for act in acts if act.consent is not None and act.agency == local_node.agency), None)
-    return body, Certify(local_node.key, "node", local_node.name, local_node.agency, unit, local_node.roles, consent)
 
 
 def _confirm_desk(

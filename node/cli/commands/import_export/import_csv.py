@@ -5,7 +5,7 @@ from pathlib import Path
 from node.app.core.session import Session
 from node.app.tables.import_file import import_with_map
 from node.app.tables.importing.options import ImportOptions
-from node.cli.commands.import_export.import_ import named_file, print_import
+from node.cli.commands.import_export.importing import named_file, print_import
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.parsing.options import add_import_options
 from node.text.i18n import _

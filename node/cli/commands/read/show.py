@@ -29,7 +29,7 @@ def show(session: Session, *, id_: str, all_: bool = False) -> int:
     if session.json:
         print_json(entry)
     elif "gone" in entry:
-        from node.cli.commands.access.erased import gone_page  # imported late: it is rarely needed
+        from node.cli.views.erasure_page import gone_page  # imported late: it is rarely needed
 
         gone_page(entry)
     elif (

@@ -3,7 +3,8 @@
 from node.app.core.interaction import can_ask
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.cli.commands.teamwork.rfi import rfi_new
+from node.app.teamwork.rfi import ask_units
+from node.cli.commands.teamwork.boards import audience_of, joined_words
 from node.cli.parsing.arguments import Parser, add_key, add_sealed, add_text, runs
 from node.text.i18n import _
 
@@ -28,6 +29,5 @@ def ask(session: Session, *, unit: str | None, question: list[str], urgent: bool
             unit, question = UnitNames(node).split([unit, *question])
     units = [name.strip().casefold() for name in (unit or "").split(",") if name.strip()]
     urgency = "urgent" if urgent else "normal"
-    return rfi_new(
-        session, question=question, to=units, urgency=urgency, purpose=None, due=None, sealed=sealed, fields=[]
-    )
+    audience = audience_of(sealed=sealed)
+    return ask_units(session, joined_words(question), to=units, audience=audience, fields={"urgency": urgency})

@@ -33,7 +33,7 @@ NO_DEFAULTS: Final = ExhibitCondition("", "")
 
 def register_exhibit(session: Session, seizure: Target | None = None) -> int | WriteResult:
     """Fill in the form of a new exhibit. An exhibit of a sealed seizure is sealed for the same readers."""
-    from node.cli.commands.write.new import write_form  # imported late: a handover needs no form
+    from node.cli.commands.write.form import write_form  # imported late: a handover needs no form
 
     answers = Answers("evidence", began_ms=wall_ms())
     if seizure is not None:

@@ -20,7 +20,6 @@ from node.app.reading.reader import open_reading
 from node.app.teamwork.handover import ShiftSummary, load_shift_summary, standing_alerts
 from node.app.teamwork.inbox import InboxRow, describe_owing_units, inbox_row
 from node.app.teamwork.waiting import ScreenLimits
-from node.cli.commands.trust.lock import lock
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say, screen_height
 from node.cli.views.gaps import print_masked_notice, print_unheard_nodes
@@ -98,7 +97,7 @@ def handover(session: Session, *, since: str) -> int:
     print_unheard_nodes(status.get("not_heard"))
     for text in warnings:
         alarm(text)
-    _offer_lock(session)
+    _offer_lock()
     return 0
 
 
@@ -173,9 +172,10 @@ def _open_row_lines(row: AlertRow | RfiRow, summary: ShiftSummary) -> list[str]:
     return lines + hanging_lines(" " * 6, describe_owing_units(row, summary.now_ms), 6)
 
 
-def _offer_lock(session: Session) -> None:
+def _offer_lock() -> None:
     """Offer to lock an unlocked key, with which the next shift could sign in this officer's name."""
     if sys.stdout.isatty() and can_ask() and (key := find_unlocked_key()) is not None:
         with suppress(EOFError):
             if agreed(_("The key of {name} is unlocked. Lock it?").format(name=key.owner.name)):
-                lock(session)
+                key.forget()
+                say(_("the key of {name} is locked").format(name=key.owner.name))

@@ -3,8 +3,8 @@
 from keys.errors import UsageError
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.cli.commands.teamwork.boards import choose_id, waiting_rows
-from node.cli.commands.teamwork.rfi import rfi_reply
+from node.app.teamwork.rfi import reply_to
+from node.cli.commands.teamwork.boards import choose_id, joined_words, waiting_rows
 from node.cli.parsing.arguments import Parser, add_id_or_choice, add_key, add_text, runs
 from node.text.i18n import _
 
@@ -25,4 +25,4 @@ def reply(session: Session, *, id_: str | None, answer: list[str], sealed: bool 
     if id_ is None:
         if_none = UsageError("no question is waiting for your unit; to add to an earlier answer: hamkor reply ID")
         id_ = choose_id(_("Which question?"), waiting_rows(session, "rfi"), if_none)
-    return rfi_reply(session, fields=[], id_=id_, answer=answer, sealed=sealed)
+    return reply_to(session, id_, joined_words(answer), is_sealed=sealed, fields={})

@@ -114,9 +114,9 @@ def keep(session: Session, *, until: str | None, ids: list[str], reason: str) ->
 
 def erase(session: Session, *, ids: list[str], reason: str) -> int:
     """Erase records as `hamkor erase` does, on the ground that their time is over."""
-    from node.cli.commands.access import erase as erase_command  # imported late: most reviewed records are kept
+    from node.cli.commands.access import erasing  # imported late: most reviewed records are kept
 
-    return erase_command.erase(session, ids=ids, reason=reason, ground="expired")
+    return erasing.erase(session, ids=ids, reason=reason, ground="expired")
 
 
 def terms(

@@ -3,118 +3,33 @@
 import shlex
 import sys
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
-from typing import TypedDict, cast
 
 from keys.errors import UsageError
-from keys.keyfile import read_owner
-from keys.signing import PublicKey
 from keys.translatable import translatable
 from ledger.authority.evaluate import Authority, Standing
-from ledger.entries.ledger import Ledger
-from ledger.entries.what_if import if_root_ended, moved, why_not_revoke, with_acts
-from ledger.records.view import plain, short_id
-from ledger.search.index import Index
 from ledger.search.language.moments import span
-from ledger.search.marked_records import record_marks
-from ledger.search.stolen_keys import Change, changed_records, entries_of
-from node.api.calls.members import KeyStanding
-from node.api.calls.rows import Author, EntryView, FieldValue, Maskable
-from node.api.masking import hide
-from node.app.core.interaction import Unranked, can_ask, choose
+from node.api.calls.rows import EntryView
+from node.app.admin.acts import NoEffectError, sign_acts
+from node.app.admin.loss import ChangedRecordRow, LossReport, find_lost_keys, load_authority, plan_loss, report_loss
+from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.purpose import consult
-from node.app.reading.store import open_reader
-from node.cli.commands.access.exposure import ExposedRecord, exposed_records, print_exposed_records
-from node.cli.commands.trust.council import (
-    ChangedLogRow,
-    NoEffectError,
-    entry_of,
-    moved_view,
-    returning_view,
-    say_moved,
-    say_returning,
-)
-from node.cli.commands.trust.lost_machine import (
-    find_keys_on_machine,
-    find_unit_node,
-    keys_text,
-    replace_machine,
-    sign_revocations,
-    warn_of_unrevoked_keys,
-)
-from node.cli.commands.trust.revoke import find_key_by_name
-from node.cli.commands.trust.who import key_warning_lines
+from node.app.sealing.exposure import ExposedRecord, exposed_records
+from node.cli.commands.trust.lost_machine import confirm_revocations, keys_text, replace_machine, warn_of_unrevoked_keys
 from node.cli.parsing.arguments import Parser, add_signing, add_why, runs
 from node.cli.terminal.output import alarm, note, print_json, say, say_lines, say_row, table
 from node.cli.views.entry_page import entry_line
+from node.cli.views.exposure import print_exposed_records
 from node.cli.views.gaps import print_masked_notice
-from node.client.offline import up_to_date
+from node.cli.views.key_changes import key_warning_lines, say_effects, say_left_behind, say_moved, say_returning
 from node.home.command_lines import command_for
-from node.requests.views.rows import entry_row, standing_row
 from node.system.clock import wall_ms
 from node.text.cut_list import cut_list
 from node.text.formatting import when
 from node.text.i18n import _, translate
 from protocol import list_limits
-from protocol.acts import Revoke
-from protocol.body import time_of
-from protocol.codec import Value
-from protocol.entry import Entry, EntryId
-
-
-class DailyCount(TypedDict):
-    day: str
-    kind: str
-    count: int
-
-
-class SignedSummary(TypedDict):
-    """What a key has signed since a time."""
-
-    signed: int
-    since_ms: int
-    by_day: list[DailyCount]
-    newest: list[EntryView]
-
-
-class ChangedRecordRow(Maskable):
-    """A record that would change if the key were revoked."""
-
-    id: str
-    short: str
-    type: str
-    gone: bool  # the record itself would be void
-    steps: int  # how many of its steps would be void
-    fields: dict[str, dict[str, FieldValue]]  # each changed field's value "now" and "then"
-
-
-class ProposedCutoff(TypedDict):
-    """The last entry that would count; both keys are None if none would."""
-
-    seq: int | None
-    id: bytes | None
-
-
-# "with" is a keyword, so the class syntax cannot declare it.
-_OtherKeys = TypedDict("_OtherKeys", {"with": list[KeyStanding]})
-
-
-class LossReport(SignedSummary, _OtherKeys):
-    """What `stolen --json` prints if it signs nothing."""
-
-    key: KeyStanding
-    chain: list[KeyStanding]
-    could_read: dict[str, int]
-    sealed: list[ExposedRecord]
-    cutoff: ProposedCutoff
-    command: str
-    void: list[ChangedLogRow]
-    would_return: list[Author]
-    records: list[ChangedRecordRow]
-    more_records: bool
 
 
 def declare(parser: Parser) -> None:
@@ -151,14 +66,8 @@ def stolen(
 ) -> int:
     """Report on a loss. Only with --key is anything signed; it then exits with 1 if the person declines."""
     since_ms = span("since", since, wall_ms())[0] if since else None
-    with open_reader(session.home) as ledger:
-        name = _ask_machine(ledger.authority) if name is None else name
-        subject = _find_lost_key(ledger, name)
-        crew = (
-            [find_key_by_name(ledger, crew_name) for crew_name in with_ if crew_name != "none"]
-            if with_
-            else find_keys_on_machine(ledger.authority, subject)
-        )
+    name = _ask_machine(load_authority(session)) if name is None else name
+    subject, crew = find_lost_keys(session, name, with_ or ())
     if crew is None:
         question = translatable(
             "Whose keys were on {name}? Name each with --with NAME, or give --with none", name=subject.name
@@ -170,7 +79,14 @@ def stolen(
     exposed = exposed_records(session, {standing.key for standing in keys})
     if key is not None:
         return _revoke_keys(session, key, keys, exposed, since_ms, last)
-    _print_report(session, keys, exposed, since_ms, last)
+    report = report_loss(session, keys, exposed, since_ms, last)
+    if session.json:
+        print_json(report)
+    else:
+        _print_findings(report, keys, session.home_path)
+        entries = [entry for entry in report["newest"] if entry["kind"] in ("record", "step")]
+        rows: list[EntryView | ChangedRecordRow] = [*entries, *report["records"]]
+        print_masked_notice([row for row in rows if row["marked"]])
     if (subject.rank == "node" or _is_brief(subject)) and subject.ended is None and not session.json:
         options = [("--since", since), ("--last", last), *(("--with", crew_name) for crew_name in with_ or ())]
         words = [word for option, argument in options if argument for word in (option, argument)]
@@ -209,16 +125,6 @@ def _is_brief(subject: Standing) -> bool:
     return sys.stdout.isatty() and subject.rank != "agency" and subject.ended is None
 
 
-def _find_lost_key(ledger: Ledger, name: str) -> Standing:
-    """Return the key that has this name. For the name of a unit, return the key of its only node."""
-    try:
-        return find_key_by_name(ledger, name)
-    except UsageError:
-        if (machine := find_unit_node(ledger.authority, name)) is None:
-            raise
-        return machine
-
-
 def _revoke_keys(
     session: Session,
     key: Path,
@@ -228,38 +134,18 @@ def _revoke_keys(
     last: str | None,
 ) -> int:
     """Revoke those of `keys` that the key in the file `key` may revoke, and name the others. Return the exit status."""
-    actor = read_owner(key).public
-    with open_reader(session.home) as ledger:
-        acts = [
-            Revoke(
-                standing.key,
-                *_choose_cutoff(ledger, standing, since_ms, last=last if standing is keys[0] else None),
-                "stolen",
-            )
-            for standing in keys
-        ]
-        refusals = {act.subject: why_not_revoke(ledger, ledger.authority.of(actor), act) for act in acts}
-        acts = [act for act in acts if refusals[act.subject] is None]
-        if not acts and keys[0].ended is not None and since_ms is None and not last:
-            warn_of_unrevoked_keys([standing for standing in keys if standing.ended is None])
-            raise NoEffectError(
-                "{name} is already revoked. If the thief wrote before that, repeat this with --since TIME",
-                name=keys[0].name,
-            )
-        if not acts:
-            raise NoEffectError(refusals[keys[0].key] or "")
-        new_authority = with_acts(ledger, [(actor, act) for act in acts])
-        losses, reinstated = (
-            [moved_view(ledger, row) for row in moved(ledger, new_authority)],
-            returning_view(ledger, new_authority),
+    plan = plan_loss(session, key, keys, since_ms, last)
+    closing, still_open, could_read = plan.closing, plan.still_open, plan.could_read
+    if not plan.acts:
+        warn_of_unrevoked_keys(still_open)
+        raise NoEffectError(
+            "{name} is already revoked. If the thief wrote before that, repeat this with --since TIME",
+            name=keys[0].name,
         )
-        could_read = _count_plain(ledger, up_to_date(session.home, ledger))
-    closing = [standing for standing in keys if refusals[standing.key] is None]
-    still_open = [standing for standing in keys if standing not in closing and standing.ended is None]
     if not session.json:
         _print_access(keys, could_read, exposed)
-        say_moved(losses)
-        say_returning(reinstated)
+        say_effects(plan.effects)
+        say_left_behind(plan.left_behind, is_revocation=True)
         if since_ms is None and not last:
             say(
                 _(
@@ -267,7 +153,9 @@ def _revoke_keys(
                     "--since TIME."
                 )
             )
-    ids = sign_revocations(session, key, acts, keys_text(closing))
+    for notice in plan.returning:
+        notify(notice)
+    ids = sign_acts(session, key, plan.acts) if confirm_revocations(session, keys_text(closing)) else []
     if ids and session.json:
         print_json(
             {
@@ -276,8 +164,9 @@ def _revoke_keys(
                 "open": [standing.key for standing in still_open],
                 "could_read": could_read,
                 "sealed": exposed,
-                "void": losses,
-                "would_return": reinstated,
+                "void": plan.effects.losses,
+                "would_return": plan.effects.reinstated,
+                "left_behind": plan.left_behind,
             }
         )
     elif ids:
@@ -287,154 +176,12 @@ def _revoke_keys(
     return 0 if ids else 1
 
 
-def _count_plain(ledger: Ledger, search: Index) -> dict[str, int]:
-    """Count the unencrypted records and the files here, all of which a thief could read."""
-    return {
-        "records": sum(count for type_name, count in search.counts().items() if type_name),
-        "files": len(search.attached(ledger, -1)),
-    }
-
-
 def _print_access(keys: Sequence[Standing], could_read: dict[str, int], exposed: list[ExposedRecord]) -> None:
     """Print which keys were on the machine, and what they could read."""
     if len(keys) > 1:
         say(_("Keys assumed to be on the machine (change with --with): {names}").format(names=keys_text(keys)))
     say(_("It could read everything unencrypted on this node ({records} records, {files} files).").format(**could_read))
     print_exposed_records(exposed)
-
-
-def _print_report(
-    session: Session, keys: Sequence[Standing], exposed: list[ExposedRecord], since_ms: int | None, last: str | None
-) -> None:
-    """Print what the keys could read, what the first one has signed, and what revoking it would change."""
-    home, subject = session.home, keys[0]
-    with open_reader(home) as ledger:
-        search = up_to_date(home, ledger)
-        seq, last_id = _choose_cutoff(ledger, subject, since_ms, last=last)
-        new_authority = _simulate_revocation(ledger, subject, seq, last_id)
-        changed_logs = moved(ledger, new_authority)
-        void_entries = [entry for log in changed_logs for entry in entries_of(ledger, log)]
-        changes, has_more = changed_records(ledger, search, void_entries)
-        answer: LossReport = {
-            **_summarize_signed(ledger, subject, since_ms or 0),
-            "key": standing_row(ledger, subject),
-            "chain": [standing_row(ledger, step) for step in ledger.authority.chain(subject.key)],
-            "could_read": _count_plain(ledger, search),
-            "sealed": exposed,
-            "with": [standing_row(ledger, standing) for standing in keys[1:]],
-            "cutoff": {"seq": seq if last_id is not None else None, "id": last_id},
-            "command": _revocation_command(subject, last_id),
-            "void": [moved_view(ledger, log) for log in changed_logs],
-            "would_return": returning_view(ledger, new_authority),
-            "records": [_describe_change(ledger, change) for change in changes],
-            "more_records": has_more,
-        }
-        entries = [entry for entry in answer["newest"] if entry["kind"] in ("record", "step")]
-        rows: list[tuple[bytes, EntryView | ChangedRecordRow]] = [  # each with the id of its record
-            *((bytes.fromhex(entry.get("record") or entry["id"]), entry) for entry in entries),
-            *((bytes.fromhex(record["id"]), record) for record in answer["records"]),
-        ]
-        marks = record_marks(ledger, search, [record_id for record_id, _row in rows])
-        for record_id, row in rows:
-            row["marked"] = marks[record_id]
-    if not consult(session, {record_id for record_id, row in rows if row["marked"]}):
-        _mask_marked(answer)
-    if session.json:
-        print_json(answer)
-    else:
-        _print_findings(answer, keys, session.home_path)
-        print_masked_notice([row for _record_id, row in rows if row["marked"]])
-
-
-def _describe_change(ledger: Ledger, change: Change) -> ChangedRecordRow:
-    """Return the row of a changed record. The caller fills in its mark."""
-    return {
-        "id": change.record.hex(),
-        "short": short_id(ledger, change.record),
-        "type": change.type,
-        "gone": change.gone,
-        "steps": change.steps,
-        "fields": {name: {"now": plain(now), "then": plain(then)} for name, (now, then) in change.fields.items()},
-        "marked": "",
-    }
-
-
-def _mask_marked(answer: LossReport) -> None:
-    """Mask the marked records in the answer. The names of changed fields stay, but not their values."""
-    for entry in answer["newest"]:
-        if entry["marked"]:
-            hide(cast("dict[str, Value]", entry))
-    for record in answer["records"]:
-        if record["marked"]:
-            record["fields"] = {name: {"now": "", "then": ""} for name in record["fields"]}
-            record["masked"] = True
-
-
-def _choose_cutoff(
-    ledger: Ledger, subject: Standing, since_ms: int | None, *, last: str | None
-) -> tuple[int, EntryId | None]:
-    """Return (seq, id) of the last entry that would count: `last`, or the last before `since_ms`, or the last one here.
-
-    An entry dated in the future was signed by a wrong clock. The entries after it show whether it came before
-    `since_ms`.
-    """
-    if last:
-        entry = entry_of(ledger, subject.key, last)
-        return entry.seq, entry.id
-    cutoff: tuple[int, EntryId | None] = (0, None)
-    now_ms = wall_ms()
-    for entry in _read_log(ledger, subject.key):
-        if since_ms is not None and since_ms <= (at_ms := time_of(entry)):
-            if at_ms <= now_ms:
-                break
-            continue
-        cutoff = entry.seq, entry.id
-    return cutoff
-
-
-def _read_log(ledger: Ledger, key: PublicKey) -> Iterable[Entry]:
-    """Yield the entries of a log that count, in order."""
-    size, seq = ledger.heads.get(key).size, 0
-    while seq < size:
-        page = ledger.log_entries(key, seq, min(1000, size - seq))
-        yield from (stored.entry for stored in page)
-        seq += len(page) or size
-
-
-def _summarize_signed(ledger: Ledger, subject: Standing, since_ms: int) -> SignedSummary:
-    """Return the number of the key's entries since a time, also by day and kind, and the newest of them."""
-    days: Counter[tuple[str, str]] = Counter()
-    newest: list[Entry] = []
-    count = 0
-    for entry in _read_log(ledger, subject.key):
-        at_ms = time_of(entry)
-        if at_ms >= since_ms:
-            days[(when(at_ms)[:10], entry.kind)] += 1
-            newest = [*newest[-list_limits.DETAIL_ROWS + 1 :], entry]
-            count += 1
-    return {
-        "signed": count,
-        "since_ms": since_ms,
-        "by_day": [{"day": day, "kind": kind, "count": count} for (day, kind), count in sorted(days.items())],
-        "newest": [entry_row(ledger, entry) for entry in reversed(newest)],
-    }
-
-
-def _simulate_revocation(ledger: Ledger, subject: Standing, seq: int, last: EntryId | None) -> Authority:
-    """Return the authority as it would be if the key's log ended at this entry."""
-    if subject.rank == "agency":
-        return if_root_ended(ledger, subject.key, seq, last)
-    root = ledger.authority.chain(subject.key)[-1].key
-    return with_acts(ledger, [(root, Revoke(subject.key, seq, last, ""))])
-
-
-def _revocation_command(subject: Standing, last: EntryId | None) -> str:
-    """Return the command line that ends the key's log at the entry `last`, or voids all of it if that is None."""
-    if subject.rank == "agency":
-        end = f" --last {last.hex()}" if last is not None else " --last none"
-        return f"hamkor council propose rekey {subject.agency} NEW.card{end} --key ROOT.key"
-    end = f"--last {last.hex()}" if last is not None else "--all"
-    return f"hamkor revoke {subject.key.hex()} {end} --reason {shlex.quote('stolen')} --key {subject.agency}.key"
 
 
 def _print_findings(answer: LossReport, keys: Sequence[Standing], home: Path) -> None:

@@ -2,16 +2,12 @@
 
 from pathlib import Path
 
-from keys.errors import UsageError
-from ledger.authority.units import owner_of
-from node.app.core.input_errors import as_usage_error
+from node.app.admin.units import name_unit
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import print_json, say
-from node.client import open_node
-from node.client.sealed_access import fetch_people
 from node.text.i18n import _
-from protocol.acts import Unit, encode_act
+from protocol.acts import Unit
 
 
 def declare(parser: Parser) -> None:
@@ -26,20 +22,7 @@ def declare(parser: Parser) -> None:
 
 def unit(session: Session, *, unit: str, title: str, region: list[str], key: Path) -> int:
     """Sign the act that gives a unit its title and regions."""
-    with as_usage_error():
-        body = encode_act(Unit(unit, title, tuple(sorted(set(region)))))
-    home = session.home
-    owner = session.key_owner(key, "agency", "admin")
-    with open_node(home) as node:
-        unit_agency = owner_of(unit, fetch_people(home.charter(), node).authority.agencies)
-        if unit_agency not in (None, owner.agency):
-            raise UsageError(
-                "{unit} belongs to {agency}, so only {agency} can set its title and regions",
-                unit=unit,
-                agency=unit_agency,
-            )
-        signer, _owner = session.unlock(key, "agency", "admin", signs="act", node=node)
-        ids = session.sign(node, signer, key, "act", [("act", body, ())])
+    ids = name_unit(session, key, Unit(unit, title, tuple(sorted(set(region)))))
     if session.json:
         print_json({"ids": ids})
     else:

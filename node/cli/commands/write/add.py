@@ -8,6 +8,7 @@ from typing import Final, cast
 
 from keys.errors import FormatError, UsageError
 from keys.keyfile import KeyOwner
+from keys.translatable import translatable
 from node.app.core.interaction import can_ask
 from node.app.core.plain_text_rules import Readers, is_sealed, refuse_editor
 from node.app.core.results import WriteResult
@@ -16,7 +17,7 @@ from node.app.forms.fields import parse_fields
 from node.app.forms.normalize import fill_record
 from node.app.reading.record_ids import whole_ids
 from node.app.records.write import check, write_record, write_records
-from node.cli.parsing.arguments import Parser, add_fields_from, list_of, runs
+from node.cli.parsing.arguments import Parser, add_fields_from, add_why, list_of, runs
 from node.cli.parsing.field_input import given_fields
 from node.cli.parsing.options import add_hit, add_readers
 from node.cli.terminal.editor import Typed, edited_fields, editor_hints, typed
@@ -38,8 +39,7 @@ def declare(parser: Parser) -> None:
         "hamkor add seizure seized_at=now region=Surxondaryo 'items[0].substance=geroin'"
         " 'items[0].form=powder' 'items[0].amount=2.5' 'items[0].unit=kg'",
     )
-    nargs = "?" if can_ask() else None
-    parser.add_argument("type", nargs=nargs, help=_("such as seizure, intel, alert, rfi; see: hamkor types"))
+    parser.add_argument("type", nargs="?", help=_("such as seizure, intel, alert, rfi; see: hamkor types"))
     list_of(
         parser,
         "fields",
@@ -53,20 +53,38 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
     add_fields_from(parser)
     parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))
+    parser.add_argument("--again", metavar="ID", help=_("write a void record again, with its type and fields"))
+    add_why(parser)
 
 
 def add(
-    session: Session, *, type_: str | None, fields: list[str], readers: Readers = None, file: str | None, edit: bool
+    session: Session,
+    *,
+    type_: str | None,
+    fields: list[str],
+    readers: Readers = None,
+    file: str | None,
+    edit: bool,
+    again: str | None = None,
 ) -> int | WriteResult:
     """Write one record, or many from a file. If any of them is invalid, nothing is written."""
+    if again is not None:
+        from node.app.records.write_again import copy_void_record  # imported late: it loads the code for reading
+
+        if type_ or file or edit:
+            raise UsageError("--again takes the type and the fields from the void record; correct them afterwards")
+        return write_record(session, *copy_void_record(session, again, has_readers=bool(readers)), readers=readers)
+    if type_ is None and not can_ask():
+        fault = translatable("the following arguments are required: {names}", names="type")
+        raise UsageError("{fault}; see: {command} --help", fault=fault, command="hamkor add")
     if can_ask() or type_ is None:
-        from node.cli.commands.write.new import choose_type, new  # imported late: scripts call `add` many times
+        from node.cli.commands.write.form import choose_type, new  # imported late: scripts call `add` many times
 
         type_, fields = choose_type(type_, fields)
         if not (file or edit or fields == ["-"] or session.json) and _lacks_fields(session, type_, fields):
             return new(session, fields=fields, photo=[], type_=type_, readers=readers)
     type_schema(type_)
-    owner = session.key[1]
+    owner = session.officer
     if _is_table(file=file, fields=fields):
         return _add_table(session, readers=readers, file=file, type_=type_)
     if edit:
@@ -96,7 +114,7 @@ def add(
 
 def _lacks_fields(session: Session, type_name: str, words: list[str]) -> bool:
     """Return whether the command line leaves out a required field that the program cannot fill in."""
-    present_names = {*parse_fields(words), *fill_record(type_name, {}, session.key[1], 0)}
+    present_names = {*parse_fields(words), *fill_record(type_name, {}, session.officer, 0)}
     return not present_names.issuperset(type_schema(type_name)["required"])
 
 
@@ -111,7 +129,7 @@ def _is_table(*, fields: list[str], file: str | None) -> bool:
 def _add_table(session: Session, *, type_: str, readers: Readers = None, file: str | None) -> int:
     """Run `add TYPE --file TABLE` as `import TABLE --type TYPE`."""
     from node.app.tables.importing.options import ImportOptions
-    from node.cli.commands.import_export.import_ import import_file  # few files are tables
+    from node.cli.commands.import_export.importing import import_file  # few files are tables
 
     assert readers is None or isinstance(readers, list), "a command line names its readers"
     return import_file(session, file=Path(file or "-"), undo=None, options=ImportOptions(type=type_, readers=readers))

@@ -21,7 +21,7 @@ from node.app.forms.questions import questions_of
 from node.app.merging.list_edits import assigned_names
 from node.app.records.correct import changed_fields, correct_record, current_answers, show_changes
 from node.app.records.write import Target, shown_target, warn_of_plain_step
-from node.cli.commands.write.amend import amend
+from node.cli.commands.write.amending import amend
 from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.terminal.output import note
 from node.cli.views.questionnaire import review

@@ -1,6 +1,6 @@
 """`hamkor seizure`: write a seizure, question by question."""
 
-from node.cli.commands.write.new import add_form_arguments, new
+from node.cli.commands.write.form import add_form_arguments, new
 from node.cli.parsing.arguments import Parser, runs
 
 

@@ -28,9 +28,9 @@ def step(session: Session, *, id_: str, step: str, fields: list[str], file: str 
     """Write any step that the record's type has, or many from a file."""
     target = target_of(session, id_)
     check_has_no_command(step)
-    if (target.type, step) == ("evidence", "give"):
-        check_holder(session, target)
+    for_dissolved = check_holder(session, target)[1] if (target.type, step) == ("evidence", "give") else {}
     entries = given_fields(empty=True, fields=fields, file=file)
+    entries = [(position, values | for_dissolved) for position, values in entries]
     if (target.type, step) == ("evidence", "take"):
         check_taker(session, target, [str(values.get("give", "")) for _position, values in entries])
     if len(entries) == 1:

@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 from keys.errors import StorageError
+from node.app.enrolment.invitation import invitation_of
 from node.app.enrolment.new_home import own_key
 from node.app.reading.store import open_reader
 from node.cli import main
-from node.cli.commands.enrol.invite import invitation_of
 from node.home import open_home
 
 pytestmark = pytest.mark.live

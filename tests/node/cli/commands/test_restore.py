@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from keys.keyfile import COSTS
+from node.app.admin import restore
 from node.app.enrolment.new_home import own_key
 from node.app.reading.store import open_reader
-from node.cli.commands.admin import restore
 from node.files.store import FileStore
 from node.home import Home, open_home
 from node.home.copies import settings_for_this_machine

@@ -45,7 +45,7 @@ def test_revoked_key_is_void_after_its_cutoff_and_shown_so_everywhere(network: N
     assert f"its last valid entry is {good[:12]}" in said
     assert "will be revoked" in said
     assert "revoked, after its first entry" in network.text("--home", "scc", "who", "tosheva")
-    assert "hamkor rekey --key OLD.key -o NEW.key" in said
+    assert "hamkor --home scc rekey --key OLD.key -o NEW.key" in said
     hits = network.run("--home", "scc", "find", "work", secret=None)["hits"]
     assert {(hit["id"], hit["status"]) for hit in hits} == {(good, "ok"), (bad, "void")}
     assert "[void]" in network.text("--home", "scc", "find", "forged")

@@ -1,6 +1,6 @@
-"""Lists the sealed records that lost or stolen keys can open. None of their text is shown."""
+"""Lists the sealed records that some keys can open, without any of their text."""
 
-from collections.abc import Sequence, Set
+from collections.abc import Set
 from typing import TypedDict
 
 from keys.signing import PublicKey
@@ -9,15 +9,9 @@ from node.api.calls.logs import LogRequest
 from node.api.calls.rows import Author
 from node.api.request import send
 from node.app.core.session import Session
-from node.cli.terminal.output import say, say_lines, say_row
 from node.client.sealed_access import fetch
 from node.requests.views.reader_names import compartment_text
 from node.requests.views.sealed_rows import stretches
-from node.text.cut_list import cut_list
-from node.text.formatting import when, who_of
-from node.text.i18n import _
-from node.text.labels import type_label
-from protocol import list_limits
 
 
 class ExposedRecord(TypedDict):
@@ -60,18 +54,3 @@ def exposed_records(session: Session, keys: Set[PublicKey]) -> list[ExposedRecor
         for entry in reversed(entries)
         if entry["kind"] in ("record", "sealed", "step") and entry.get("record") not in record_ids
     ]
-
-
-def print_exposed_records(rows: Sequence[ExposedRecord]) -> None:
-    """Print how many records are exposed, and list the first of them."""
-    if not rows:
-        say(_("No sealed record on this node is exposed."))
-        return
-    say(_("Exposed sealed records (revoking does not protect them): {count}").format(count=len(rows)))
-    listed = cut_list(rows, list_limits.DETAIL_ROWS, "--json")
-    for row in listed.rows:
-        kind = f"{type_label(row['type']) if row['type'] else '?'} {row['marked']}".strip()
-        say_row(f"  {row['short']}  {when(row['time_ms'])[:10]}  {kind}  {who_of(row)} → {row['readers']}")
-    say_lines(listed.lines("  "))
-    if not all(row["type"] for row in rows):
-        say("  " + _("?: this node cannot decrypt the entry; it is a record or a step on one"))

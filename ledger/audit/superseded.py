@@ -1,0 +1,174 @@
+"""Notes the entries that were written under a certificate which another has superseded (SPEC.md 11.3, 17).
+
+That is no fault: people move, and their node may hear of it late. But somebody can also go on writing for their old
+unit by ignoring a new certificate, so a note says how many of the entries are dated after it.
+"""
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from keys.errors import FormatError
+from keys.signing import PublicKey, verify
+from keys.translatable import translatable
+from ledger.audit.authority import HeldAct, parse_held_act
+from ledger.audit.finding import Findings, short
+from ledger.audit.log import Logs
+from ledger.audit.readership import Readership
+from ledger.audit.source_contract import Source
+from protocol.acts import Certify
+from protocol.card import consent_bytes
+from protocol.entry import EntryId, Facts, read_row
+
+
+class _Certificate(NamedTuple):
+    entry: HeldAct
+    act: Certify
+    time_ms: int
+
+
+@dataclass(slots=True)
+class AuditedPosting:
+    """A run of a key's entries under one certificate."""
+
+    key: PublicKey
+    first_seq: int
+    first_id: EntryId
+    certificate: EntryId
+    unit: str  # after any correction
+    is_present: bool
+    count: int = 0
+    late: int = 0  # how many are dated after a certificate that supersedes this one
+
+
+def note_superseded(people: Readership, logs: Logs, source: Source, findings: Findings) -> None:
+    """Add a note `superseded` for each run of entries under a certificate that is not their author's present one."""
+    for posting in read_postings(people, logs, source):
+        if not posting.is_present:
+            observed = translatable(
+                "{count} entries from here on were written under the superseded certificate {act}; {late} of them are "
+                "dated after a newer one",
+                count=posting.count,
+                act=short(posting.certificate),
+                late=posting.late,
+            )
+            means = translatable("they are valid, and belong to unit {unit}", unit=posting.unit or "-")
+            findings.note("superseded", posting.key, posting.first_seq, posting.first_id, observed, means)
+
+
+def read_postings(people: Readership, logs: Logs, source: Source) -> list[AuditedPosting]:
+    """Return the runs of entries of all keys with several certificates. This reads their logs and the certifiers'."""
+    subjects = Counter(act.subject for act in map(parse_held_act, logs.all_acts()) if isinstance(act, Certify))
+    keys = {key for key, count in subjects.items() if count > 1 and key in people.judgement.standing}
+    if not keys:
+        return []
+    careers = _Careers(people, keys, logs, source)
+    postings: list[AuditedPosting] = []
+    latest: dict[PublicKey, AuditedPosting] = {}
+    known: dict[PublicKey, int] = {}  # the place in its career of the best certificate that each key has shown
+    for key, seq, fact in _counting_entries(logs, source, careers.by_key.keys()):
+        career = careers.by_key[key]
+        known[key] = max([known.get(key, -1), *(careers.best_shown(key, ref) for ref in fact.refs)])
+        place = known[key] if known[key] >= 0 else careers.first[key]
+        if key not in latest or latest[key].certificate != career[place].entry.id:
+            unit = careers.unit_of(key, place)
+            latest[key] = AuditedPosting(key, seq, fact.id, career[place].entry.id, unit, place == len(career) - 1)
+            postings.append(latest[key])
+        latest[key].count += 1
+        latest[key].late += any(fact.time_ms > newer.time_ms for newer in career[place + 1 :])
+    return postings
+
+
+class _Careers:
+    """The certificates that count for those of `keys` that have several, each key's in ascending precedence."""
+
+    def __init__(self, people: Readership, keys: Collection[PublicKey], logs: Logs, source: Source) -> None:
+        self._judgement = judgement = people.judgement
+        self._agencies = people.agencies
+        self._acts: dict[EntryId, HeldAct] = {}
+        self._corrections: list[tuple[PublicKey, Sequence[EntryId]]] = []
+        found: dict[PublicKey, list[_Certificate]] = {}
+        certifiers = [key for key, standing in judgement.standing.items() if standing.rank in ("agency", "admin")]
+        for signer, seq, fact in _counting_entries(logs, source, certifiers):
+            if fact.kind == "correction":
+                self._corrections.append((signer, fact.refs))
+            elif fact.kind == "act":
+                entry = self._acts[fact.id] = HeldAct(signer, seq, fact.id, tuple(fact.refs), fact.plain or b"")
+                act = parse_held_act(entry)
+                if isinstance(act, Certify) and act.subject in keys and self._may_give(signer, act):
+                    found.setdefault(act.subject, []).append(_Certificate(entry, act, fact.time_ms))
+        self.by_key: Mapping[PublicKey, Sequence[_Certificate]] = {
+            key: sorted(career, key=self._precedence) for key, career in found.items() if len(career) > 1
+        }
+        self.first = {key: self._find_first(career) for key, career in self.by_key.items()}
+
+    def best_shown(self, key: PublicKey, ref: EntryId) -> int:
+        """Return the place of the key's best certificate in the log of the act `ref` up to that act, or -1."""
+        named = self._acts.get(ref)
+        if named is None:
+            return -1
+        return max((place for place, shown in enumerate(self.by_key[key]) if _precedes(shown.entry, named)), default=-1)
+
+    def unit_of(self, key: PublicKey, place: int) -> str:
+        """Return the unit of a key's certificate, or that of the one which corrects it."""
+        career, right = self.by_key[key], place
+        for signer, refs in self._corrections:
+            named = [index for index, certificate in enumerate(career) if certificate.entry.id in refs]
+            if place in named and (signer == career[named[-1]].entry.key or self._is_root_of(signer, key)):
+                right = max(right, named[-1])
+        act = career[place].act
+        return self.unit_of(key, right) if right > place else act.unit or (act.name if act.rank == "node" else "")
+
+    def _is_root_of(self, signer: PublicKey, key: PublicKey) -> bool:
+        return self._judgement.standing[signer].rank == "agency" and self._agencies[signer] == self._agencies[key]
+
+    def _may_give(self, signer: PublicKey, act: Certify) -> bool:
+        giver, subject = self._judgement.standing[signer], self._judgement.standing[act.subject]
+        is_own = act.agency == giver.agency and self._agencies[signer] == self._agencies[act.subject]
+        return is_own and subject.rank != "agency" and (giver.rank == "agency" or act.rank != "admin")
+
+    def _precedence(self, certificate: _Certificate) -> tuple[bool, bool, bool, int, int]:
+        entry, act, _time_ms = certificate
+        present = self._judgement.standing[act.subject]
+        return (
+            (present.certifier, present.seq) == (entry.key, entry.seq),
+            verify(act.subject, consent_bytes(act.agency), act.consent or b""),
+            self._judgement.standing[entry.key].rank == "agency",
+            -int.from_bytes(entry.key, "big"),
+            entry.seq,
+        )
+
+    def _find_first(self, career: Sequence[_Certificate]) -> int:
+        """Return the place of the lowest certificate whose signer had shown no other."""
+
+        def follows_another(own: HeldAct) -> bool:
+            refs = {ref for act in self._acts.values() if _precedes(act, own) for ref in act.refs}
+            shown = [own, *(self._acts[ref] for ref in refs & self._acts.keys())]
+            return any(_precedes(other.entry, act) for other in career if other.entry != own for act in shown)
+
+        return next(place for place, certificate in enumerate(career) if not follows_another(certificate.entry))
+
+
+def _precedes(act: HeldAct, other: HeldAct) -> bool:
+    """Return True if `act` is `other`, or comes before it in the same log."""
+    return act.key == other.key and act.seq <= other.seq
+
+
+def _counting_entries(
+    logs: Logs, source: Source, keys: Collection[PublicKey]
+) -> Iterator[tuple[PublicKey, int, Facts]]:
+    """Yield the entries that count of these logs, each log in order."""
+    wanted = sorted(key for key in keys if key in logs.logs and logs.logs[key].size)
+    next_seqs = dict.fromkeys(wanted, 0)
+    for key, seq, prev, entry_id, row in source.rows(wanted) if wanted else ():
+        log = logs.logs[key]
+        if seq != next_seqs[key] or seq >= log.size:
+            continue
+        is_on_branch = bool(log.branch) and seq >= log.branch[0].seq
+        if entry_id == log.branch[seq - log.branch[0].seq].id if is_on_branch else entry_id not in log.asides:
+            next_seqs[key] += 1
+            try:
+                yield key, seq, read_row(row, key, seq, prev)
+            except FormatError:
+                continue  # reported as a fault already

@@ -1,0 +1,284 @@
+"""Plans and signs certificates: for a new key, or to move, promote, demote or rename somebody.
+
+A key that has a certificate keeps whatever the command does not name, whatever its card says.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from itertools import takewhile
+from pathlib import Path
+
+from keys.errors import UsageError
+from keys.keyfile import KeyOwner
+from keys.signing import PublicKey, SigningKey
+from keys.translatable import translatable
+from ledger.authority.careers import Careers
+from ledger.authority.erasure_orders import has_say
+from ledger.authority.evaluate import Authority, Standing, has_consent
+from ledger.compartments.people import People
+from node.api.calls.members import KeyStanding, WhoRequest
+from node.api.request import send
+from node.app.admin.acts import NoEffectError, sign_acts, sign_as_certifier, with_next_acts
+from node.app.admin.departures import LeftBehind, find_left_behind
+from node.app.core.files import read_card
+from node.app.core.input_errors import as_usage_error
+from node.app.core.session import Session
+from node.app.enrolment.new_key import roles_of
+from node.app.sealing.exposure import ExposedRecord, exposed_records
+from node.client import open_node
+from node.home import Home
+from protocol.acts import Certify, encode_act
+from protocol.card import Card
+from protocol.charter import Charter
+from protocol.correction import KIND as CORRECTION
+from protocol.correction import encode_correction
+from protocol.entry import EntryId
+from protocol.limits import REFS_MAX
+
+
+@dataclass(frozen=True, slots=True)
+class CertificateChange:
+    """What a certificate changes for one key."""
+
+    act: Certify
+    before: Standing | None  # None for a key that is not certified yet
+    is_needed: bool  # otherwise the present certificate says the same
+    corrects: Sequence[Standing] = ()  # the certificates whose entries get this unit too
+    lapsing_orders: Sequence[str] = ()  # ids of the texts that this key's order no longer closes
+    reviving_orders: Sequence[str] = ()  # ids of the texts for which its earlier order counts from now on
+    still_reads: Sequence[ExposedRecord] | None = None  # None if the key keeps all its access to sealed records
+
+
+@dataclass(frozen=True, slots=True)
+class CertifyPlan:
+    """Certificates that are ready to be signed."""
+
+    changes: list[CertificateChange]
+    uncertified: list[Standing]  # the keys that lose their certificates because an admin loses that rank
+    reinstated: list[Standing]  # the revoked keys that become valid again for the same reason
+    left_behind: list[LeftBehind]
+
+
+def draft_certificates(
+    authority: Authority,
+    owner: KeyOwner,
+    cards: Sequence[Card],
+    *,
+    rank: str | None = None,
+    unit: str | None = None,
+    roles: Sequence[str] | None = None,
+    name: str | None = None,
+) -> list[Certify]:
+    """Return a certificate for each card, with the given changes. Raises UsageError if `owner` may not issue one."""
+    acts = []
+    for card in {card.key: card for card in cards}.values():
+        start, granted = as_certified(authority, card), roles
+        if roles is None and start is not card and rank in ("admin", "officer") and rank != start.rank:
+            granted = [role for role in start.roles if role != "admin"]
+        act = certificate(start, owner, rank, unit, granted)
+        acts.append(act if name is None else replace(act, name=name))
+    return acts
+
+
+def as_certified(authority: Authority, card: Card) -> Card:
+    """Return a card with the rank, name, unit and roles of its key's present certificate, if its agency gave one."""
+    present = authority.of(card.key)
+    if present is None or present.rank == "agency" or present.agency != card.agency:
+        return card
+    return replace(card, rank=present.rank, name=present.name, unit=present.unit, roles=present.roles)
+
+
+def plan_certificates(
+    session: Session, people: People, signer: PublicKey, acts: Sequence[Certify], *, correct: bool = False
+) -> CertifyPlan:
+    """Work out what certificates by `signer` would change. Raises NoEffectError if one would not take effect.
+
+    With `correct`, a new unit also applies to what was written under the mistyped one.
+    """
+    before, charter = people.authority, session.home.charter()
+    needed = find_needed(charter, people, signer, acts)
+    after = with_next_acts(charter, people, signer, needed)
+    changes = [_describe_change(session, people, signer, act, is_needed=act in needed, correct=correct) for act in acts]
+    leavers = [
+        change.before
+        for change in changes
+        if change.before
+        and (change.before.unit, change.before.rank) != (change.act.unit, change.act.rank)
+        and not correct
+    ]
+    left_behind = []
+    if leavers:
+        with session.node() as node:
+            left_behind = find_left_behind(node, before, after, leavers)
+    return CertifyPlan(
+        changes,
+        [standing for key, standing in sorted(before.standings.items()) if after.of(key) is None],
+        [standing for key, standing in sorted(before.standings.items()) if standing.ended and after.may_write(key)],
+        left_behind,
+    )
+
+
+def find_needed(charter: Charter, people: People, signer: PublicKey, acts: Sequence[Certify]) -> list[Certify]:
+    """Return those of the certificates that do not hold yet. Raises NoEffectError if `signer` cannot make one hold."""
+    authority, needed = people.authority, []
+    for act in acts:
+        present = authority.of(act.subject)
+        if present is not None and present.ended is not None and present.agency == act.agency:
+            raise NoEffectError(
+                "the key of {name} was revoked, and that is permanent; they need a new key", name=present.name
+            )
+        if present is None or not authority.may_write(signer):  # the node refuses such a signer, and says why
+            needed.append(act)
+        elif not _holds(people, present, act):
+            _check_takes_effect(charter, people, signer, present, act)
+            needed.append(act)
+    return needed
+
+
+def _holds(people: People, present: Standing, act: Certify) -> bool:
+    """Return whether a key's present certificate says what `act` does, and has the key's consent."""
+    says_same = _terms_of(present) == _terms_of(act)
+    signed = (old for _signer, old in people.leaving.certified() if old.subject == act.subject)
+    return says_same and any(_terms_of(old) == _terms_of(act) and has_consent(old) for old in signed)
+
+
+def _terms_of(certificate: Certify | Standing) -> tuple[object, ...]:
+    return certificate.agency, certificate.rank, certificate.name, certificate.unit, certificate.roles
+
+
+def _check_takes_effect(charter: Charter, people: People, signer: PublicKey, present: Standing, act: Certify) -> None:
+    """Raise NoEffectError, naming the keys that could do it, unless `signer` can supersede the present certificate."""
+    authority = people.authority
+
+    def can_supersede(key: PublicKey) -> bool:
+        return with_next_acts(charter, people, key, [act]).standings[act.subject].act != present.act
+
+    if can_supersede(signer):
+        return
+    certifiers = [key for key in sorted(authority.standings) if authority.certifies(key) and authority.may_write(key)]
+    able = [authority.standings[key] for key in certifiers if authority.standings[key].agency == act.agency]
+    if able := [standing for standing in able if can_supersede(standing.key)]:
+        raise _other_key_error(present, able)
+    raise NoEffectError(
+        "no key can change the certificate of {name} any more, because the key that signed it has been replaced",
+        name=present.name,
+        hint=translatable("create a new key for them (hamkor rekey), and certify that"),
+    )
+
+
+def _other_key_error(present: Standing, able: Sequence[Standing]) -> NoEffectError:
+    names = [
+        translatable("the root key of {agency}", agency=key.agency) if key.rank == "agency" else key.name
+        for key in sorted(able, key=lambda key: key.rank != "agency")
+    ]
+    return NoEffectError(
+        "this key cannot change the certificate of {name}, and nothing was signed; it takes {keys}",
+        name=present.name,
+        keys=names[0]
+        if len(names) == 1
+        else translatable("{root}, or the key of {admins}", root=names[0], admins=", ".join(names[1:])),
+    )
+
+
+def _describe_change(
+    session: Session, people: People, signer: PublicKey, act: Certify, *, is_needed: bool, correct: bool
+) -> CertificateChange:
+    present = people.authority.of(act.subject)
+    if present is None and correct:
+        raise UsageError("{name} has no certificate that could be corrected", name=act.name)
+    if present is None or not (is_needed or correct):
+        return CertificateChange(act, present, is_needed)
+    row = send(session, WhoRequest(name=act.subject.hex(), history=True))[0][0]
+    corrects = _find_mistyped(people, present, act, row) if correct else []
+    if corrects and not is_needed and signer != present.certifier and signer not in people.roots:
+        chain = people.authority.chain(act.subject)[1:]
+        raise _other_key_error(present, [key for key in chain if key.rank == "agency" or key.ended is None])
+    had_say, gets_say, orders = has_say(present), has_say(act), row.get("orders", [])
+    keeps_access = (present.unit, present.name, present.rank) == (act.unit, act.name, act.rank)
+    return CertificateChange(
+        act,
+        present,
+        is_needed,
+        corrects,
+        orders if had_say and not gets_say else (),
+        orders if gets_say and not had_say else (),
+        None if keeps_access else exposed_records(session, {act.subject}),
+    )
+
+
+def _find_mistyped(people: People, present: Standing, act: Certify, row: KeyStanding) -> list[Standing]:
+    """Return the key's latest run of certificates for one other unit than that of `act`.
+
+    There is none if the unit stays and has been the subject of a correction: the earlier units are then real ones.
+    """
+    latest_first = [*reversed(Careers(people.authority, people.acts).of(present.key))]
+    right = [*takewhile(lambda certificate: certificate.unit == act.unit, latest_first)]
+    if any(certificate.act and certificate.act.hex() in row.get("corrections", ()) for certificate in right):
+        return []
+    earlier = latest_first[len(right) :]
+    return [*takewhile(lambda certificate: certificate.unit == earlier[0].unit, earlier)]
+
+
+def sign_certificates(session: Session, key: Path, plan: CertifyPlan) -> list[EntryId]:
+    """Sign a plan with the key in the file `key`. Return for each change the id of the certificate that now holds."""
+    needed = [change.act for change in plan.changes if change.is_needed]
+    new_ids = iter(sign_acts(session, key, needed) if needed else ())
+    ids = [next(new_ids) if change.is_needed else _act_of(change.before) for change in plan.changes]
+    corrections = [
+        (
+            CORRECTION,
+            encode_correction(change.act.subject),
+            (act_id, *map(_act_of, change.corrects[start : start + REFS_MAX - 1])),
+        )
+        for change, act_id in zip(plan.changes, ids, strict=True)
+        for start in range(0, len(change.corrects), REFS_MAX - 1)
+    ]
+    if corrections:
+        sign_as_certifier(session, key, corrections)
+    return ids
+
+
+def _act_of(certificate: Standing | None) -> EntryId:
+    assert certificate is not None, "only a key that has a certificate can keep it"
+    assert certificate.act is not None, "a root key cannot be certified"
+    return certificate.act
+
+
+def certificate(
+    card: Card,
+    owner: KeyOwner,
+    other_rank: str | None = None,
+    unit: str | None = None,
+    roles: Sequence[str] | None = None,
+) -> Certify:
+    """Build the certificate that a card asks for, with any overrides. Raises UsageError if `owner` may not issue it."""
+    if card.rank == "agency":
+        raise UsageError(
+            "{name} is an agency, which cannot be certified; agencies are listed in the charter", name=card.name
+        )
+    if card.agency != owner.agency:
+        raise UsageError(
+            "{name} belongs to {agency}; {own} can certify only its own people and nodes",
+            name=card.name,
+            agency=card.agency,
+            own=owner.agency,
+        )
+    rank = other_rank or card.rank
+    if owner.rank == "admin" and rank == "admin":
+        raise UsageError(
+            "{owner} is an admin; only the agency's root key can make {name} an admin",
+            owner=owner.name,
+            name=card.name,
+        )
+    granted_roles = card.roles if roles is None and rank == card.rank else roles_of(rank, roles or ())
+    return Certify(
+        card.key, rank, card.name, card.agency, card.unit if unit is None else unit, granted_roles, card.consent
+    )
+
+
+def certify_own_node(session: Session, home: Home, signer: SigningKey, owner: KeyOwner, key_path: Path) -> None:
+    """Sign the certificate of a new home's node, and store it in that home."""
+    with as_usage_error():
+        body = encode_act(certificate(read_card(home.card_path), owner))
+    with open_node(home) as node:
+        session.sign(node, signer, key_path, "act", [("act", body, ())])

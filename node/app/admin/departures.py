@@ -1,0 +1,99 @@
+"""Finds what stays behind when people leave their unit, by a move or by a revocation."""
+
+from collections.abc import Iterable, Sequence
+from typing import TypedDict, cast
+
+from ledger.authority.careers import staffed_units
+from ledger.authority.evaluate import Authority, Standing
+from node.api.calls.rows import SilentNode
+from node.api.calls.teamwork import ExhibitRow, RfisRequest, WaitingRequest, WaitingRow
+from node.api.request import send
+from node.api.row_duties import holders, is_held_by, pending_gives
+from node.client import Node
+from node.text.formatting import masked_text
+from protocol import list_limits
+
+
+class WorkRow(TypedDict):
+    id: str
+    short: str
+    summary: str
+
+
+class OpenWork(TypedDict):
+    count: int
+    rows: list[WorkRow]
+
+
+class LeftBehind(TypedDict):
+    """The open work of a unit that somebody leaves."""
+
+    unit: str
+    dissolved: bool  # no officer will serve there any more
+    exhibits: OpenWork
+    handovers: OpenWork
+    questions: OpenWork
+    not_heard: list[SilentNode]  # its nodes, which may hold entries that have not arrived
+    sealed_unread: bool  # there are sealed records that this node could not look at
+
+
+def find_left_behind(node: Node, before: Authority, after: Authority, leavers: Iterable[Standing]) -> list[LeftBehind]:
+    """Return what stays with each unit that one of `leavers` served under `before`. An agency counts as a unit."""
+    by_unit: dict[str, list[Standing]] = {}
+    for leaver in leavers:
+        if leaver.rank in ("officer", "node") and leaver.ended is None:
+            by_unit.setdefault(before.unit_under(leaver) or leaver.agency, []).append(leaver)
+    dissolved = staffed_units(before) - staffed_units(after)
+    silent = send(node, RfisRequest(due=True, limit=0))["not_heard"] if by_unit else []
+    return [
+        _describe_unit(node, unit, people, silent, is_dissolved=unit in dissolved)
+        for unit, people in sorted(by_unit.items())
+    ]
+
+
+def _describe_unit(
+    node: Node, unit: str, leavers: Sequence[Standing], silent: Sequence[SilentNode], *, is_dissolved: bool
+) -> LeftBehind:
+    officers = [leaver for leaver in leavers if leaver.rank == "officer"]
+    keys, names = {officer.key.hex() for officer in officers}, [officer.name for officer in officers]
+    rows: list[WaitingRow] = []
+    unlisted_exhibits = unlisted_questions = sealed_unread = 0
+    if officers:
+        answer = send(node, WaitingRequest(unit=unit, exhibits=True, given=[unit, *names]))
+        rows, sealed_unread = answer["rows"], answer.get("sealed_unread") or 0
+        unlisted_exhibits = answer["unlisted"]["held_exhibits"] if "unlisted" in answer else 0
+        unlisted_questions = max(0, answer["total"] - len(rows) - unlisted_exhibits)
+    exhibits = [cast("ExhibitRow", row) for row in rows if row["type"] == "evidence" and not row.get("masked")]
+    marked = [row for row in rows if row["type"] == "evidence" and row.get("masked")]  # who holds one is not shown
+    exhibits.sort(key=lambda row: keys.isdisjoint(holder["key"] for holder in holders(row["author"], row["moves"])))
+    questions = sorted(
+        (row for row in rows if row["type"] != "evidence"), key=lambda row: row["author"]["key"] not in keys
+    )
+    node_names = {leaver.name for leaver in leavers}
+    return {
+        "unit": unit,
+        "dissolved": is_dissolved,
+        "exhibits": _list_work([*(row for row in exhibits if is_held_by(row, unit)), *marked], unlisted_exhibits),
+        "handovers": _list_work([row for row in exhibits if pending_gives(row)], 0),
+        "questions": _list_work(questions, unlisted_questions),
+        "not_heard": [
+            row
+            for row in silent
+            if row["name"] in node_names or (officers and _may_serve(row, unit, leavers[0].agency))
+        ],
+        "sealed_unread": bool(sealed_unread),
+    }
+
+
+def _may_serve(node: SilentNode, unit: str, agency: str) -> bool:
+    """Return whether the unit's officers write at a node. Those without a unit may do so at any of their agency's."""
+    place = node["unit"] or node["name"]
+    return place == unit or (unit == agency and place.startswith(f"{agency}-"))
+
+
+def _list_work(rows: Sequence[WaitingRow], unlisted: int) -> OpenWork:
+    listed: list[WorkRow] = [
+        {"id": row["id"], "short": row["short"], "summary": masked_text(row) if row.get("masked") else row["summary"]}
+        for row in rows[: list_limits.LEFT_BEHIND_ROWS]
+    ]
+    return {"count": len(rows) + unlisted, "rows": listed}

@@ -1,0 +1,50 @@
+"""Rebuilds the search index of a running or a stopped node."""
+
+import time
+
+from keys.errors import LocalError
+from keys.files import owned_file
+from ledger.search.sqlite.projection import Projection
+from node.api.calls.operating import ReindexRequest
+from node.api.calls.status import StatusRequest
+from node.api.request import send
+from node.app.core.interaction import progress
+from node.app.reading.store import open_reader
+from node.client import open_node
+from node.home import Home
+from node.home.layout import is_alive
+from node.home.write_check import why_unwritable
+
+
+def rebuild_index(home: Home) -> tuple[int, dict[str, int]]:
+    """Rebuild the index, or resume that. Return the number of entries, and the records by type ("" if malformed)."""
+    if why := why_unwritable(home.path):  # check this before the old index is deleted
+        raise LocalError(why)
+    return _reindex_running(home) if is_alive(home) else _reindex_stopped(home)
+
+
+def _reindex_running(home: Home) -> tuple[int, dict[str, int]]:
+    """Have the running node rebuild its index, and wait. Return the number of entries, and the records by type."""
+    with open_node(home) as node, progress() as bar:
+        entries = send(node, ReindexRequest())["entries"]
+        done = -1
+        while done < entries:
+            time.sleep(0.05)
+            done = send(node, StatusRequest())["projected"]
+            bar.count(done, entries)
+    return entries, Projection(home.search_path).counts()
+
+
+def _reindex_stopped(home: Home) -> tuple[int, dict[str, int]]:
+    """Rebuild a stopped node's index. Return the number of entries, and the records by type ("" for malformed ones)."""
+    marker = home.path / "reindexing"  # exists while the index is being rebuilt
+    projection = Projection(home.search_path)
+    if not marker.exists():
+        owned_file(marker)
+        projection.start_again()
+    with open_reader(home) as ledger, progress() as bar:
+        entries = ledger.arrival()
+        while projection.catch_up(ledger):
+            bar.count(projection.cursor(), entries)
+    marker.unlink(missing_ok=True)
+    return entries, projection.counts()

@@ -1,0 +1,167 @@
+"""Makes a node with a new key from a copy of a home.
+
+The old node's key is never used again, because it may have signed more than the copy holds. The copy's entries are
+admitted as a bundle's are, so a copy that was altered on its way cannot slip anything in.
+
+The settings are written last, since they make a folder a home. Until then a marker file says that a second attempt may
+delete what the first one left.
+"""
+
+import os
+import re
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from dataclasses import dataclass, replace
+from itertools import count
+from pathlib import Path
+from shlex import join
+from typing import Final
+
+from keys.errors import HomeError, LocalError, StorageError
+from keys.files import owned_folder, replace_file
+from ledger.authority.evaluate import Authority, Standing
+from ledger.entries.ledger import create
+from node.app.core.session import Session
+from node.app.enrolment.new_home import NewNodeKey, NodePlan, create_node_key, home_parts, remove_parts
+from node.app.reading.store import open_reader, write_bundle_file
+from node.home import Home, open_home
+from node.home.bundle_import import commit_bundle
+from node.home.command_lines import command_for
+from node.home.copies import CARRIED_FILES, newest_backup, restore_files, settings_for_this_machine
+from node.home.layout import SETTINGS, Settings, create_home, is_copy, write_settings
+from node.system.accounts import group_of
+from node.text.i18n import _
+
+_UNFINISHED: Final = "restoring"
+
+
+@dataclass(frozen=True, slots=True)
+class RestoreResult:
+    """What arrived in the new home."""
+
+    entries: int
+    warnings: tuple[str, ...] = ()
+
+
+def restore_node(session: Session, source: Home, path: Path, plan: NodePlan, entries: int) -> RestoreResult:
+    """Make the node at `path` from the copy `source`, which has so many entries. The two may be one folder."""
+    settings = _plan_settings(source.settings, plan, path)
+    key = create_node_key(session, plan, settings)
+    if path.exists() and path.samefile(source.path):
+        _adopt_copy(Home(path, settings), key)
+        return RestoreResult(entries)
+    return _fill_home(source, Home(path, settings), key)
+
+
+def open_copy(path: Path, new_home: Path) -> Home:
+    """Open a copy to restore into `new_home`. Raises HomeError, with what to do instead, for any other folder."""
+    if not (path / SETTINGS).exists():
+        if newest := newest_backup(path):
+            command = command_for(new_home, join(["restore", str(newest)]))
+            raise HomeError(
+                "{path} contains dated copies; to restore the newest: {command}", path=path, command=command
+            )
+        raise HomeError("{path} is not a complete copy made by hamkor copy or hamkor backup", path=path)
+    source = open_home(path)
+    if not is_copy(source):
+        raise HomeError(
+            "{path} is a node folder, not a copy. To give the node a new key: hamkor --home {path} rekey", path=path
+        )
+    return source
+
+
+def read_copy(source: Home) -> tuple[Authority, int]:
+    """Return a copy's certificates and its number of entries. Raises StorageError if even those are damaged."""
+    try:
+        with open_reader(source) as ledger:
+            return ledger.authority, ledger.entries
+    except StorageError:  # its advice is for a node, whose peers can refill the store
+        raise StorageError(
+            "the copy {path} is damaged; restore another one, or get the ledger from another node: hamkor setup",
+            path=source.path,
+        ) from None
+
+
+def next_name(authority: Authority, old_node: Standing) -> str:
+    """Return a name that was never used: "imt-4" leads to "imt-4-2", and that to "imt-4-3"."""
+    used_names = {standing.name.casefold() for standing in authority.standings.values()}
+    stem = re.sub(r"-\d+$", "", old_node.name)
+    stem = stem if stem.casefold() in used_names else old_node.name
+    return next(name for number in count(2) if (name := f"{stem}-{number}").casefold() not in used_names)
+
+
+def _plan_settings(copied: Settings, plan: NodePlan, path: Path) -> Settings:
+    """Return the copy's settings as this machine can use them, overridden by the options."""
+    settings = settings_for_this_machine(copied)
+    return replace(
+        settings,
+        listen=tuple(plan.listen or settings.listen),
+        announce=tuple(plan.announce or settings.announce),
+        proxy=settings.proxy if plan.proxy is None else plan.proxy,
+        group=(group_of(path) if path.is_dir() else "") or settings.group,
+    )
+
+
+def _adopt_copy(home: Home, key: NewNodeKey) -> None:
+    """Turn a copy into a node where it is."""
+    try:
+        write_settings(home)
+    except OSError as error:
+        raise LocalError("{path} cannot be written: {strerror}", path=home.path, strerror=error) from None
+    key.save(home)
+
+
+def _fill_home(source: Home, home: Home, key: NewNodeKey) -> RestoreResult:
+    """Create a home with the copy's entries and files, and with the new key."""
+    with _unfinished(home):
+        entries, warnings = _import_entries(source, home)
+        if damaged := restore_files(source, home):
+            text = _("{count} pieces of attached files are damaged in the copy, and were left out")
+            warnings.append(text.format(count=damaged))
+        key.save(home)
+        create_home(home.path, source.charter_file(), home.settings)
+    return RestoreResult(entries, tuple(warnings))
+
+
+@contextmanager
+def _unfinished(home: Home) -> Iterator[None]:
+    """Mark a folder as being restored into during the block, and remove what the block wrote if it fails."""
+    marker, is_new = home.path / _UNFINISHED, not home.path.exists()
+    parts = [part for part in home_parts(home) if part != home.path]
+    parts += [home.files_path, home.incoming_path, *(home.path / name for name in CARRIED_FILES)]
+    if marker.exists():
+        remove_parts(parts)
+    if leftover := next(filter(os.path.lexists, parts), None):
+        raise HomeError("{path} exists already; nothing was changed", path=leftover)
+    try:
+        owned_folder(home.path)
+        if not group_of(home.path):
+            home.path.chmod(0o700)
+        replace_file(marker, b"")
+        yield
+        marker.unlink()
+    except BaseException as error:
+        remove_parts([*parts, marker])
+        if is_new and home.path.is_dir() and not any(home.path.iterdir()):
+            home.path.rmdir()
+        if isinstance(error, OSError):
+            raise LocalError("{path} cannot be written: {strerror}", path=home.path, strerror=error) from None
+        raise
+
+
+def _import_entries(source: Home, home: Home) -> tuple[int, list[str]]:
+    """Verify the copy's entries into a new store. Return how many it holds, and a warning if any are missing."""
+    owned_folder(home.incoming_path)
+    bundle = home.incoming_path / "copy.bundle"
+    with open_reader(source) as copied:
+        write_bundle_file(copied, bundle, {head.key: 0 for head in copied.heads})
+        expected, root, damage = copied.entries, copied.root(), copied.damage
+    with closing(home.open_store()) as storage:
+        ledger = create(storage, source.charter_file())
+        ledger.apply(commit_bundle(ledger, str(bundle)))
+        entries, is_complete = ledger.entries, ledger.root() == root and not damage
+    remove_parts([home.incoming_path])
+    if is_complete:
+        return entries, []
+    text = _("only {entries} of the copy's {expected} entries are intact; the rest can come from other nodes or copies")
+    return entries, [text.format(entries=entries, expected=expected)]

@@ -1,0 +1,140 @@
+"""Imports a table or a bundle and prints the outcome, for `hamkor import`, `import-csv` and `add`."""
+
+import shutil
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from shlex import join
+
+from keys.errors import LocalError, UsageError
+from keys.translatable import translatable
+from node.app.core.session import Session
+from node.app.tables.column_maps import written_map
+from node.app.tables.import_file import import_records, retract_import
+from node.app.tables.importing.options import ImportOptions, ImportResult, RowWithRecord
+from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.prompter import print_notices
+from node.cli.views.bundles import print_admitted
+from node.home.command_lines import command_for
+from node.text.i18n import _
+from protocol.codec import Value
+
+
+def import_file(session: Session, *, file: Path | None, undo: str | None, options: ImportOptions) -> int:
+    if undo is not None:
+        return undo_import(session, undo, options=options)
+    if file is None:
+        raise UsageError("which file? give its name, or - for standard input")
+    if _is_bundle_or_missing(file):
+        if options.readers and file.is_file():
+            raise UsageError("a bundle is imported as it was signed, so it cannot be sealed")
+        return import_bundle(session, file=file)
+    with named_file(file) as (path, file_name):
+        try:
+            result = import_records(session, path, file_name, options)
+        except LocalError as error:
+            raise _explain_stick_file(session, file, error) from None
+        return print_import(session, result, options)
+
+
+def _explain_stick_file(session: Session, file: Path, error: LocalError) -> LocalError:
+    """Return `error`, or better advice with the same exit status if `hamkor stick` wrote the file."""
+    from node.app.stick.folder import has_our_name  # imported late: only a failed import needs it
+
+    if not has_our_name(file):
+        return error
+    command = command_for(session.home_path, join(["stick", str(file.parent)]))
+    text = translatable("{file} was written by hamkor stick; to import it: {command}", file=file, command=command)
+    return UsageError(text) if isinstance(error, UsageError) else LocalError(text)
+
+
+def import_bundle(session: Session, *, file: Path) -> int:
+    from node.app.reading.bundles import admit_bundle  # imported late: it loads what runs a stopped node
+
+    answer = admit_bundle(session, file)
+    if session.json:
+        print_json(answer)
+    else:
+        print_admitted(answer)
+    return 0
+
+
+def undo_import(session: Session, name: str, *, options: ImportOptions) -> int:
+    """Retract what the officer's agency imported from the file `name`. Exits with 1 if nothing was retracted."""
+    count = len(retract_import(session, name, is_dry_run=options.dry_run))
+    if session.json:
+        print_json({"file": name, "retracted": count})
+    elif options.dry_run:
+        say(_("{count} records from {file} would be retracted; nothing was signed").format(count=count, file=name))
+    else:
+        say(_("{count} records from {file} were retracted").format(count=count, file=name))
+    return 0 if count else 1
+
+
+def print_import(session: Session, result: ImportResult, options: ImportOptions) -> int:
+    """Print the outcome of an import. Return 1 if rows were refused or have changed, or the person stopped."""
+    if result.declined_map is not None:
+        note(_("nothing was written; edit this column map, and give it with --map:"))
+        say(written_map(result.declined_map).rstrip())
+        return 1
+    if session.json:
+        print_json(
+            {
+                "rows": result.rows,
+                "written": result.written,
+                "known": result.duplicates,
+                "refused": result.refused,
+                "would_write": result.new,
+                "problems": [{"line": line, "reason": reason} for line, reason in result.problems],
+                "corrected": result.counts.corrected,
+                "withdrawn": result.counts.gone,
+                "restored": result.counts.restored,
+                "hidden": result.counts.hidden,
+                "withheld": [_set_aside_json(row) for row in result.set_aside if row.why != "changed"],
+                "withheld_count": result.counts.withheld,
+                "changed": [_set_aside_json(row) for row in result.set_aside if row.why == "changed"],
+                "changed_count": result.counts.changed,
+                "left_out": [row._asdict() for row in result.left_out],
+                "left_out_counts": dict(result.left_out_counts),
+                "warnings": [warning.text for warning in result.warnings],
+            }
+        )
+    else:
+        print_notices(result.notices)
+        say(result.summary(is_dry_run=options.dry_run))
+    return 1 if result.refused or result.counts.changed else 0
+
+
+def _set_aside_json(row: RowWithRecord) -> dict[str, Value]:
+    details: dict[str, Value] = {"fields": list(row.fields)} if row.why == "changed" else {"why": row.why}
+    return {"line": row.line, "key": row.key, "id": row.record.hex(), **details}
+
+
+@contextmanager
+def named_file(path: Path) -> Iterator[tuple[Path, str]]:
+    """Yield a file that can be read several times, and its name. For "-", that is a copy of standard input.
+
+    The copy has no name, so nothing is left of a table that was to be sealed, however the command ends.
+    """
+    if str(path) != "-":
+        yield path, path.name
+        return
+    with tempfile.TemporaryFile() as file:
+        try:
+            shutil.copyfileobj(sys.stdin.buffer, file)
+            file.flush()
+        except OSError as error:
+            raise LocalError("a temporary file cannot be written: {why}", why=error) from None
+        yield Path(f"/proc/self/fd/{file.fileno()}"), _("standard input")
+
+
+def _is_bundle_or_missing(path: Path) -> bool:
+    """Return whether the path is one of hamkor's own files, or no file at all. The bundle import reports errors."""
+    if str(path) == "-":
+        return False
+    if not path.is_file():
+        return True
+    with path.open("rb") as file:
+        return file.read(7) == b"hamkor "

@@ -1,0 +1,49 @@
+"""Changes a record's fields as typed or edited, for `hamkor amend` and `hamkor fix`."""
+
+import json
+from hashlib import sha256
+
+from keys.errors import UsageError
+from node.app.core.plain_text_rules import refuse_editor
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.forms.fields import amended_fields
+from node.app.merging.list_edits import assigned_names, plain_field_names
+from node.app.records.correct import write_correction
+from node.app.records.write import CORRECTING_STEPS, shown_target, target_of
+from node.cli.terminal.editor import edited_fields, editor_hints, typed
+from node.cli.terminal.output import note
+from node.text.changes import dropped
+from node.text.i18n import _
+from protocol.schema import type_names
+
+
+def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> WriteResult:
+    """Change a record's fields. From an officer of another agency, the change is a proposal."""
+    target = shown_target(session, id_=id_) if edit else target_of(session, id_, content=True, steps=CORRECTING_STEPS)
+    if edit:
+        refuse_editor(sealed=target.mine is not None)
+        version = sha256(json.dumps(target.values, sort_keys=True, default=str).encode()).hexdigest()[:8]
+        with typed(
+            session, f"{target.record.hex()[:10]}-{version}"
+        ) as text:  # an unsent text is offered only for the same version of the record
+            edited = edited_fields(
+                target.values, editor_hints(target.type) if target.type in type_names() else [], text
+            )
+            changed = {name: value for name, value in edited.items() if target.values.get(name) != value}
+            changed |= dict.fromkeys(set(target.values) - set(edited))
+            if not changed:
+                text.forget()
+                raise UsageError("nothing was changed; nothing was written")
+            return write_correction(session, target, changed, assigned=plain_field_names(changed))
+    else:
+        changed = amended_fields(fields, target.values)
+        for name, count in dropped(target.values, changed).items():
+            message = _(
+                "{name}: {count} earlier values are replaced; to add a value instead: hamkor fix {id} '{name}+=...'"
+            )
+            note(message.format(name=name, count=count, id=id_))
+        changed |= dict.fromkeys(unset or [])
+    if not changed:
+        raise UsageError("no fields; give FIELD=VALUE, --unset FIELD, or --edit")
+    return write_correction(session, target, changed, assigned=assigned_names([*fields, *(unset or [])]))

@@ -1,0 +1,204 @@
+"""Writes a record through its form, question by question. Several commands lead here."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+from textwrap import wrap
+from typing import Final
+
+from keys.errors import HamkorError, KeyFileError, UsageError
+from node.app.core.interaction import Unranked, agreed, can_ask, choose
+from node.app.core.plain_text_rules import Readers, is_sealed
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.forms.fields import parse_fields
+from node.app.forms.normalize import fill_record
+from node.app.forms.questions import Answers, Question, photo_of, questions_of, summarize_answers
+from node.app.records.drafts import drop, keep, list_drafts, may_be_saved
+from node.app.records.write import check_named_fields
+from node.app.submission.exhibit_mass import confirm_exhibit_mass
+from node.app.submission.readers import choose_readers, complete_readers, describe_readers, must_choose_readers
+from node.app.submission.submit import FormFile, SubmittedRecord, check_form, submit_fields, submit_form
+from node.cli.parsing.arguments import Parser, add_key, list_of
+from node.cli.parsing.options import add_hit, add_readers
+from node.cli.terminal.output import alarm, note, terminal_width
+from node.cli.views.form_summary import show_summary
+from node.cli.views.questionnaire import fill_in, review
+from node.cli.views.written import print_written
+from node.system.clock import wall_ms
+from node.text.formatting import shorten_ids, when
+from node.text.i18n import _, translate
+from node.text.labels import type_label
+from protocol.schema import record_problems, type_names
+
+_COMMON_TYPES: Final = (
+    "intel",
+    "seizure",
+    "person",
+    "vehicle",
+    "phone",
+    "document",
+    "location",
+    "evidence",
+)  # offered first
+
+
+def add_form_arguments(parser: Parser) -> None:
+    """Add the arguments that `new` takes, apart from the type."""
+    list_of(
+        parser,
+        "fields",
+        str,
+        "FIELD=VALUE",
+        nargs="*",
+        text=_("fields to fill in without being asked, as for hamkor add"),
+    )
+    parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach this file"))
+    parser.add_argument("--yes", action="store_true", help=_("sign without asking for confirmation"))
+    add_readers(parser)
+    add_hit(parser)
+    add_key(parser)
+
+
+def _resume_draft(session: Session, questions: Sequence[Question], *, type_: str) -> Answers | None:
+    """Offer the unsent drafts of this type, the latest first. Return the one that the officer continues, or None."""
+    for answers in list_drafts(session, type_):
+        _print_wrapped(
+            _("Unsent draft from {time}: {text}").format(
+                time=when(answers.began_ms), text=summarize_answers(answers, questions) or "-"
+            )
+        )
+        if agreed(_("Continue this draft?")):
+            return answers
+        if agreed(_("Delete this draft?"), default=False):
+            drop(session, answers)
+    return None
+
+
+def choose_type(type_name: str | None, fields: list[str]) -> tuple[str, list[str]]:
+    """Return (type, fields) of a command line. At a terminal, ask for the type if it is missing."""
+    if type_name is not None and "=" in type_name and can_ask():
+        fields, type_name = [type_name, *fields], None
+    if type_name is None:
+        names = list(dict.fromkeys([*_COMMON_TYPES, *type_names()]))
+        type_name = names[choose(_("What do you want to write?"), Unranked(map(type_label, names)))]
+    return type_name, fields
+
+
+def new(
+    session: Session, *, fields: list[str], photo: list[Path], type_: str | None, readers: Readers = None
+) -> int | WriteResult:
+    """Write a record through its form, for `new` and `seizure`. If the command line is complete, nothing is asked."""
+    owner, now_ms = session.officer, wall_ms()
+    type_, fields = choose_type(type_, fields)
+    typed_fields = parse_fields(fields)
+    filled = fill_record(type_, typed_fields, owner, now_ms)
+    if not can_ask() or (typed_fields and not record_problems(type_, filled)):
+        files = _to_form_files([path.resolve() for path in photo])
+        return _to_outcome(session, submit_fields(session, type_, filled, readers=readers, files=files))
+    answers = Answers(type_, given=filled if typed_fields else {}, began_ms=now_ms)
+    if photo:
+        answers.lines["photos"] = [str(path) for path in photo]
+        answers.values["photos"] = [photo_of(str(path)) for path in photo]
+    return write_form(session, answers, readers=readers)
+
+
+def write_form(session: Session, answers: Answers, *, readers: Readers = None) -> int | WriteResult:
+    """Ask for the missing answers, show the summary, and sign. If nothing is answered yet, offer to continue a draft.
+
+    Returns the written record, or an exit status: 130 if the officer stops, or that of a file that was not attached.
+    """
+    type_, questions = answers.type, questions_of(answers.type, answers.began_ms)
+    check_named_fields(type_, answers.given, answers.given)  # no answer could fix these
+    is_plain = not is_sealed(answers.given, readers=readers)
+    may_resume = is_plain and not answers.given and "record" not in answers.values
+    if may_resume and (draft := _resume_draft(session, questions, type_=type_)):
+        answers = replace(draft, lines=draft.lines | answers.lines, values=draft.values | answers.values)
+    is_asked = not session.yes and must_choose_readers(answers, readers)
+    readers = choose_readers(session, answers, readers)
+    answers.given = {name: value for name, value in answers.given.items() if name != "counting_agency"}
+    is_secret = is_sealed(answers.given, readers=readers)
+    is_saved = may_be_saved(answers, readers)
+    who_reads = describe_readers(session, type_, answers.given, readers)  # a wrong name shows before anything is typed
+    hint = _("To limit who can read it: Ctrl-C, then hamkor {command} --to WHO").format(
+        command=_resume_command(session, answers)
+    )
+    if not is_asked:  # else the officer has just chosen the readers, and the summary lists them
+        note(who_reads if is_secret or type_ == "intel" else f"{who_reads}\n{hint}")
+    _print_wrapped(
+        _("Enter: use [value] or skip.  <: back.  Ctrl-C: stop; a sealed draft is not saved.")
+        if not is_saved
+        else _("Enter: use [value] or skip.  <: back.  Ctrl-C: save and stop.")
+    )
+    try:
+        fill_in(session, questions, answers, readers=readers)
+        session.memory.readers_shown = who_reads
+        if session.yes:
+            show_summary(questions, answers, with_given=True)
+        else:
+            _review_until_valid(session, questions, answers, readers)
+        return _to_outcome(session, _submit_with_retries(session, questions, answers, readers))
+    except (KeyboardInterrupt, EOFError):
+        note("")
+        if keep(session, answers, readers=readers):
+            note(_("Draft saved; to continue: hamkor {command}").format(command=_resume_command(session, answers)))
+        return 130
+
+
+def _review_until_valid(session: Session, questions: Sequence[Question], answers: Answers, readers: Readers) -> None:
+    """Show the summary with the record's readers, until the officer wants to sign answers that fit together."""
+
+    def show_readers() -> None:
+        fields = answers.fields(questions)
+        all_readers = complete_readers(session, answers.type, fields, readers)
+        session.memory.readers_shown = describe_readers(session, answers.type, fields, all_readers)
+        _print_wrapped(session.memory.readers_shown)
+
+    while True:
+        review(session, questions, answers, show_readers, readers=readers)
+        try:
+            check_form(answers)
+            return confirm_exhibit_mass(session, answers.type, answers.fields(questions))
+        except UsageError as error:
+            alarm(translate(error.told))
+
+
+def _print_wrapped(text: str) -> None:
+    """Print a text on standard error, with short ids and wrapped to the terminal's width."""
+    for part in wrap(shorten_ids(text), terminal_width()):
+        note(part)
+
+
+def _resume_command(session: Session, answers: Answers) -> str:
+    """Return the command that continues a form, without "hamkor"."""
+    return "seizure" if session.command == "seizure" else f"new {answers.type}"
+
+
+def _submit_with_retries(
+    session: Session, questions: Sequence[Question], answers: Answers, readers: Readers
+) -> SubmittedRecord:
+    """Submit the form, and offer to try again if the key does not open. After other errors, say how to continue."""
+    while True:
+        try:
+            return submit_form(session, questions, answers, readers=readers, files=_to_form_files(answers.photos()))
+        except KeyFileError as error:  # a mistyped passphrase, most of the time
+            alarm(translate(error.told))
+            if not agreed(_("Try again?")):
+                raise KeyboardInterrupt from None
+        except HamkorError:
+            if not is_sealed(answers.given, readers=readers):
+                command = _resume_command(session, answers)
+                note(_("Not sent, but saved as a draft; to continue: hamkor {command}").format(command=command))
+            raise
+
+
+def _to_form_files(paths: Sequence[Path]) -> list[FormFile]:
+    return [FormFile(path, path.name) for path in paths]
+
+
+def _to_outcome(session: Session, submitted: SubmittedRecord) -> int | WriteResult:
+    """Return the written record. If a file was not attached, print the record and return that error's exit status."""
+    if not submitted.attach_errors:
+        return submitted.written
+    print_written(session, submitted.written)
+    return submitted.attach_errors[-1].exit_code
