@@ -184,11 +184,12 @@ class _Replay:
                 is_agreed = on_all_sides[_first_value(versions)] == len(states)
             if not is_agreed:
                 versions.update(dict.fromkeys(self._unanswered_removals(element_id, versions, clock)))
-            if len(set(versions.values())) == 1:
-                copies_left[self._likeness(_first_value(versions))] -= 1
-                if copies_left[self._likeness(_first_value(versions))] < 0:
-                    versions[_REPEAT] = None
             joined[element_id] = versions
+        one_valued = [versions for versions in joined.values() if len(set(versions.values()) - {None}) == 1]
+        for versions in sorted(one_valued, key=lambda versions: None in versions.values()):  # the undisputed first
+            copies_left[self._likeness(_first_value(versions))] -= 1
+            if copies_left[self._likeness(_first_value(versions))] < 0:
+                versions[_REPEAT] = None
         return joined
 
     def _likeness(self, value: bytes | None) -> Hashable:

@@ -8,7 +8,6 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import ENDED, Document, SlotValue
 from ledger.records.state import AlertEnd
 from protocol.body import END_CAUSES
-from protocol.entry import EntryId
 
 
 def list_ends(ledger: Ledger, alert: Document) -> list[AlertEnd]:
@@ -38,17 +37,10 @@ def _holds_from_other_agency(ledger: Ledger, alert: Document, end: SlotValue) ->
         return False
     ended_ms, careers = max(end.time_ms, alert.time_ms), ledger.postings.careers
     return all(
-        _date_of(ledger, certificate) > ended_ms
+        ledger.date_of(certificate) > ended_ms
         for officer in _list_answering_officers(ledger, alert)
         for certificate in careers.of(officer.key)
     )
-
-
-def _date_of(ledger: Ledger, certificate: Standing) -> int:
-    """Return the time of a certificate's act, or 0 if that cannot be read."""
-    act_id = EntryId(certificate.act or b"")
-    entry = ledger.entry(act_id)
-    return ledger.postings.act_dates.get(act_id, 0) if entry is None else entry.time_ms
 
 
 def _list_answering_officers(ledger: Ledger, alert: Document) -> Iterator[Standing]:

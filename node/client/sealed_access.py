@@ -21,7 +21,7 @@ from keys.errors import FormatError
 from keys.signing import PublicKey, Signature, SigningKey, verify
 from ledger.authority.careers import Careers, Posting
 from ledger.authority.council import ActEntry
-from ledger.authority.evaluate import evaluate_held
+from ledger.authority.evaluate import Standing, evaluate_held
 from ledger.compartments.catalogue import Catalogue, empty_catalogue
 from ledger.compartments.key_repair import Draft, draft_missing_keys, list_suppliable_keys
 from ledger.compartments.people import People, people
@@ -83,6 +83,14 @@ class Sealed:
     def entries(self) -> list[Arrived]:
         """The entries of kind `sealed`."""
         return [arrived for arrived in self.rows if arrived.entry.kind == "sealed"]
+
+    def author_of(self, key: PublicKey, entry_id: EntryId) -> Standing | None:
+        """Return the certificate under which `key` wrote one of these entries."""
+        return self.postings.at(key, self._seqs[entry_id]) if key in self.units else self.held.people.authority.of(key)
+
+    @cached_property
+    def _seqs(self) -> dict[EntryId, int]:
+        return {arrived.entry.id: arrived.entry.seq for arrived in self.rows}
 
     def for_key(self, key: PublicKey) -> list[Arrived]:
         """Return the entries that a key may be able to decrypt.

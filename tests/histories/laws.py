@@ -223,7 +223,7 @@ class LawHistory:
         for row in self.pick(officer, "alert", "alert", "update"):
             before = self.read(HOME[officer])
             seal = "--to mia-hq --sealed" if officer == "Karimov" and self.draw.random() < 0.5 else ""
-            chain = [record for record, other in before.items() if words_in(other) & words_in(row)]
+            chain = chain_of(row, before)
             self.run(officer, f"alert send --cancel {row['id']} Found {seal} --yes", named=chain)
             self.heal()
             assert not words_in(row) & {plate for _alert, plate in self.wanted("scc-hq")}
@@ -279,6 +279,20 @@ class LawHistory:
 
 def words_in(value):
     return set(_WORD.findall(json.dumps(value)))
+
+
+def chain_of(alert, rows):
+    """Return the ids of the alerts that share a plate or a link with this one, directly or through others."""
+    marks = {
+        record: words_in(row) | {record, *(link["to"] for link in row["links"])}
+        for record, row in rows.items()
+        if row["type"] == "alert"
+    }
+    chain, known = set(), set(marks[alert["id"]])
+    while joining := {record for record in marks.keys() - chain if marks[record] & known}:
+        chain |= joining
+        known.update(*(marks[record] for record in joining))
+    return chain
 
 
 def without(row, name):

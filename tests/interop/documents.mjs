@@ -15,7 +15,7 @@ export const listOf = (value) => (Array.isArray(value) ? value : []);
 
 /** The body of a step that ends an alert, which follows from its header (11.2). */
 const endOf = ({ kind, refs, bodyHash }) => (kind === "step" ? refs : [])
-  .flatMap((record) => ["cancelled", "replaced"].map((cause) => encode({ fields: { cause }, record, step: "end" })))
+  .flatMap((record) => ["cancelled", "replaced"].map((cause) => Buffer.from(encode({ fields: { cause }, record, step: "end" }))))
   .find((body) => hex(createHash("sha256").update(body).digest()) === hex(bodyHash));
 
 /** A step's `saw` as a Map from key to seq, or null. */

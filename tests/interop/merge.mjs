@@ -96,8 +96,7 @@ function replay(lines, listAt, wordsAt, naming) {
     const staying = (name) => valuesOf(name).filter(([id]) => sides.every((side) => at(side, name).has(id) || !lines.saw(side, id)));
     const names = distinct(sides.flatMap((side) => states.get(side).map(({ name }) => name)));
     const present = names.flatMap((name) => distinct(staying(name).map(([, said]) => likenessOf(said.value))));
-    const agreed = [];
-    return names.flatMap((name) => {
+    const joined = names.flatMap((name) => {
       let stays = staying(name);
       let isKeptByAll = false;
       if (stays.length === 0) {
@@ -109,17 +108,21 @@ function replay(lines, listAt, wordsAt, naming) {
       }
       const removers = removals.filter((one) => one.name === name && sides.some((side) => lines.saw(side, one.id))).map(({ id }) => id);
       const open = lines.latest(removers).filter((id) => !isKeptByAll && !stays.some(([writer]) => lines.saw(writer, id)));
-      const says = new Map([...stays, ...open.map((id) => [id, null])]);
-      if (keysIn(says).length === 1) {
-        const like = likenessOf(stays[0][1].value);
-        agreed.push(like);
-        if (agreed.filter((one) => one === like).length > Math.max(...copies(like))) says.set(REPEAT, null);
-      }
-      return [{ name, says }];
+      return [{ name, says: new Map([...stays, ...open.map((id) => [id, null])]) }];
     });
+    const undisputed = joined.filter(({ says }) => keysIn(says).length === 1);
+    const removedByOne = joined.filter(({ says }) => keysIn(says).length === 2 && keysIn(says).includes(undefined));
+    const counted = [];
+    for (const { says } of [...undisputed, ...removedByOne]) {
+      const like = likenessOf(firstOf({ says }).value);
+      counted.push(like);
+      if (counted.filter((one) => one === like).length > Math.max(...copies(like))) says.set(REPEAT, null);
+    }
+    return joined;
   };
   for (const id of lines.order) {
-    const found = join(lines.before(id));
+    const before = lines.before(id);
+    const found = before.length === 1 ? states.get(before[0]) : join(before);
     const names = naming(found, listAt(id));
     const written = listAt(id).map((value, i) => ({ name: names[i], key: keyOf(value), value, old: found.find(({ name }) => name === names[i]) }));
     const anew = [

@@ -34,7 +34,7 @@ def test_nodes_agree_on_lists_although_keys_are_revoked() -> None:
 
 
 def test_node_that_takes_one_side_of_a_list_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Document, "merge", lambda _self, _read: None)
+    monkeypatch.setattr(Document, "merge", lambda _self, *_readers: None)
     monkeypatch.setattr(Document, "conflicts", lambda _self: {})
     worlds = (play(seed, 5, 0, weather=EDITED, minutes=3) for seed in range(1, 10))
     assert any("invariant 11" in violation for world in worlds for violation in world.violations)

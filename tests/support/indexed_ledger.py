@@ -108,12 +108,18 @@ def follow(path: Path, ledger: Ledger, most: int = 5000) -> Projection:
 
 
 def dump(projection: Projection) -> dict[str, list[str]]:
-    """Every row of the index, but for the cursor's neighbours that say how it came to be."""
+    """Every row of the index. An author's number depends on the order of arrival, and is spelt out."""
     with projection.connection() as db:
-        return {
-            table: sorted(map(repr, db.execute(f"SELECT * FROM {table}")))
-            for table in ("docs", "steps", "items", "links", "spots", "named", "authors", "state", *SEIZURE_TABLES)
-        }
+        authors = {number: author for number, *author in db.execute("SELECT number, key, agency, unit FROM authors")}
+        tables = {}
+        for table in ("docs", "steps", "items", "links", "spots", "named", "state", *SEIZURE_TABLES):
+            rows = db.execute(f"SELECT * FROM {table}")
+            is_author = [column[0] == "author" for column in rows.description]
+            tables[table] = sorted(
+                repr([authors.get(cell, cell) if named else cell for cell, named in zip(row, is_author, strict=True)])
+                for row in rows
+            )
+        return tables
 
 
 def readable(entry: Entry) -> bool:

@@ -140,8 +140,10 @@ class SearchSuite:
         assert index.attached(office.ledger, -1) == [(bytes.fromhex("22" * 32), 7)]
         assert index.authors_of(["case", "sop"], 0) == {entry.key}
         assert index.authors_of(["case"], 1 << 50) == set()
+        assert index.retracted() == []
         office.step(office.scc, office.case, "retract", reason="typed twice")
         office.follow(index)
+        assert index.retracted() == [office.case]
         assert index.listed("case") == []
         assert [one.record for one in index.listed("case", retracted=True)] == [office.case]
 

@@ -33,7 +33,7 @@ from node.app.reading.sealed import help_newcomers, note_reading, sign_drafts
 from node.client import Node
 from node.client.sealed_access import Sealed, fetch, parse_valid_entries
 from node.requests.sealed.hit_records import SourceRecords
-from node.requests.sealed.hit_rows import hits_view
+from node.requests.sealed.hit_rows import FindAuthor, hits_view
 from node.requests.views.rows import author_row
 from node.system.clock import now, wall_ms
 from protocol.compartment import Definition, Grantee, hit_definition
@@ -51,6 +51,7 @@ class OpenedTargets(NamedTuple):
 
     clerk: DeskWorker
     records: SourceRecords
+    author_of: FindAuthor
 
 
 def load_desks(node: Node, sealed: Sealed) -> dict[str, AgencyDesk]:
@@ -165,14 +166,16 @@ def _open_entries(session: Session, node: Node, signer: SigningKey, sealed: Seal
     clerk.papers.take(select_hit_messages(sealed.held, open_all(sealed.held, view.ring, sealed.entries)))
     if list_suppliable_keys(sealed.held, view.ring):
         help_newcomers(session, node, view)
-    return OpenedTargets(clerk, SourceRecords(lambda: fetch(session.home, node).open(signer).opened))
+    return OpenedTargets(clerk, SourceRecords(lambda: fetch(session.home, node).open(signer).opened), sealed.author_of)
 
 
 def _view(opened: OpenedTargets, signer: SigningKey, request: HitsRequest, *, reveal: bool) -> HitsAnswer:
     now_ms = wall_ms()
     while opened.clerk.compare(now_ms):
         continue
-    view = hits_view(opened.clerk, signer.public, request.fields(), now_ms, opened.records, reveal=reveal)
+    view = hits_view(
+        opened.clerk, signer.public, request.fields(), now_ms, opened.records, opened.author_of, reveal=reveal
+    )
     return request.answer_from(view)
 
 

@@ -4,8 +4,9 @@ from dataclasses import replace
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from ledger.records.document import FILE, WITHDRAWN
+from ledger.records.document import FILE, WITHDRAWN, fold_steps
 from ledger.records.withdrawals import WITHDRAWABLE_STEPS, list_withdrawing_agencies
+from ledger.search.operations import step_operations
 from node.api.calls.records import RecordRequest
 from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix
@@ -88,9 +89,13 @@ def _find_sealed_comment(session: Session, id_: str) -> Target | None:
     if mine is None or records is None or records.record_of(step_id) in (step_id, *records.items):
         return None
     record, arrived = records.record_of(step_id), records.items[step_id]
-    step = describe_named_step(mine.desk.ledger, mine.desk.index, arrived.entry, None)
+    ledger, index = mine.desk.ledger, mine.desk.index
+    sealed_steps = fold_steps("", step_operations(ledger, index.steps_of(record)))
+    step = describe_named_step(ledger, index, arrived.entry, sealed_steps)
     if step["type"] != "comment":
         return None
     readers = mine.sealed.held.definitions[Space(arrived.space or b"")]
     plain = target_of(session, record.hex())
-    return replace(plain, named=step_id.hex(), step=step, mine=mine, readers=readers, saw=None)
+    slot = WITHDRAWN + step_id.hex()
+    live = {slot: [value.op.hex() for value in sealed_steps.slots.get(slot, {}).values()]}
+    return replace(plain, named=step_id.hex(), step=step, live=live, mine=mine, readers=readers, saw=None)

@@ -23,7 +23,7 @@ def print_readings(answer: ConsultationsAnswer) -> None:
     for row in (*answer["pending"], *answer["rows"]):
         records = abbreviate_list([record["short"] for record in row["records"]], list_limits.READ_RECORDS)
         records = records or _("searched, and found nothing")
-        say(f"{when(row['time_ms'])}  {_name_reader(row)}  {row['command']}  {records}  {_describe_node(row)}")
+        say(f"{when(row['time_ms'])}  {_name_reader(row)}  {row['command']}  {records}  " + _describe_node(row))
         say("    " + row["why"].replace("\n", " "))
 
 
@@ -43,7 +43,7 @@ def print_knowledge(target: str, answer: KnowledgeAnswer) -> None:
         time, action = when(event["time_ms"]), _(_EVENTS[event["what"]])
         action = action.format(id=abbreviate_list(event["records"], list_limits.READ_RECORDS))
         if (reading := event.get("reading")) is not None:
-            say(f"{time}  {_name_reader(reading)}  {action}  {_describe_node(reading)}")
+            say(f"{time}  {_name_reader(reading)}  {action}  " + _describe_node(reading))
             say(f"    {reading['command']}: " + reading["why"].replace("\n", " "))
         elif event["who"] is not None:
             how = _("by then, says its checkpoint") if event["how"] == "checkpoint" else ""

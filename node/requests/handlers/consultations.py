@@ -21,7 +21,7 @@ from node.requests.audit_log.journal import SEARCH, JournalLine
 from node.requests.handlers.record import entry_at, record_of_row
 from node.requests.views.key_lookup import standings_named
 from node.requests.views.periods import period_ms
-from node.requests.views.rows import author_row, entry_row, writer_row
+from node.requests.views.rows import entry_row, reader_row, writer_row
 from node.requests.views.sources import Sources
 from protocol.body import Consultation, parse_consultation, parse_search
 from protocol.entry import Entry, EntryId
@@ -105,7 +105,7 @@ def _is_signed(sources: Sources, entry: Entry, reading: Consultation) -> bool:
 def _reading_row(sources: Sources, reading: Consultation, time_ms: int, *, signed: bool) -> ReadingRow:
     return {
         "time_ms": time_ms,
-        "officer": author_row(sources.ledger.authority, reading.officer) if reading.officer is not None else None,
+        "officer": reader_row(sources.ledger, reading.officer, time_ms),
         "user": reading.user,
         "why": reading.why,
         "command": reading.command,

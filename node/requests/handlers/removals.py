@@ -16,7 +16,7 @@ from ledger.search.operations import step_operations
 from node.api.calls.inquiries import RemovedAnswer, RemovedRequest, RemovedRow, Remover
 from node.requests.views.erasures import gone_view
 from node.requests.views.periods import period_ms
-from node.requests.views.rows import author_row, entry_row
+from node.requests.views.rows import entry_row, writer_row
 from node.requests.views.sources import Sources
 from protocol.body import time_of
 from protocol.entry import Entry, EntryId
@@ -129,7 +129,7 @@ def _list_void(ledger: Ledger) -> Iterator[_Removal]:
         by: list[Remover] = []
         if standing is not None and (ended := standing.ended) is not None:
             act = ledger.entry(ended.act)
-            author = None if ended.by is None else author_row(ledger.authority, ended.by)
+            author = None if ended.by is None else writer_row(ledger, ended.by, ended.act)
             by = [{"author": author, "time_ms": act.time_ms if act else None, "ground": None, "reason": ended.reason}]
         first = size
         while page := ledger.log_entries(key, first):

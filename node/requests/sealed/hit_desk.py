@@ -104,7 +104,9 @@ class HitDesk:
             return {"arrivals": []}
         if not reach.is_whole or clerk.compare(now_ms):
             return {"busy": True}
-        return hits_view(clerk, officer or reach.ring.public, request, now_ms, self._records)
+        return hits_view(
+            clerk, officer or reach.ring.public, request, now_ms, self._records, _ledger_of(reach).author_of
+        )
 
     def unopened(self, now_ms: int) -> UnopenedAtDesk | None:
         """Return what keeps this node from giving final answers, for its status; None if nothing does."""

@@ -1,17 +1,19 @@
 """Builds the answer to "hits", at a node or from the entries that an officer's own key decrypts."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from typing import Final, cast
 
 from keys.errors import UsageError
 from keys.signing import PublicKey
+from ledger.authority.evaluate import Standing
 from ledger.hits.clerk import OFFICER_QUOTA, DeskWorker
 from ledger.hits.forms import forms_of, list_texts
 from ledger.hits.keeping import list_standing
 from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.standing import TargetStatus, find_time_fault, get_target_status, list_target_statuses
+from ledger.records.view import describe_author
 from node.api.arguments import Request, ids_in
 from node.api.calls.hits import (
     ID_DIGITS_MIN,
@@ -24,8 +26,8 @@ from node.api.calls.hits import (
     HitTargetRow,
     MisreadRow,
 )
+from node.api.calls.rows import Author
 from node.requests.sealed.hit_records import SourceRecords
-from node.requests.views.rows import author_row
 from protocol import list_limits
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -34,9 +36,18 @@ from protocol.spoken_words import from_words, to_words
 MODES: Final = {"once": "once", "keep": "keep", "mute": "silent"}
 MASK: Final = "•••"
 
+FindAuthor = Callable[[PublicKey, EntryId], Standing | None]  # as `Ledger.author_of`
+
 
 def hits_view(
-    clerk: DeskWorker, key: PublicKey, request: Request, now_ms: int, records: SourceRecords, *, reveal: bool = False
+    clerk: DeskWorker,
+    key: PublicKey,
+    request: Request,
+    now_ms: int,
+    records: SourceRecords,
+    author_of: FindAuthor,
+    *,
+    reveal: bool = False,
 ) -> dict[str, Value]:
     """Return the targets that a key may read, with the most recent activity last. The clerk must have compared all.
 
@@ -45,7 +56,7 @@ def hits_view(
     searched, unless the caller asks to `reveal` them and logs that reading.
     """
     papers, ids = clerk.papers, [*map(EntryId, ids_in(request, "ids"))] if "ids" in request else None
-    view = _TargetView(papers, key, records, now_ms, reveal=reveal)
+    view = _TargetView(papers, key, records, author_of, now_ms, reveal=reveal)
     at_desk, left_out = key in papers.desk.members, 0
     if ids is not None and not request.get("news"):
         targets = [
@@ -83,14 +94,26 @@ class _TargetView:
     """Shows targets to one key."""
 
     def __init__(
-        self, papers: HitMessages, key: PublicKey, records: SourceRecords, now_ms: int, *, reveal: bool
+        self,
+        papers: HitMessages,
+        key: PublicKey,
+        records: SourceRecords,
+        author_of: FindAuthor,
+        now_ms: int,
+        *,
+        reveal: bool,
     ) -> None:
         self.key, self.records, self.grantees = key, records, set(papers.who.grantees(key))
-        self._papers, self._now_ms, self._reveal = papers, now_ms, reveal
+        self._papers, self._author_of, self._now_ms, self._reveal = papers, author_of, now_ms, reveal
         self._standing = [target for target in list_standing(papers, now_ms) if self.is_readable(target)]
 
     def is_readable(self, target: OwnTarget) -> bool:
         return not self.grantees.isdisjoint(target.readers)
+
+    def author(self, target: OwnTarget) -> Author:
+        """Return who wrote a target, with the unit in which they did."""
+        certificate = self._author_of(target.author, target.id)
+        return cast("Author", describe_author(self._papers.who.authority, target.author, certificate))
 
     def is_masked(self, target: OwnTarget) -> bool:
         return not self._reveal and bool(self.records.mark(target))
@@ -130,7 +153,7 @@ class _TargetView:
 
     def target_row(self, standing: TargetStatus) -> HitTargetRow:
         target = standing.target
-        row = _target_row(self._papers, standing, self.texts(target), self.records.mark(target))
+        row = _target_row(self._papers, standing, self.author(target), self.texts(target), self.records.mark(target))
         for answer in row["answers"]:
             if fault := find_time_fault(self._papers, target, answer["agency"], self._now_ms):
                 answer["time_fault"] = fault
@@ -186,7 +209,7 @@ class _TargetView:
                 rows.append(
                     {
                         "id": other.id.hex(),
-                        "author": author_row(self._papers.who.authority, other.author),
+                        "author": self.author(other),
                         "until_ms": self._papers.until_ms(other),
                         "why": "" if other.body.record else other.body.why,
                         "selectors": texts,
@@ -200,7 +223,9 @@ def _last_activity_ms(standing: TargetStatus) -> int:
     return max(standing.target.from_ms, *(asker.time_ms for asker in standing.askers), 0)
 
 
-def _target_row(papers: HitMessages, standing: TargetStatus, texts: Sequence[str], mark: str) -> HitTargetRow:
+def _target_row(
+    papers: HitMessages, standing: TargetStatus, author: Author, texts: Sequence[str], mark: str
+) -> HitTargetRow:
     target, body = standing.target, standing.target.body
     answers: list[HitAgencyRow] = [
         {
@@ -233,7 +258,7 @@ def _target_row(papers: HitMessages, standing: TargetStatus, texts: Sequence[str
     ]
     return {
         "id": target.id.hex(),
-        "author": author_row(papers.who.authority, target.author),
+        "author": author,
         "time_ms": target.from_ms,
         "until_ms": standing.until_ms,
         "mode": MODES[body.mode],

@@ -197,7 +197,7 @@ class SealedReader:
                     statement = parse_readers(row.body)
                     if isinstance(statement, Definition):
                         self._defining_entries.setdefault(
-                            statement.space(catalogue.network_id), DefiningEntry(row.time_ms, row.key)
+                            statement.space(catalogue.network_id), DefiningEntry(row.time_ms, row.key, row.id)
                         )
         return catalogue.with_rows(rows)
 
@@ -316,7 +316,8 @@ class SealedReader:
             audiences = courier.audiences(entry_id)
         if not audiences:
             return None
-        return as_value(access_view(self._holders, envelope_of(entry), audiences, self._defining_entries.get(space)))
+        ledger, defined_by = courier.decrypted.ledger, self._defining_entries.get(space)
+        return as_value(access_view(ledger, self._holders, envelope_of(entry), audiences, defined_by))
 
     @property
     def _courier(self) -> KeyDistributor:

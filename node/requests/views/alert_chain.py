@@ -5,7 +5,10 @@ Every row about a record includes its `validity`, so that no screen can show an 
 text, and a marked row of "follows" is dropped (`node/api/masking.py`).
 """
 
+from __future__ import annotations
+
 from collections.abc import Iterable
+from typing import TYPE_CHECKING
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
@@ -26,12 +29,14 @@ from ledger.search.alert_chain import (
 from ledger.search.alert_ends import is_unattended, list_ends
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
-from node.api.calls.records import ChainMember
 from node.api.calls.rows import RelatedAlert, Validity
 from node.requests.views.rows import writer_row
 from protocol import list_limits
 from protocol.codec import Value
 from protocol.ids import EntryId
+
+if TYPE_CHECKING:
+    from node.api.calls.records import ChainMember
 
 
 def validity(ledger: Ledger, index: Index, type_name: str, document: Document, now_ms: int) -> Validity:

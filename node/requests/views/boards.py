@@ -24,7 +24,6 @@ from ledger.records.workflow import (
 )
 from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
-from node.api.row_duties import holding_units
 from node.requests.views.alert_chain import validity, with_all_targets
 from node.requests.views.rows import author_row, writer_row
 from node.system.clock import wall_ms
@@ -206,6 +205,8 @@ class Boards:
 
     def exhibit_row(self, document: Document, receivers: Receivers, caller: bytes | None = None) -> teamwork.ExhibitRow:
         """Return the row of an exhibit, with every handover as both sides recorded it."""
+        from node.api.row_duties import holding_units  # imported late: a search must not load the boards' requests
+
         fields = document.fields()
         row: teamwork.ExhibitRow = {
             **self._common_keys("evidence", document),

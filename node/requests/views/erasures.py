@@ -13,7 +13,7 @@ from ledger.entries.eraser import goes_with, is_erased, text_state, void_texts, 
 from ledger.entries.versions import versions
 from ledger.records.view import short_id
 from node.requests.views.key_lookup import best_matching_keys, key_name_error
-from node.requests.views.rows import author_row, writer_row
+from node.requests.views.rows import author_row, reader_row, writer_row
 from protocol.body import parse_consultation
 from protocol.erasure import TEXTS, parse_erasure
 from protocol.limits import CLOCK_QUIET_MS, SEQ_MAX
@@ -203,7 +203,7 @@ def _order_rows(ledger: Ledger, text: _TextState) -> list[ErasureOrderRow]:
         rows.append(
             {
                 "id": order_id.hex(),
-                "author": author_row(ledger.authority, key),
+                "author": writer_row(ledger, key, order_id),
                 "seq": seq,
                 "time_ms": entry.time_ms if entry is not None else 0,
                 "ground": erasure.ground if erasure is not None else None,
@@ -219,7 +219,7 @@ def _past_readings(ledger: Ledger, search: Index, entry: Entry) -> Iterator[Past
     for consultation in map(ledger.entry, search.consultations(entry.id, None, "", 0, SEQ_MAX, SEQ_MAX)):
         if consultation is not None and consultation.body is not None:
             reading = parse_consultation(consultation.body)
-            officer = author_row(ledger.authority, reading.officer) if reading.officer is not None else None
+            officer = reader_row(ledger, reading.officer, consultation.time_ms)
             yield {"user": reading.user, "officer": officer, "time_ms": consultation.time_ms}
 
 

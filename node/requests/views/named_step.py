@@ -1,17 +1,21 @@
 """Describes the step whose id was typed in place of a record's, so that a command can act on just that step."""
 
+from typing import TYPE_CHECKING
+
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document, fold_steps
 from ledger.records.view import plain_map
 from ledger.records.withdrawals import find_withdrawn
 from ledger.search.index import Index
 from ledger.search.operations import operation, step_operations
-from node.api.calls.records import NamedStep
 from protocol.body import parse_step
 from protocol.entry import Entry
 
+if TYPE_CHECKING:
+    from node.api.calls.records import NamedStep
 
-def describe_named_step(ledger: Ledger, index: Index, entry: Entry, document: Document | None) -> NamedStep:
+
+def describe_named_step(ledger: Ledger, index: Index, entry: Entry, document: Document | None) -> "NamedStep":
     """Describe a readable step. `document` is that of its record, or None for a sealed step on a plain record."""
     step = operation(ledger, entry)
     if document is None:

@@ -11,8 +11,9 @@ from ledger.compartments.holders import Envelope, Holders
 from ledger.compartments.lists import members_of
 from ledger.compartments.people import People
 from ledger.compartments.scope import compartment
+from ledger.entries.ledger import Ledger
 from node.api.calls.rows import FormerReader, ReaderRow, SealedAccess
-from node.requests.views.rows import author_row
+from node.requests.views.rows import author_row, writer_row
 from protocol.compartment import Definition, Grantee, Space, list_name
 from protocol.entry import EntryId
 
@@ -22,9 +23,12 @@ class DefiningEntry(NamedTuple):
 
     time_ms: int
     author: PublicKey
+    id: EntryId
 
 
-def readers_view(held: Catalogue, space: bytes | None, stated: DefiningEntry | None) -> SealedAccess | None:
+def readers_view(
+    ledger: Ledger, held: Catalogue, space: bytes | None, stated: DefiningEntry | None
+) -> SealedAccess | None:
     """Return a compartment's readers, and who defined it when; None if its definition has not arrived."""
     definition = held.definitions.get(Space(space or b""))
     if definition is None:
@@ -32,7 +36,7 @@ def readers_view(held: Catalogue, space: bytes | None, stated: DefiningEntry | N
     return {
         "readers": grantee_rows(held, definition),
         "since_ms": None if stated is None else stated.time_ms,
-        "author": None if stated is None else author_row(held.people.authority, stated.author),
+        "author": None if stated is None else writer_row(ledger, stated.author, stated.id),
     }
 
 
@@ -49,18 +53,18 @@ def grantee_rows(catalogue: Catalogue, definition: Definition) -> list[ReaderRow
 
 
 def access_view(
-    holders: Holders, entry: Envelope, audiences: Audiences, defined_by: DefiningEntry | None
+    ledger: Ledger, holders: Holders, entry: Envelope, audiences: Audiences, defined_by: DefiningEntry | None
 ) -> SealedAccess | None:
     """Return who can read one sealed entry: its compartment, those it was shared with, and former readers.
 
     Returns None if the compartment's definition has not arrived.
     """
     catalogue = holders.held
-    access = readers_view(catalogue, entry.space, defined_by)
+    access = readers_view(ledger, catalogue, entry.space, defined_by)
     if access is None:
         return None
     for share in sorted(audiences.tells.values(), key=lambda share: share.time_ms):
-        sharer = author_row(catalogue.people.authority, share.author)
+        sharer = writer_row(ledger, share.author, share.id)
         for row in grantee_rows(catalogue, catalogue.definitions[share.space]):
             access["readers"].append({**row, "told_by": sharer, "told_ms": share.time_ms})
     access["former"] = former_rows(catalogue.people, holders.of_entry(entry) - audiences.people)

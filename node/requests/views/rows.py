@@ -13,6 +13,7 @@ from ledger.records import view
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
+    from keys.signing import PublicKey
     from ledger.authority.evaluate import Authority, Standing
     from ledger.entries.clock_check import ClockWarning
     from ledger.entries.ledger import Ledger
@@ -49,6 +50,13 @@ def author_row(authority: Authority, key: bytes) -> Author:
 def writer_row(ledger: Ledger, key: bytes, entry_id: bytes) -> Author:
     """Return the author of an entry, with the unit in which it was written."""
     return cast("Author", view.writer_view(ledger, key, entry_id))
+
+
+def reader_row(ledger: Ledger, officer: PublicKey | None, time_ms: int) -> Author | None:
+    """Return the officer whom a logged reading names, with the unit in which they served at that time."""
+    if officer is None:
+        return None
+    return cast("Author", view.describe_author(ledger.authority, officer, ledger.certificate_at(officer, time_ms)))
 
 
 def entry_row(ledger: Ledger, entry: Entry) -> EntryView:

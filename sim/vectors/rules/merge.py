@@ -193,6 +193,10 @@ def _make_copy_cases() -> Iterator[Case]:
     yield story.merge_case(
         "one parcel that both add counts once", {"items[2]": [None, second]}, items=[_OPIUM_1, first]
     )
+    story, first_step, second_step = _two_sides("suspects", ["S", "Q", "R"], ["S", "Q", "T"], ["T", "S", "Q"])
+    first = _by_id((first_step, ["S", "Q", "T"]), (second_step, ["T", "S", "Q"]))[0]
+    name = "it counts once although one side put it in place of what the other removed"
+    yield story.merge_case(name, {"suspects[3]": [None, "T"]}, suspects=first)
     story, *_ = _two_sides("items", [_OPIUM_1], [_OPIUM_1, _HEROIN_2, grams], [_OPIUM_5])
     yield story.merge_case("two parcels that one officer lists stay two", items=[_OPIUM_5, _HEROIN_2, grams])
 
@@ -216,7 +220,7 @@ def _make_replay_cases() -> Iterator[Case]:
     name = "a repeat keeps its place in what a later step finds"
     yield story.merge_case(name, {"suspects[2]": ["D", None]}, suspects=["T", "C", "D"])
 
-    words = [{"text": "geroin 2 kg"}, {"text": "ещё героин 2 кг"}, {}]
+    words = [{"text": "geroin 2 kg"}, {"text": "yana geroin 2 kg"}, {}]
     story = _MergeStory(items=[_HEROIN_2, _HEROIN_2, _OPIUM_1], items_as_written=words)
     story.change("one", items=[_HEROIN_2, _HEROIN_2, _OPIUM_5])
     story.change("two", items=[_HEROIN_2, _HEROIN_2, _OPIUM_1, _HEROIN_3])

@@ -124,6 +124,7 @@ def test_an_account_that_may_not_use_a_node_is_told_whom_to_ask(
     path.mkdir()
     path.chmod(mode)  # as a package makes it for the node and a group
     home = create_home(path, b"charter", Settings())
+    home.key_path.touch()  # a folder without one is read as a copy
     group = grp.getgrgid(path.stat().st_gid).gr_name
     assert open_home(path).settings.group == (group if mode == 0o710 else "")
 

@@ -22,8 +22,11 @@ def world() -> ChangingLedger:
     )
     world.step(world.mia, corrected, "amend", set={"items": [drug("opium", 4)]})
     world.step(world.mia, retracted, "retract", reason="twice")
-    for region in ("UZ-SU", "UZ-TK"):
-        world.step(world.mia, disputed, "amend", set={"region": region})
+    for officer, region in (
+        (world.mia, "UZ-SU"),
+        (world.certify(world.key("mia"), "officer", "mia", "colleague"), "UZ-TK"),
+    ):
+        world.step(officer, disputed, "amend", set={"region": region})
     return world
 
 

@@ -24,7 +24,11 @@ def ask_by_wrong_clock(desks: Desks, error_ms: int) -> None:
 def shown(desks: Desks, now_ms: int, *, at_desk: bool = False) -> HitTargetRow:
     readable = [paper for paper in desks.papers if at_desk or paper.readers == desks.readers("mia-a")]
     records = SourceRecords(lambda: pytest.fail("no target has a record"))
-    (row,) = cast("HitsAnswer", hits_view(desks.clerk("mia", readable), key("mia-a"), {}, now_ms, records))["rows"]
+    clerk = desks.clerk("mia", readable)
+    answer = hits_view(
+        clerk, key("mia-a"), {}, now_ms, records, lambda author, _id: clerk.papers.who.authority.of(author)
+    )
+    (row,) = cast("HitsAnswer", answer)["rows"]
     return row
 
 

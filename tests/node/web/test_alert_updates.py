@@ -24,7 +24,7 @@ def window(units: Units) -> Iterator[Window]:
 
 
 def test_update_opens_the_filled_form_and_shows_the_difference_first(units: Units, window: Window) -> None:
-    words = ("--to", "scc-hq", "--target", "01A444AA", "--until", "+2d", "Stop and search", "--yes")
+    words = ("--to", "oct", "--target", "01A444AA", "--until", "+2d", "Stop and search", "--yes")
     alert = units.write("tosheva", "alert", "send", *words)
     assert f'href="/r/{alert}/update"' in window.get(f"/r/{alert}")
     form = form_inputs(window.get(f"/r/{alert}/update"))

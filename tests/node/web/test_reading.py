@@ -76,7 +76,8 @@ def test_mistyped_id_gets_the_nearest_one(units: Units, window: Window) -> None:
 
 def test_record_says_that_its_review_is_due(units: Units, window: Window) -> None:
     record = units.write("karimov", "add", "case", "title=Old", "handling.review_at=2020-01-01T00:00:00Z")
-    assert f"(hamkor review keep {record[:7]}, or erase)" in on_terminal(units, "show", record)
+    advice = f"(hamkor --home {units.nodes['tosheva'].home.path} review keep {record[:7]}, or erase)"
+    assert advice in on_terminal(units, "show", record)
     assert "review due since" in on_page(window, f"/r/{record}")
 
 

@@ -51,7 +51,7 @@ def new_officer(
     kdf: str,
 ) -> int:
     """Run `hamkor officer new`. At a terminal and without -o, it goes on to get the key certified."""
-    if output is None and name is None and not session.json and (waiting := waiting_key(session)):
+    if output is None and can_ask() and not session.json and (waiting := waiting_key(session, name)):
         return send_card(session, waiting)
     if agency is None or output is None:
         own_agency, own_unit = node_place(session)

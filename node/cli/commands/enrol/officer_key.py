@@ -39,8 +39,8 @@ def ask_for_key(
     return send_card(session, path, in_call=in_call)
 
 
-def waiting_key(session: Session) -> Path | None:
-    """Return an uncertified key of this account whose card the user wants to send now, or None."""
+def waiting_key(session: Session, name: str | None) -> Path | None:
+    """Return an uncertified key of this account, and of this name if one is given, whose card is to be sent now."""
     try:
         with session.node() as node:
             authority = fetch_people(session.home.charter(), node).authority
@@ -49,7 +49,7 @@ def waiting_key(session: Session) -> Path | None:
     for path, owner in session.found_keys().items():
         question = _("The key of {name} already exists, but is not certified yet. Send its card now?")
         is_waiting = authority.of(owner.public) is None and card_path(path).exists()
-        if is_waiting and agreed(question.format(name=owner.name)):
+        if is_waiting and name in (None, owner.name) and agreed(question.format(name=owner.name)):
             return path
     return None
 

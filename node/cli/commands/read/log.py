@@ -1,5 +1,7 @@
 """`hamkor log`: list entries in the order in which they arrived."""
 
+from argparse import Action, ArgumentParser, Namespace
+
 from keys.errors import UsageError
 from node.api import request
 from node.api.arguments import LIMIT_MAX
@@ -18,6 +20,15 @@ from node.text.i18n import _
 from protocol.limits import SEQ_MAX
 
 
+class _StoreCursor(Action):
+    """Stores --since-cursor as `cursor`, and as `since`, where released programs read it, unless that has a time."""
+
+    def __call__(self, _parser: ArgumentParser, namespace: Namespace, value: object, _flag: str | None = None) -> None:
+        namespace.cursor = value
+        if not isinstance(namespace.since, str):
+            namespace.since = value
+
+
 def declare(parser: Parser) -> None:
     runs(parser, log, "hamkor log --follow")
     parser.add_argument("--key", metavar="KEY", help=_("one log only: a key's first digits, or a name"))
@@ -31,11 +42,13 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--until", metavar="TIME", help=_("end time"))
     parser.add_argument(
         "--since-cursor",
-        dest="cursor",
+        dest="since",
+        action=_StoreCursor,
         type=int,
         metavar="CURSOR",
         help=_("start at this cursor (with --key: at this seq)"),
     )
+    parser.set_defaults(cursor=None)
     parser.add_argument("--follow", action="store_true", help=_("keep running, and print new ones as they arrive"))
     add_why(parser)
     add_passphrase(parser)
@@ -53,11 +66,12 @@ def log(
 ) -> int:
     """Print the newest entries, those from a cursor on, or those of a period. Exit with 1 if there are none."""
     if isinstance(since, str) or until is not None:
-        if isinstance(since, int):
+        if isinstance(since, int) and cursor is None:
             raise UsageError("--since {number} is a cursor; for a year, write {number}-01", number=since)
         if follow:
             raise UsageError("--follow shows what is new, and takes no period")
-        return _print_period(session, key or "", TimeLimits(since, until), limit, cursor or 0)
+        period = TimeLimits(since if isinstance(since, str) else None, until)
+        return _print_period(session, key or "", period, limit, cursor or 0)
     since = since if cursor is None else cursor
     # The node refuses both ends of this range, and a request could not hold a much larger number.
     cursor = 0 if since is None else max(-1, min(since, SEQ_MAX + 1))

@@ -15,8 +15,11 @@ def test_exported_rows_equal_the_states_of_records_that_are_read_one_by_one() ->
     world.say_same(world.mia, first, second)
     world.say_same(world.scc, second, first)
     disputed, retracted, erased = (world.add(world.mia, "vehicle", plate=f"01A77{digit}BC") for digit in range(3))
-    for make in ("Nexia", "Cobalt"):
-        world.step(world.mia, disputed, "amend", set={"make": make})
+    for officer, make in (
+        (world.mia, "Nexia"),
+        (world.certify(world.key("mia"), "officer", "mia", "colleague"), "Cobalt"),
+    ):
+        world.step(officer, disputed, "amend", set={"make": make})
     world.step(world.mia, retracted, "retract", reason="wrong car")
     world.erase(erased)
     marked = world.add(world.mia, "intel", narrative="a tip", handling={"tlp": "AMBER"}, scan=b"\x01")

@@ -55,7 +55,7 @@ def outcomes_of(folder: Path, seeds: Iterable[int]) -> dict[str, list[int]]:
     return outcomes
 
 
-@pytest.mark.parametrize("count", [20, pytest.param(1000, marks=[pytest.mark.slow, pytest.mark.ci])])
+@pytest.mark.parametrize("count", [20, pytest.param(1000, marks=pytest.mark.slow)])
 def test_form_gives_the_records_of_its_clean_table(tmp_path: Path, count: int) -> None:
     outcomes = outcomes_of(tmp_path, range(count))
     assert (outcomes["misread"], outcomes["false difference"]) == ([], [])

@@ -62,7 +62,7 @@ def test_a_new_node_says_where_it_listens_and_invites_to_where_it_is_now(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr("node.app.enrolment.new_home.machine_hosts", lambda: ["2001:db8::1"])
-    monkeypatch.setattr("node.cli.commands.enrol.invite.machine_hosts", lambda: ["2001:db8::7"])
+    monkeypatch.setattr("node.app.enrolment.invitation.machine_hosts", lambda: ["2001:db8::7"])
     assert hamkor(FOUND) == 0
     assert "port 4090 on all network interfaces (IPv4, IPv6)" in capsys.readouterr().out
     [address] = invitation_of(open_home(Path("hq")))[0].addresses

@@ -272,3 +272,36 @@ def test_waiting_signer_locks_the_file_that_replaced_the_old_one(
     monkeypatch.setattr("fcntl.flock", flock)
     with lock_key_file(path):
         assert locked == [b"old", b"new"]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_readings_shares_targets_and_erasures_keep_the_old_unit(town: Town) -> None:
+    def act(name: str) -> list[str]:
+        marked, erased = write(town, f"{SEIZURE} handling.tlp=AMBER", "Karimov"), town.report(name)
+        secret = write(town, f"add case title={name} --to Karimov --yes", "Karimov")
+        town.ok(f"show {marked} --why duty", "Karimov")
+        town.ok(f"tell {secret} --to Saidov --yes", "Karimov")
+        town.ok(f"erase {erased} --reason old --yes", "Karimov")
+        target = json.loads(town.run(f"hit 01A77{len(name)}BC --keep --why x --wait 0 --json", "Karimov")[1])["ids"][0]
+        return [marked, secret, erased, target]
+
+    def units(marked: str, secret: str, erased: str, target: str) -> list[str]:
+        readings = town.json(f"consultations {marked}")
+        readers = town.json(f"show {secret}", "Karimov")["sealed"]["readers"]
+        targets = {row["id"]: row for by in ("Karimov", "Saidov") for row in town.json("hits", by)["rows"]}
+        authors = [
+            *(row["officer"] for row in [*readings["rows"], *readings["pending"]]),
+            *(row["told_by"] for row in readers if "told_by" in row),
+            *(row["author"] for row in town.json(f"erased {erased}")["words"]),
+            targets[target]["author"],
+        ]
+        return [author["unit"] for author in authors]
+
+    town.ok("desk --phone +998712000000 --yes", "mia")
+    before = act("one")
+    town.ok("certify Karimov.card --unit imt-5", "mia")
+    after = act("three")
+    assert (units(*before), units(*after)) == (["mia-hq"] * 4, ["imt-5"] * 4)
+    town.ok("certify Karimov.card --correct", "mia")
+    assert units(*before) == ["imt-5"] * 4

@@ -432,7 +432,8 @@ def test_node_whose_mark_is_lost_signs_nothing_more(network: Network) -> None:  
         stop(*nodes)
     assert not home.mark_path.exists()
     told = network.run("--home", "scc", "rekey", secret=None)
-    assert any("--last" in command for command in told["commands"]), "what it has signed counts on"
+    (revoke,) = (command for command in told["commands"] if " revoke " in command)
+    assert ("--last" in revoke, "--all" in revoke) == (False, False), "other nodes may hold more than this store"
 
 
 def test_rekeyed_node_runs_on_with_its_store_under_a_new_key(network: Network) -> None:  # noqa: F811
