@@ -23,20 +23,27 @@ class DefiningEntry(NamedTuple):
 
     time_ms: int
     author: PublicKey
-    id: EntryId
+    id: EntryId = EntryId(bytes(32))  # released programs give none
 
 
 def readers_view(
-    ledger: Ledger, held: Catalogue, space: bytes | None, stated: DefiningEntry | None
+    held: Catalogue, space: bytes | None, stated: DefiningEntry | None, ledger: Ledger | None = None
 ) -> SealedAccess | None:
-    """Return a compartment's readers, and who defined it when; None if its definition has not arrived."""
+    """Return a compartment's readers, and who defined it when; None if its definition has not arrived.
+
+    Without the `ledger`, as released programs call it, the author has their present unit.
+    """
     definition = held.definitions.get(Space(space or b""))
     if definition is None:
         return None
+    author = None
+    if stated is not None:
+        key = stated.author
+        author = author_row(held.people.authority, key) if ledger is None else writer_row(ledger, key, stated.id)
     return {
         "readers": grantee_rows(held, definition),
         "since_ms": None if stated is None else stated.time_ms,
-        "author": None if stated is None else writer_row(ledger, stated.author, stated.id),
+        "author": author,
     }
 
 
@@ -60,7 +67,7 @@ def access_view(
     Returns None if the compartment's definition has not arrived.
     """
     catalogue = holders.held
-    access = readers_view(ledger, catalogue, entry.space, defined_by)
+    access = readers_view(catalogue, entry.space, defined_by, ledger)
     if access is None:
         return None
     for share in sorted(audiences.tells.values(), key=lambda share: share.time_ms):

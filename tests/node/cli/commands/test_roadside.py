@@ -51,7 +51,9 @@ def sit(office, monkeypatch):
                 if typed is not None:
                     patch.setattr(f"node.cli.{module}.line", lambda _prompt, there="": next(lines, "") or there)
             patch.setattr(getpass, "getpass", lambda _prompt: next(passphrases))
-            assert main(["--home", str(office.nodes[at].home.path), *words]) == status, screen.getvalue()
+            # With --home, suggested commands would repeat the temporary folder, and its length would decide the width.
+            patch.setenv("HAMKOR_HOME", str(office.nodes[at].home.path))
+            assert main([*words]) == status, screen.getvalue()
         text = re.sub("\x1b\\[[0-9]*m", "", screen.getvalue())
         assert max(map(len, text.split("\n"))) <= 80
         return " ".join(text.split())
