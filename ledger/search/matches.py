@@ -106,7 +106,7 @@ def _find_mixed_now(
     for document in documents:
         fields = document.fields()
         if check.mixes_names(fields):
-            steps = [*step_operations(ledger, index.steps_of(document.record))]
+            steps = step_operations(ledger, index.steps_of(document.record))
             remarks = [dict(step.fields) for step in steps if step.step not in ("amend", "accept")]
             if not remarks or check.mixes_names(fields, [*remarks]):
                 yield document.record, bool(steps)

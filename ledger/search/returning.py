@@ -56,7 +56,7 @@ def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry]) -> Return
     returns, alerts_before, alerts_after = Returns(), list[Document](), dict[bytes, Document | None]()
     for record in records:
         for type_name, creation, before in list(index.documents(ledger, [record])):
-            after = None if record in gone_ids else _fold_without(ledger, index, creation, gone_ids)
+            after = None if record in gone_ids else fold_without(ledger, index, creation, gone_ids)
             if after is not None and (values := list(_compare(before, after))):
                 returns.records.append(ReturningValues(type_name, before, values))
             if type_name == "alert":
@@ -66,7 +66,8 @@ def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry]) -> Return
     return returns
 
 
-def _fold_without(ledger: Ledger, index: Index, creation: Entry, gone_ids: Collection[EntryId]) -> Document:
+def fold_without(ledger: Ledger, index: Index, creation: Entry, gone_ids: Collection[EntryId]) -> Document:
+    """Return the document that a record would have without the steps in `gone_ids`."""
     step_ids = [step_id for step_id in index.steps_of(creation.id) if step_id not in gone_ids]
     return fold(operation(ledger, creation), step_operations(ledger, step_ids))
 

@@ -7,9 +7,9 @@ from typing import Final
 from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import LogChange
-from ledger.records.document import Document, fold
+from ledger.records.document import Document
 from ledger.search.index import Index
-from ledger.search.operations import operation, step_operations
+from ledger.search.returning import fold_without
 from protocol.body import parse_record, parse_step
 from protocol.codec import Value
 from protocol.entry import Entry, EntryId
@@ -64,15 +64,9 @@ def changed_records(ledger: Ledger, search: Index, lost: Iterable[Entry]) -> tup
     surviving = [record for record in touched if record not in created]
     for type_name, creation, document in search.documents(ledger, surviving):
         steps = touched[creation.id]
-        fields = _diff_fields(document, _fold_without(ledger, search, creation, steps))
+        fields = _diff_fields(document, fold_without(ledger, search, creation, steps))
         changes.append(Change(creation.id, type_name, gone=False, fields=fields, steps=len(steps)))
     return changes, False
-
-
-def _fold_without(ledger: Ledger, search: Index, creation: Entry, lost: set[EntryId]) -> Document:
-    """Return the document that a record would have without the steps in `lost`."""
-    steps = step_operations(ledger, search.steps_of(creation.id))
-    return fold(operation(ledger, creation), [step for step in steps if step.id not in lost])
 
 
 def _diff_fields(now: Document, then: Document) -> dict[str, tuple[Value, Value]]:

@@ -28,7 +28,7 @@ from ledger.entries.missing_bodies import BARE
 from ledger.entries.readmission import hash_content, readmit
 from ledger.search.sqlite.projection import SCHEMA_VERSION, Projection
 from ledger.storage import Reader
-from ledger.storage.layout import FORMAT, FORMAT_ERASED
+from ledger.storage.layout import FORMAT, FORMAT_ERASED, JOURNAL_COPY
 from ledger.storage.lmdb_store import open_untouched
 from node.home.bundle_import import commit_bundle, open_file
 from node.home.layout import Home, Settings, create_home
@@ -42,7 +42,6 @@ from protocol.version import THIS
 ShowProgress = Callable[[int, int], object]  # gets how many entries are done, and how many there are
 _INCOMPLETE: Final = "incomplete"  # a file in a derived home whose source has entries or bodies that it lacks
 _LEFT_OUT_RIGHTLY: Final = frozenset({"void", "forked"})  # runs that would not count anyway
-_PENDING_READINGS: Final = b"reading"  # the keys in table `meta` of the copy of a node's journal
 
 
 @contextmanager
@@ -135,7 +134,7 @@ def _hash_source(source: Path, view: Reader | None) -> str:
 
 def _read_pending_readings(view: Reader) -> bytes:
     """Return the journal of the readings that the copied node had not signed yet."""
-    return b"".join(line for _key, line in view.scan("meta", _PENDING_READINGS, _PENDING_READINGS + b"\xff" * 5))
+    return b"".join(line for _key, line in view.scan("meta", JOURNAL_COPY, JOURNAL_COPY + b"\xff" * 5))
 
 
 def _build_home(

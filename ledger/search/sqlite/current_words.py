@@ -49,7 +49,7 @@ def delete_current_words(db: sqlite3.Connection, doc: int) -> None:
 def rewrite_withdrawn(db: sqlite3.Connection, ledger: Ledger, document: Document) -> None:
     """List a record's withdrawn comments and files again."""
     record = document.record
-    sql = "SELECT id FROM steps WHERE record = ? AND type IN ('comment', 'withdraw', 'attach')"
+    sql = "SELECT id FROM steps WHERE record = ? AND type IN ('comment', 'attach')"
     steps = step_operations(ledger, [step_id for (step_id,) in db.execute(sql, (record,))])
     db.execute("DELETE FROM withdrawn WHERE record = ?", (record,))
     rows = [(step_id, record) for step_id in find_withdrawn(document, steps)]

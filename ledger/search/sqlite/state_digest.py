@@ -57,14 +57,12 @@ def _list_facts(db: sqlite3.Connection, ledger: Ledger, index: Search) -> Iterat
         states = {state.id: state for _entry, state in current_states.with_entries(affected)}
         for *facts, arrival in rows:
             if (state := states.get(facts[0])) is not None and state.document is not None:
-                steps = step_operations(ledger, index.steps_of(state.id, -1))
-                units = db.execute(_UNITS_SQL, (arrival, GIVE)).fetchall()
-
+                steps = step_operations(ledger, index.steps_of(state.id))
                 if steps or state.type in WORK_TYPES or state.counted_as:
                     facts += [
                         _describe_state(state),
                         sorted([step.id, step.agency, step.unit] for step in steps),
-                        units,
+                        db.execute(_UNITS_SQL, (arrival, GIVE)).fetchall(),
                     ]
             yield facts
 

@@ -188,7 +188,6 @@ class OpenProposal(TypedDict):
     merged: NotRequired[dict[str, FieldValue]]
 
 
-@final
 class NamedStep(TypedDict):
     """The step whose id was given in place of its record's."""
 
@@ -208,6 +207,7 @@ class ChainMember(TypedDict):
     follows: list[str]
 
 
+@final
 class RecordAnswer(Validity):
     """Tell it from an `UnopenedRecord` with `"record" in answer`."""
 

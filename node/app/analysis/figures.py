@@ -127,11 +127,9 @@ def _load_largest(session: Session, node: Node, days: Period) -> list[StateRow]:
     )
     ids = [match["id"] for match in send(node, request)["matches"] if match["key"] and not match["rank"]]
     rows: list[StateRow] = []
-    for some_ids in (
-        ids[: list_limits.PAGE_LARGEST],
-        ids[list_limits.PAGE_LARGEST :],
-    ):  # the others are read only if one must be replaced
-        if len(rows) < list_limits.PAGE_LARGEST:
+    count = list_limits.PAGE_LARGEST
+    for some_ids in (ids[:count], ids[count:]):  # the others are read only if one must be replaced
+        if len(rows) < count:
             loaded = load_linked(session, node, some_ids)
             rows += [row for row in loaded if row["status"] == "ok" and "counted_as" not in row]
     return sorted(rows, key=lambda row: ids.index(row["id"]))[: list_limits.PAGE_LARGEST]

@@ -130,9 +130,8 @@ def _reach_of(peer: PeerRow, status: StatusAnswer) -> NodeReach:
 
 
 def _load_roster(node: Node) -> list[Fields]:
-    matches = find_all(node, FindRequest(words="type:roster", brief_fields=["unit", "officer", "role", "from", "to"]))[
-        "hits"
-    ]
+    request = FindRequest(words="type:roster", brief_fields=["unit", "officer", "role", "from", "to"])
+    matches = find_all(node, request)["hits"]
     return [match["fields"] for match in matches if not match.get("retracted")]
 
 

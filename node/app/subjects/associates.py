@@ -34,9 +34,8 @@ def count_associates(
     """
     days: dict[Subject, list[str]] = {}
     roles: dict[Subject, str] = {}
-    for record in sorted(
-        records, key=lambda record: (record["time_ms"], record["id"])
-    ):  # the latest description counts
+    # The latest description counts.
+    for record in sorted(records, key=lambda record: (record["time_ms"], record["id"])):
         mentions = mentions_by_id[record["id"]] if mentions_by_id else mentions_in(record["fields"])
         day = event_and_writing_days(record)[0]
         for subject, mention in {mention.subject: mention for mention in mentions}.items():

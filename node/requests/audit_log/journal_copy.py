@@ -5,18 +5,15 @@ the store too would be noticed, through the node's mark or the missing ledger.
 """
 
 from collections.abc import Sequence
-from typing import Final
 
 from ledger.storage import Storage
-from ledger.storage.layout import U32
-
-_KEY: Final = b"reading"
+from ledger.storage.layout import JOURNAL_COPY, U32
 
 
 def copied(storage: Storage) -> list[bytes]:
     """Return the lines of the journal's copy in the store."""
     with storage.read() as view:
-        return [line for _, line in view.scan("meta", _KEY, _KEY + b"\xff" * 5)]
+        return [line for _, line in view.scan("meta", JOURNAL_COPY, JOURNAL_COPY + b"\xff" * 5)]
 
 
 def copy(storage: Storage, lines: Sequence[bytes]) -> None:
@@ -27,6 +24,6 @@ def copy(storage: Storage, lines: Sequence[bytes]) -> None:
     with storage.write() as txn:
         for number, line in enumerate(lines):
             if stored_lines[number : number + 1] != [line]:
-                txn.put("meta", _KEY + U32.pack(number), line)
+                txn.put("meta", JOURNAL_COPY + U32.pack(number), line)
         for number in range(len(lines), len(stored_lines)):
-            txn.delete("meta", _KEY + U32.pack(number))
+            txn.delete("meta", JOURNAL_COPY + U32.pack(number))

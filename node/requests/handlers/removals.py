@@ -16,11 +16,10 @@ from ledger.search.operations import step_operations
 from node.api.calls.inquiries import RemovedAnswer, RemovedRequest, RemovedRow, Remover
 from node.requests.views.erasures import gone_view
 from node.requests.views.periods import period_ms
-from node.requests.views.rows import entry_row, writer_row
+from node.requests.views.rows import writer_row
 from node.requests.views.sources import Sources
 from protocol.body import time_of
 from protocol.entry import Entry, EntryId
-from protocol.limits import SEQ_MAX
 
 
 class _Removal(NamedTuple):
@@ -88,7 +87,7 @@ def _list_retracted(sources: Sources, *, marked: bool) -> Iterator[_Removal]:
     for _type, entry, document in sources.index.documents(ledger, sources.index.retracted()):
         if (mark := document_mark(document)) and not marked:
             continue
-        steps = {step.id: step for step in step_operations(ledger, sources.index.steps_of(entry.id, SEQ_MAX))}
+        steps = {step.id: step for step in step_operations(ledger, sources.index.steps_of(entry.id))}
         if document.retracted is not None:
             retractions = [steps[op] for op, value in document.slots[RETRACTED].items() if value.value and op in steps]
             yield _Removal(entry, "retracted", _describe_removers(ledger, retractions), mark)
@@ -112,13 +111,12 @@ def _find_withdrawals(document: Document, withdrawn: Operation, steps: Iterable[
 def _describe_removers(ledger: Ledger, steps: Iterable[Operation]) -> list[Remover]:
     return [
         {
-            "author": entry_row(ledger, entry)["author"],
+            "author": writer_row(ledger, step.author, step.id),
             "time_ms": step.time_ms,
             "ground": None,
             "reason": str(step.fields.get("reason") or ""),
         }
         for step in sorted(steps, key=lambda step: (step.time_ms, step.id))
-        for entry in ledger.entries_of([step.id])
     ]
 
 
@@ -148,7 +146,7 @@ def _make_row(ledger: Ledger, removal: _Removal) -> RemovedRow:
         "status": removal.status,
         "marked": removal.mark,
         "record": (removal.record or entry.id).hex(),
-        "author": entry_row(ledger, entry)["author"],
+        "author": writer_row(ledger, entry.key, entry.id),
         "time_ms": time_of(entry),
         "removed_ms": removal.time_ms,
         "by": removal.by,

@@ -194,6 +194,9 @@ def _match_row(
             return None
         view = marked_views(sources, [entry])[0]
         row = {**view, "arrival": hit.arrival, "matched": matched, "summary": summary(view["fields"])}
+        is_comment = (row["kind"], row["type"], row["status"]) == ("step", "comment", "ok")  # its record is not here
+        if is_comment and describe_named_step(sources.ledger, sources.index, entry, None)["is_withdrawn"]:
+            row["only_in"] = "earlier"
     else:
         entry, document = stored
         view = header_row(sources.ledger, entry, current.type) if current else entry_row(sources.ledger, entry)
@@ -220,10 +223,6 @@ def _match_row(
             row["links"] = state["links"]
         _add_remarks(sources, row, sources.index.steps_of(hit.id) if view["type"] in ("rfi", "alert") else hit.matched)
         add_caveats(sources.ledger, sources.index, view["type"], document, row.get("remarks", ()))
-    if stored is None and (row["kind"], row["type"], row["status"]) == ("step", "comment", "ok"):
-        comment = sources.ledger.entry(hit.id)  # its record is plain, or has not arrived
-        if comment is not None and describe_named_step(sources.ledger, sources.index, comment, None)["is_withdrawn"]:
-            row["only_in"] = "earlier"
     if hit.alike:
         row["alike"] = True
     return row

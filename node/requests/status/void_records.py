@@ -4,9 +4,8 @@ from typing import Final
 
 from ledger.authority.evaluate import Standing
 from ledger.entries.ledger import Ledger
-from ledger.records.view import entry_view
 from node.api.calls.status import WRITTEN_AGAIN, VoidRecord, VoidRecords
-from node.requests.views.rows import writer_row
+from node.requests.views.rows import entry_row
 from node.requests.views.sources import Sources
 from protocol import list_limits
 from protocol.entry import Entry
@@ -50,6 +49,5 @@ def _is_own_officer(ledger: Ledger, author: Standing, node: Standing) -> bool:
 
 
 def _describe(ledger: Ledger, entry: Entry) -> VoidRecord:
-    view = entry_view(ledger, entry)
-    author = writer_row(ledger, entry.key, entry.id)
-    return {"id": entry.id.hex(), "short": str(view["short"]), "type": str(view["type"]), "author": author}
+    view = entry_row(ledger, entry)
+    return {"id": view["id"], "short": view["short"], "type": view["type"], "author": view["author"]}

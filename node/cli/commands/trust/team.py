@@ -5,7 +5,7 @@ from pathlib import Path
 from node.app.admin.units import plan_team, sign_team
 from node.app.core.interaction import can_ask, confirmed
 from node.app.core.session import Session
-from node.cli.parsing.arguments import Parser, add_signing, runs
+from node.cli.parsing.arguments import Parser, add_agency_key, runs
 from node.cli.terminal.output import alarm, note, print_json, say
 from node.text.i18n import _
 from node.text.labels import type_label
@@ -16,11 +16,7 @@ def declare(parser: Parser) -> None:
     runs(parser, team, "hamkor team imt-4 mia scc --key mia.key")
     parser.add_argument("unit")
     parser.add_argument("agency", nargs="+", help=_("all agencies of the team; replaces your agency's earlier list"))
-    parser.add_argument(
-        "--key", metavar="FILE", type=Path, required=True, help=_("the agency's root key, or an admin's")
-    )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask before signing"))
-    add_signing(parser)
+    add_agency_key(parser, _("the agency's root key, or an admin's"))
 
 
 def team(session: Session, *, unit: str, agency: list[str], key: Path) -> int:
