@@ -87,6 +87,8 @@ def test_nothing_returns_and_nothing_else_changes(seed):
 @pytest.mark.parametrize("fault", FAULTS)
 def test_the_laws_find_the_fault(fault, monkeypatch):
     plant(*FAULTS[fault], monkeypatch)
-    with pytest.raises(AssertionError):  # noqa: PT012  # the first history that fails ends the run
+    with pytest.raises(AssertionError) as failure:  # noqa: PT012  # the first history that fails ends the run
         for seed in LONG_RUN_SEEDS:
             play_laws(seed)
+    assert failure.traceback[-1].path.name == "laws.py", "a check must find it, and not the set-up"
+    assert "may_refuse" not in str(failure.traceback[-1].statement), "a check must find it, and not a refused command"

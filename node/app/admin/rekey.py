@@ -240,9 +240,9 @@ def _read_authority(home: Home | None) -> Authority | None:
 
 
 def _update_card(home: Home | None, card: Card) -> Card:
-    """Return a card with the name, unit and roles that its key has now, so that a new key undoes no move."""
+    """Return a card with the rank, name, unit and roles that its key has now, so that a new key undoes no change."""
     authority = _read_authority(home)
-    return card if authority is None else replace(as_certified(authority, card), rank=card.rank)
+    return card if authority is None else as_certified(authority, card)
 
 
 def _find_last_signed(home: Home | None, old_key: PublicKey, mark_file: Path) -> LastSigned | None:

@@ -65,7 +65,10 @@ def name_unit(session: Session, key: Path, act: Unit) -> list[EntryId]:
                 agency=unit_agency,
             )
         named = with_next_acts(charter, people, owner.public, [act]).units.get(act.unit)
-        holds = named is not None and act.title in named.title and set(act.regions) <= set(named.regions)
+        if unit_agency is None:  # a joint team has the titles and regions of all its agencies
+            holds = named is not None and act.title in named.title and set(act.regions) <= set(named.regions)
+        else:
+            holds = named is not None and act.title == named.title and set(act.regions) == set(named.regions)
         if not holds and people.authority.may_write(owner.public):
             raise NoEffectError(
                 "another key of {agency} has named {unit} and takes priority; sign with that key",

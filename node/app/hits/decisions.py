@@ -120,7 +120,7 @@ def _plan_drop(session: Session, node: Node, kept: KeptTargets) -> TargetChanges
     def is_wanted(target: OwnTarget, selector: Selector) -> bool:
         return target.id not in ids or (any(map(is_named, target.body.selectors)) and not is_named(selector))
 
-    room = count_room(papers, session.key[1].name, kept.now_ms)
+    room = count_room(papers, session.officer.name, kept.now_ms)
     return withdraw(papers, list_standing(papers, kept.now_ms), is_wanted, room)
 
 

@@ -92,7 +92,7 @@ def _follow_records(session: Session, node: Node, records: Collection[EntryId], 
         return []
     papers, now_ms, notices = decrypted_targets.clerk.papers, wall_ms(), []
     targets = [target for target in papers.targets.values() if target.body.record in records]
-    room = count_room(papers, session.key[1].name, now_ms)
+    room = count_room(papers, session.officer.name, now_ms)
     for record, changes in list(decrypted_targets.records.plan_changes(papers, targets, room, now_ms)):
         write_changes_of_targets(session, node, changes)
         source = decrypted_targets.records.get(record)

@@ -222,7 +222,7 @@ class Table:
         return header.line, header.cells
 
     def _shown_rows(self) -> Iterator[ShownRow]:
-        return shown_rows(self.sheet.rows(), self.layout, self.sorter.parts)
+        return shown_rows(self.sheet.rows(), self.layout, range(self.header + 1))
 
     def _data_rows(self) -> Iterator[tuple[ShownRow, HeaderColumns]]:
         return self._read_data_rows() if self._kept_rows is None else iter(self._kept_rows)

@@ -12,7 +12,7 @@ from node.api.calls.rows import Author, EntryView
 from node.requests.handlers.consultations import find_record, logged_reading, pending_readings
 from node.requests.handlers.record import marked_views
 from node.requests.views.periods import period_ms
-from node.requests.views.rows import author_row, entry_row
+from node.requests.views.rows import entry_row, writer_row
 from node.requests.views.sources import Sources
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
@@ -106,7 +106,7 @@ def _list_events(sources: Sources, record: EntryView) -> Iterator[KnowledgeEvent
     for row in sources.checkpoints.list_receipts(ReceiptsRequest(prefix=record["id"])) or ():
         for node in row["nodes"]:
             if (checkpoint := node["checkpoint"]) is not None:
-                who = author_row(sources.ledger.authority, bytes.fromhex(node["key"]))
+                who = writer_row(sources.ledger, bytes.fromhex(node["key"]), bytes.fromhex(checkpoint["id"]))
                 receipts.append(
                     make_event("received", who, checkpoint["time_ms"], "checkpoint", checkpoint["id"], "ok")
                 )

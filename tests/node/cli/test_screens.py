@@ -204,4 +204,5 @@ def test_what_is_no_selector_is_looked_for(look):
 def test_cut_list_says_of_how_many_and_that_an_alert_lies_beyond(look):
     lines = look("find", PLATE, "--limit=1")[1]
     assert lines[0].startswith("ON RECORD: 4")
+    assert any(line.startswith("shown: 1 of 4") for line in lines)
     assert f"ALERTS IN FORCE that are not shown: 1; hamkor find type:alert {PLATE}" in lines

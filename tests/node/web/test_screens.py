@@ -77,7 +77,8 @@ def test_screens_keep_to_their_requests_and_bytes(
     for address, most in requests_max.items():
         asked.clear()
         html = window.get(address)
-        assert 0 < len(asked) <= most + 1, (address, " ".join(asked))  # and one for the officer's present certificate
+        assert asked[0] == "who", "every screen begins with the officer's present certificate"
+        assert 0 < len(asked[1:]) <= most, (address, asked)
         assert len(html.encode()) <= (48 if address == "/picture" else 28) * 1024, address
         assert sum(len(static_files()[file][0]) for file in set(re.findall('/static/[^"]*', html))) <= 56 * 1024
 

@@ -62,6 +62,8 @@ def with_unread_values(row: CheckedRow, facts: RecordFacts, sources: Sequence[Fi
         return row
     given = {source.field for source in sources if source.columns or source.value != "unspecified"}
     heads = {re.split(r"[.\[]", name)[0] for name in given}
+    if "place" in heads and row.fields.get("place") != facts.imported.get("place"):
+        heads.add("region")  # it is found from the place if no column gives it
     fields = dict(row.fields)
     for name in facts.imported.keys() - heads:
         fields[name] = facts.imported[name]

@@ -67,7 +67,7 @@ def _print_next_steps(session: Session, result: RekeyResult) -> None:
     certifier = _("another agency's council") if card.rank == "agency" else card.agency
     say(_("ask {agency} to run this with its own key file:").format(agency=certifier))
     for command in result.commands:
-        say("  " + for_this_node(command))
+        say("  " + (command if card.rank == "agency" else for_this_node(command)))
     if card.rank == "officer":
         say(_("then give the new key access to records sealed for you alone, such as TLP RED:"))
         say(for_this_node("  hamkor rekey ") + shlex.join(["--key", str(session.key_option), "--hand-to", str(path)]))

@@ -90,7 +90,7 @@ def _kept_until_signed(session: Session, target: Target, changed: dict[str, Valu
     slots = [FIELD + name for name in changed]
     based_on: Value = {
         "live": {slot: list(target.live.get(slot, ())) for slot in slots},
-        "saw": {key.hex(): seq for key, seq in (target.saw or {}).items()},
+        "saw": None if target.saw is None else {key.hex(): seq for key, seq in target.saw.items()},
         "values": {name: target.values.get(name) for name in changed},
     }
     content = changed | {_BASED_ON: based_on}
@@ -107,7 +107,8 @@ def _load_unsent(session: Session, target: Target) -> tuple[dict[str, Value], Ta
     match changed.pop(_BASED_ON, None):
         case {"live": dict() as live, "values": dict() as values, **others}:
             old_live = {**target.live, **cast("dict[str, list[str]]", live)}
-            saw = {bytes.fromhex(key): seq for key, seq in cast("dict[str, int]", others.get("saw", {})).items()}
+            positions = cast("dict[str, int] | None", others.get("saw", {}))
+            saw = None if positions is None else {bytes.fromhex(key): seq for key, seq in positions.items()}
             return changed, replace(target, live=old_live, saw=saw, values=target.values | values)
         case _:
             return changed, target

@@ -88,7 +88,7 @@ def test_kind_of_each_row(tmp_path: Path, content: str, kinds: dict[int, str]) -
 
 @pytest.mark.parametrize(("content", "stated", "ours"), [
     (TWO + "Итого;;;700", 700, 650), (TWO + "Итого;;;0,7 кг", None, None), (PERSONS + "Всего: 3 человека;", 3, 2),
-    (HEAD + "Всего;;;6\n01.03.2026;Навои;опий;5", 6, 5),
+    (TWO + "Итого;;;0,9 кг", 0.9, 0.65), (HEAD + "Всего;;;6\n01.03.2026;Навои;опий;5", 6, 5),
     ("Дата;Вид;Вес;Ед.\n01.03.2026;опий;2;кг\n01.03.2026;опий;500;г\nИтого;;2,4;кг", 2.4, 2.5),
 ])  # fmt: skip
 def test_total_is_compared_with_its_rows(tmp_path: Path, content: str, stated: float | None, ours: float) -> None:
@@ -250,10 +250,21 @@ def test_unit_that_was_given_for_one_file_is_only_mentioned_for_the_next(town: T
     assert "kg" in questions[0]
 
 
+def test_header_that_is_merged_into_a_row_gives_it_no_text(tmp_path: Path) -> None:
+    with xlsxwriter.Workbook(tmp_path / "t") as book:
+        sheet = book.add_worksheet()
+        for line, cells in enumerate([["Дата", "Вид", "Вес, г"], ["01.03.2026", "опий", 5], ["02.03.2026", "опий", 7]]):
+            sheet.write_row(line, 0, cells)
+        sheet.merge_range(0, 3, 1, 3, "Место")
+        sheet.write(2, 3, "Термез")
+    assert [row.fields.get("place") for row in table_in(tmp_path / "t")] == [None, "Термез"]
+
+
 def test_jumbled_rows_are_each_read_refused_or_left_out(tmp_path: Path) -> None:
     rng, headers = Random(1), [HEAD, "ФИО;Дата рождения", "№;Гос. номер;Марка", "Дата;Время;Героин, кг;Героин, г;Опий"]
     cells = [*";".join([*headers, TWO, PERSONS]).replace("\n", ";").split(";"), *[""] * 25, "Итого", "то же", "1", "2"]
     cells += ["²", "٣", "-5", "1e400", "9" * 400, "2 кг 350 г", "1,2,3", "___", "Начальник", "кг", "\x1f", "0", "22.75"]
+    read_count = 0
     for _ in range(50):
         lines = [";".join(rng.choices(cells, k=rng.randint(2, 5))) for _line in range(8)]
         try:
@@ -262,6 +273,8 @@ def test_jumbled_rows_are_each_read_refused_or_left_out(tmp_path: Path) -> None:
             continue
         sorted_lines = {row.line for row in table} | table.sorter.kinds.keys() | {table.header}
         assert sorted_lines == {row.line for row in table.sheet.rows()}
+        read_count += 1
+    assert read_count >= 25
 
 
 @pytest.mark.parametrize(("shown", "right"), [("350,4 г", "350.4 g"), ("350 г", "350.4 g"), ("0,4 кг", "its format")])

@@ -127,6 +127,8 @@ def test_every_reading_command_works_on_a_copy_and_leaves_it_unchanged(ids):
     for line in ("watch heroin", "wanted --follow", "changes --follow", "log --follow"):
         assert "nothing new arrives" in run(line)[2]
     assert content_of("copy") == before
+    Path("intact").mkdir()
+    assert run(f"fetch {ids.seizure} -o intact")[0] == 0
     chunk.write_bytes(b"damaged")
     assert run(f"fetch {ids.seizure} -o .")[0] != 0
     assert chunk.exists()
@@ -147,6 +149,7 @@ def test_bundle_copy_and_node_give_the_same_records(ids):
 
 def test_no_table_of_a_copy_but_its_rows_decides_an_answer(ids):
     honest = [run(line) for line in QUESTIONS]
+    assert [status for status, _out, _err in honest] == [0] * len(QUESTIONS)
     edit_index("DELETE FROM docs", "DELETE FROM consultations")
     Path("copy/node.card").touch()
     with closing(open_lmdb(Path("copy/store"))) as storage, storage.write() as txn:

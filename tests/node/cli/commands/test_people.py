@@ -203,7 +203,9 @@ def test_advice_for_a_root_key_works_and_voids_nothing(town: Town, home: str) ->
     seizure = write(town, SEIZURE, "Umarov")
     if home == "nowhere":
         Path("sss.key.mark").unlink()
-    follow_advice(town, town.ok("rekey -o sss-2.key", "sss", home).replace("ROOT.key", "mia.key"), at="mia-hq")
+    (command,) = re.findall(r"(?m)^  hamkor (.*)$", town.ok("rekey -o sss-2.key", "sss", home))
+    assert "--home" not in command, "another agency runs it, on its own machine"
+    town.ok(command.replace("ROOT.key", "mia.key"), secret=True)
     town.ok(f"council approve {town.ok('council list --ids').strip()}", "scc")
     town.ok(f"certify {town.card('New', 'sss', 'sss-hq')}", "sss-2")
     assert town.json(f"show {seizure}")["status"] == "ok"
@@ -305,3 +307,23 @@ def test_readings_shares_targets_and_erasures_keep_the_old_unit(town: Town) -> N
     assert (units(*before), units(*after)) == (["mia-hq"] * 4, ["imt-5"] * 4)
     town.ok("certify Karimov.card --correct", "mia")
     assert units(*before) == ["imt-5"] * 4
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_new_key_of_a_demoted_admin_is_no_admin(town: Town) -> None:
+    town.ok(f"certify {town.card('Deputy', 'mia', 'mia-hq', more='--role admin')}", "mia")
+    town.ok("certify Deputy.card --rank officer", "mia")
+    follow_advice(town, town.ok("rekey -o new.key", "Deputy").partition("then give")[0], at="mia-hq")
+    assert [chain[0]["rank"] for chain in town.json("who Deputy") if not chain[0]["ended"]] == ["officer"]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize(
+    "words", ["--title Tashkent --region UZ-TK --region UZ-TO", "--title 'Tashkent HQ' --region UZ-TK"]
+)
+def test_unit_refuses_a_part_of_what_the_root_key_has_said(town: Town, words: str) -> None:
+    town.ok(f"certify {town.card('Deputy', 'mia', 'mia-hq', more='--role admin')}", "mia")
+    town.ok("unit mia-hq --title 'Tashkent HQ' --region UZ-TK --region UZ-TO", "mia")
+    assert "takes priority" in town.refused(f"unit mia-hq {words}", "Deputy")

@@ -310,6 +310,17 @@ def test_vanished_column_leaves_its_values(feed: Feed) -> None:
     assert after["items"] == [before["items"][0] | {"amount": "6", "mass_g": "6"}]
 
 
+def test_corrected_place_brings_its_region_although_the_map_has_none(feed: Feed) -> None:
+    columns = '"seized_at" = "day"\n"place" = "place"\n"items" = "drugs"\n'
+    Path("place.toml").write_text(f'[fields]\n{columns}[options]\nkey = "no"\n')
+    options, key = f"--type seizure --map place.toml {feed.source}", f"K{feed.number}-1"
+    regions = []
+    for place in ("Termiz", "Samarqand"):
+        feed.take(f"no;day;place;drugs\n{key};02.02.2026;{place};geroin 5 g kukun\n", options)
+        regions.append(feed.record(key)["fields"]["region"])
+    assert regions == ["UZ-SU", "UZ-SA"]
+
+
 def test_vanished_column_of_one_drug_leaves_that_drug(feed: Feed) -> None:
     options, key = f"--map key.toml {feed.source}", f"K{feed.number}-1"
     feed.take(f"no;Дата;Героин, г;Опий, г\n{key};02.02.2026;5;7\n", options)
