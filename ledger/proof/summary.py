@@ -1,14 +1,16 @@
 """Converts a verified proof to plain maps of text and numbers, for its HTML page and for `hamkor verify`.
 
-Everything comes from the proof and the charter, so nothing that the proof leaves out is known here.
+`proof_view` knows only the proof and the charter. `with_units` adds what only a ledger can say.
 """
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from keys.signing import PublicKey
+from ledger.entries.ledger import Ledger
 from ledger.proof.acts import ProofActs
 from ledger.proof.custody import describe_custody
 from ledger.proof.verdict import Proved, Verdict, Witness
@@ -87,6 +89,21 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         "council": council,
         "opens_files": [*sorted({str(op.fields.get("name")) for op in keyed_attachments})],
     }
+
+
+def with_units(view: Mapping[str, Any], ledger: Ledger) -> dict[str, Any]:
+    """Return `view` with the unit in which each entry was written (SPEC.md 11.3).
+
+    A proof cannot establish that, because it may depend on any earlier entry of the log, and on later corrections.
+    """
+
+    def add_unit(row: Mapping[str, Any]) -> dict[str, Any]:
+        entry = ledger.entry(EntryId(bytes.fromhex(row["id"])))
+        certificate = None if entry is None else ledger.postings.at(entry.key, entry.seq)
+        return {**row, "unit": ledger.authority.unit_under(certificate)}
+
+    lists = {name: [add_unit(row) for row in view[name]] for name in ("steps", "custody", "erased")}
+    return {**view, **lists, "created": add_unit(view["created"])}
 
 
 def _make_operation(

@@ -1,7 +1,7 @@
 """Renders the readable page of a proof, for the screen or for print (SPEC.md 16).
 
-Everything on it comes from the proof itself, as it was checked when the page was made. Nobody signs the page, and it
-says so: only the verifier's output counts. The payload goes between BEGIN and END, at the end.
+Everything on it but the authors' units comes from the proof itself, as it was checked when the page was made. Nobody
+signs the page, and it says so: only the verifier's output counts. The payload goes between BEGIN and END, at the end.
 """
 
 from collections.abc import Callable, Mapping
@@ -189,9 +189,9 @@ def attested_by(view: Mapping[str, Any], _: Translate) -> str:
 
 
 def who(item: Mapping[str, Any], _: Translate) -> str:
-    """Return the author of an entry as "name (agency)". A root key is named by its first digits."""
+    """Return the author of an entry as "name (agency, unit)". A root key is named by its first digits."""
     name = item["name"] or _("root key {key}").format(key=item["key"][:_SHORT_ID_CHARS])
-    return f"{name} ({item['agency']})"
+    return f"{name} ({', '.join(filter(None, (item['agency'], item.get('unit'))))})"
 
 
 def _check_instructions(file: str, _: Translate, *, sealed: bool, erased: bool) -> str:
@@ -417,6 +417,10 @@ def _unproven(view: Mapping[str, Any], _: Translate) -> str:
         )
         lines.insert(
             0, message.format(count=len(unattested), total=1 + len(view["steps"]), threshold=view["threshold"])
+        )
+    if any(entry.get("unit") for entry in (view["created"], *view["steps"], *view["erased"])):
+        lines.append(
+            _("The unit in which each entry was written: it comes from the ledger, and an audit of that checks it.")
         )
     if view["sealed"]:
         lines.append(_("That the other readers could decrypt the text: an audit with a reader's key checks this."))

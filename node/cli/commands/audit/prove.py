@@ -9,7 +9,7 @@ from keys.files import replace_file
 from ledger.entries.eraser import Closed, is_erased
 from ledger.entries.ledger import Ledger
 from ledger.proof.build import build_erased, build_proof
-from ledger.proof.summary import proof_view
+from ledger.proof.summary import proof_view, with_units
 from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file, verify_proof
 from ledger.search.marked_records import record_marks
 from node.app.core.files import check_target
@@ -24,6 +24,7 @@ from node.cli.parsing.arguments import Parser, add_own_key, add_why, runs
 from node.cli.terminal.output import note, print_json, say
 from node.client.offline import up_to_date
 from node.reports.proof import attested_by, erased_by, render_proof, shortfall
+from node.system.suggested_commands import suggesting_with
 from node.text.i18n import _, language
 from protocol.body import parse_step
 from protocol.charter import Charter
@@ -101,7 +102,7 @@ def prove(
         return 1
     if mark:
         consult(session, [proof.record], mark)  # anybody with the file can read the record
-    raw = write_proof(render_proof(view, output.name, _, language()), proof)
+    raw = write_proof(_render_page(session, view, output.name), proof)
     _require_valid(verify_file(raw, charter))
     _write(output, raw)
     if session.json:
@@ -126,6 +127,12 @@ def prove(
         )
     say(_("check it with: {command}").format(command=f"hamkor verify {output} --charter CHARTER"))
     return 0
+
+
+def _render_page(session: Session, view: dict[str, Any], file_name: str) -> str:
+    """Return the proof's page. It is read on other computers, so its commands do not name this node's folder."""
+    with open_reader(session.home) as ledger, suggesting_with("hamkor {}".format):
+        return render_proof(with_units(view, ledger), file_name, _, language())
 
 
 def _build(session: Session, ledger: Ledger, disclosure: Shown, *, steps: str | None) -> tuple[Proof, Charter, str]:

@@ -13,8 +13,9 @@ def test_proof_of_an_exhibit_shows_each_handover_and_what_differs(town: Town) ->
     town.ok(f"prove {exhibit} --partial -o proof.html")
     printed = town.run("verify proof.html --charter charter")[1].partition("Chain of custody")[2]
     page = Path("proof.html").read_text().partition("Chain of custody")[2].partition("History of the record")[0]
-    expected = ["Karimov (mia)", "registered it", "gave it to scc-hq", "Tosheva (scc)", "signed for it"]
+    expected = ["Karimov (mia", "registered it", "gave it to scc-hq", "Tosheva (scc", "signed for it"]
     expected += ["THE SEAL DIFFERS", "by -0.5 g", "b", "lab", "NOBODY ELSE has signed"]
+    assert ("Karimov (mia, mia-hq)" in page, "Tosheva (scc, scc-hq)" in page, "--home" in page) == (True, True, False)
     for text in (printed, page):
         rest = text
         for words in expected:

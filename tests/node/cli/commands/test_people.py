@@ -139,12 +139,21 @@ def test_certify_shows_the_erasure_that_would_lapse_and_what_stays_readable(town
 def test_proof_and_audit_keep_the_old_unit(town: Town) -> None:
     seizure = write(town, SEIZURE, "Saidov")
     town.ok("certify Saidov.card --unit imt-5", "mia")
-    town.run(f"prove {seizure} --partial -o proof.html")
+    town.ok(f"comment {seizure} 'weighed again'", "Saidov")
+
+    def units_on_the_page() -> list[str]:
+        town.ok(f"prove {seizure} --partial --force -o proof.html")
+        history = Path("proof.html").read_text().partition("History of the record")[2].partition("Who signed")[0]
+        return re.findall(r"Saidov \(mia, (.*?)\)", history)
+
+    assert units_on_the_page() == ["mia-hq", "imt-5"]
     charter = verify_charter(decode_charter_file(Path("charter").read_bytes()))
     (person,) = proof_view(verify_file(Path("proof.html").read_bytes(), charter), charter)["people"]
     assert person["chain"][0]["unit"] == "mia-hq"
     report = json.dumps(town.json("audit mia-hq --charter charter"))
     assert ('"sound"' in report, "belong to unit mia-hq" in report) == (True, True)
+    town.ok("certify Saidov.card --unit imt-6 --correct", "mia")
+    assert units_on_the_page() == ["mia-hq", "imt-6"]
 
 
 @pytest.mark.slow
