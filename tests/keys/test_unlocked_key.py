@@ -21,6 +21,7 @@ from keys.signing import PublicKey, SigningKey
 from keys.unlocked_key import SOCKET, OpenedKey, find_unlocked_key, own_folder
 from node.cli import main
 from node.cli.views.unlocked_key import opened_rows, opened_view
+from node.system.subprocesses import python
 from tests.support.cluster import CHEAP
 
 WORDS = b"sir"
@@ -105,10 +106,30 @@ def test_it_is_open_until_lock(account: Path, capsys: pytest.CaptureFixture[str]
     assert hamkor("lock") == 1
 
 
+_KEEPER_WITH_A_CLOCK = """
+import os, sys
+from keys import keeper
+keeper.seconds_since_boot = lambda: os.path.getsize(sys.argv[1])
+keeper._SOCKET_CHECK_S = 0.01
+sys.exit(keeper.main())
+"""
+
+
 def test_it_ends_after_its_time(account: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("node.cli.commands.trust.unlock._seconds", lambda _: 0.3)
-    held = unlocked(key_file(account, "tosheva")[0])
-    until(lambda: find_unlocked_key() is None)
+    clock = account / "clock"  # the size of this file is the keeper's time in seconds
+    clock.touch()
+    command = [sys.executable, "-c", _KEEPER_WITH_A_CLOCK, str(clock)]
+    monkeypatch.setattr(
+        "node.cli.commands.trust.unlock.python",
+        lambda module: (command, python(module)[1]) if module == "keys.keeper" else python(module),
+    )
+    path, key = key_file(account, "tosheva")
+    held = unlocked(path, "--for", "1m")
+    os.truncate(clock, 59)
+    assert held.sign(b"a") == key.sign(b"a")
+    os.truncate(clock, 60)
+    until(lambda: not (own_folder() / SOCKET).exists())
+    assert find_unlocked_key() is None
     with pytest.raises(KeyFileError, match="hamkor unlock"):
         held.sign(b"a")
 

@@ -6,10 +6,13 @@ import subprocess
 import sys
 from contextlib import ExitStack, chdir, redirect_stderr, redirect_stdout
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
+from keys.keyfile import COSTS
 from node.cli import main
+from tests.support.cluster import CHEAP
 from tests.support.paths import ROOT
 
 SECRET = "correct horse"
@@ -53,6 +56,7 @@ class Shell:
                 argv += ["--passphrase-fd", str(reading)]
             for change in (chdir(self.folder), redirect_stdout(out), redirect_stderr(err)):
                 stack.enter_context(change)
+            stack.enter_context(patch.dict(COSTS, interactive=CHEAP, moderate=CHEAP))
             status = main(argv)
         return status, out.getvalue(), err.getvalue()
 

@@ -22,6 +22,7 @@ from ledger.storage.lmdb_store import LmdbStorage, open_lmdb
 from node.home.restart import mark_unreadable
 from node.home.store_repair import repair_store
 from tests.storage_suite import StorageMachine, StorageSuite, enter, fill, keys
+from tests.support.cluster import HANGS_S
 from tests.support.paths import ROOT
 
 pytestmark = pytest.mark.live
@@ -184,7 +185,7 @@ def test_growth_leaves_open_views_valid(storage: LmdbStorage, monkeypatch: pytes
     with storage.read() as view:
         writer = threading.Thread(target=write)
         writer.start()
-        writer.join(20)
+        writer.join(HANGS_S)
         assert not writer.is_alive()
         assert keys(view, "rows") == [b"a"]
         assert view.last("ids") is None
@@ -216,7 +217,7 @@ def test_readers_and_a_growing_writer_share_the_store(storage: LmdbStorage) -> N
             txn.put_many("rows", pairs(batch * 200, 200))
     done.set()
     for reader in readers:
-        reader.join(20)
+        reader.join(HANGS_S)
     assert problems == []
     assert storage.size_bytes() > 7 * MIB
 
@@ -406,8 +407,8 @@ def test_close_waits_for_the_writer(storage: LmdbStorage) -> None:
     closer = threading.Thread(target=storage.close)
     closer.start()
     finish.set()
-    writer.join(20)
-    closer.join(20)
+    writer.join(HANGS_S)
+    closer.join(HANGS_S)
     with pytest.raises(StorageError, match="closed"):
         enter(storage.read())
     again = open_lmdb(storage.path)

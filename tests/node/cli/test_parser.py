@@ -3,10 +3,10 @@
 import argparse
 import dataclasses
 import re
+import resource
 import shutil
 import subprocess
 import sys
-import time
 from collections.abc import Iterator
 
 import pytest
@@ -259,9 +259,11 @@ def test_a_command_that_only_reads_does_not_load_libsodium(command: str) -> None
 
 def test_help_costs_little_more_than_starting_python() -> None:
     def taken_s(*words: str) -> float:
-        started = time.perf_counter()
+        """Processor time, which other processes do not lengthen."""
+        before = resource.getrusage(resource.RUSAGE_CHILDREN)
         subprocess.run([sys.executable, *words], cwd=ROOT, capture_output=True, check=True)
-        return time.perf_counter() - started
+        after = resource.getrusage(resource.RUSAGE_CHILDREN)
+        return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
 
     turns = [(taken_s("-m", "node.cli", "--help"), taken_s("-c", "pass")) for _ in range(7)]
     assert min(cost for cost, _ in turns) < 7 * min(cost for _, cost in turns)

@@ -14,7 +14,7 @@ from protocol.frame import Run, encode_frame
 from protocol.limits import FRAME_BYTES_MAX
 from protocol.message import Frame, Hello, encode_message, read_message
 from protocol.version import THIS
-from tests.support.cluster import Cluster, Node, seeded, seizure, sign_run, until
+from tests.support.cluster import HANGS_S, Cluster, Node, seeded, seizure, sign_run, until
 
 pytestmark = pytest.mark.live
 
@@ -41,13 +41,13 @@ def refused(node: Node, key: PublicKey) -> dict[str, object]:
     return next(dict(row) for row in rows if isinstance(row, dict) and row["key"] == key.hex())
 
 
-async def attack(victim: Node, attacker: Node, messages: list[bytes]) -> str:
+async def attack(victim: Node, attacker: Node, messages: list[bytes], *, is_dropped: bool = True) -> str:
     """Link to the victim with the attacker's key, send, and wait to be dropped; returns the reason, "" if never."""
     address = f"/ip4/127.0.0.1/tcp/{victim.port}/p2p/{peer_id(victim.key.public)}"
     async with open_transport(
         seed=attacker.key.seed, listen=[], announce=[], allowed=lambda key: key == victim.key.public
     ) as transport:
-        with trio.fail_after(60):
+        with trio.fail_after(2 * HANGS_S):
             async with trio.open_nursery() as nursery:
                 reasons: list[str] = []
                 linked = trio.Event()
@@ -70,7 +70,7 @@ async def attack(victim: Node, attacker: Node, messages: list[bytes]) -> str:
                     await trio.sleep(0.005)
                     while transport.queued_bytes(victim.key.public) > FRAME_BYTES_MAX:  # a busy victim reads slowly
                         await trio.sleep(0.005)
-                await trio.sleep(2)
+                await trio.sleep(HANGS_S if is_dropped else 2)
                 nursery.cancel_scope.cancel()
     return reasons[0] if reasons else ""
 
@@ -133,7 +133,7 @@ async def test_entries_that_come_too_early_are_set_aside_and_do_no_harm(three: C
     run = sign_run(network_id, officer, Place(officer.public, 0, None), [("record", seizure(n)) for n in range(4)], 5)
     second = open_row(run.rows[1], open_row(run.rows[0], run.place).after)
     late = Run(run.key, 2, second.id, run.rows[2:])
-    dropped = await attack(victim, attacker, [encode_message(Frame(0, encode_frame([late])))])
+    dropped = await attack(victim, attacker, [encode_message(Frame(0, encode_frame([late])))], is_dropped=False)
     assert dropped == ""
     assert victim.status()["failure"] is None
 
@@ -142,7 +142,7 @@ async def test_uncertified_key_is_refused_in_the_handshake_and_counted(three: Cl
     victim = three.nodes[0]
     stranger = Node("stranger", victim.home, seeded("stranger"), 0)
     with pytest.raises(ExceptionGroup):
-        await attack(victim, stranger, [b"never sent"])
+        await attack(victim, stranger, [b"never sent"], is_dropped=False)
 
     def counted() -> bool:
         answer = victim.ask("peers")

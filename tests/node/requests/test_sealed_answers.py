@@ -39,6 +39,7 @@ from protocol.erasure import Erasure, encode_erasure
 from protocol.frame import sign_run
 from protocol.schema import type_schema
 from protocol.sealed_body import contents
+from tests.support.cluster import HANGS_S
 from tests.support.ledgers import World
 from tests.support.stripped_rows import stripped
 
@@ -404,7 +405,7 @@ def test_who_stops_waiting_for_an_answer_spoils_no_other(office: Office) -> None
     answering.start()
     with ours:
         trio.run(ask)
-    answering.join(20)
+    answering.join(HANGS_S)
     assert not answering.is_alive()
 
 

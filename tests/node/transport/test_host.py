@@ -270,6 +270,7 @@ async def test_junk_on_the_port_harms_nobody() -> None:
             assert isinstance(refused, Refused), name
             assert refused.peer is None
             await stream.aclose()
+        b._limits = TransportLimits()  # an honest handshake may take longer on a busy machine
         await link(a, b)
 
 

@@ -4,7 +4,6 @@ import csv
 import json
 import os
 import threading
-import time
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -147,14 +146,16 @@ def test_words_and_figures_of_marked_records_are_told_for_a_purpose_only(office:
 def test_watch_tells_what_comes_and_no_word_of_what_is_marked(office: Office, marked: str) -> None:
     with open_node(office.nodes[0].home) as node:
         watched = node.follow("watch", words="yard")
-        later = {}
-        thread = threading.Thread(target=lambda: later.update(next(watched)))
-        thread.start()
-        time.sleep(0.5)  # it is there when they come
+        first = threading.Thread(target=lambda: next(watched))
+        first.start()
+        plain = []
+        while first.is_alive():  # until the watch is known to have begun
+            plain.append(office.write(0, *SEIZURE, f"place=Open yard {len(plain)}", by=0))
+            first.join(0.2)
         office.write(0, *SEIZURE, "place=Closed yard", "handling.tlp=AMBER", by=0)
-        seen = office.write(0, *SEIZURE, "place=Some yard", by=0)
-        thread.join(20)
-    assert later["id"] == seen
+        last = office.write(0, *SEIZURE, "place=Some yard", by=0)
+        while (seen := next(watched)["id"]) != last:
+            assert seen in plain
 
 
 def test_record_marked_later_is_marked_and_one_marked_no_longer_is_not(office: Office) -> None:

@@ -21,7 +21,7 @@ from node.client.connection import _Daemon
 from protocol.codec import Value
 from protocol.frame import Run
 from protocol.schema import type_names
-from tests.support.cluster import until
+from tests.support.cluster import HANGS_S, until
 from tests.support.office import SECRET, SEIZURE, Office
 from tests.support.paths import ROOT
 
@@ -551,7 +551,7 @@ def test_watch_prints_new_hits_as_they_arrive(office: Office) -> None:
         finally:
             process.terminate()
             process.wait()
-        reader.join(10)
+        reader.join(HANGS_S)
     assert [json.loads(line)["id"] for line in lines] == written[-len(lines) :]
 
 
