@@ -41,12 +41,24 @@ _NEW_RECORDS_SQL: Final = (
     f"SELECT d.arrival, d.record, {_KIND_COLUMNS} FROM docs d NOT INDEXED {_KIND_JOINS} WHERE {_NEW_DOCS}"  # noqa: S608
     " ORDER BY d.arrival DESC LIMIT :most"
 )
+_KEPT_COUNTS_SQL: Final = (  # of the spans after that of `:after`
+    "SELECT sum(count), type, author FROM arrival_counts"  # noqa: S608
+    f" WHERE author != {EVERYBODY} AND author NOT IN {_OWN} AND span > :after >> {SPAN_BITS} GROUP BY type, author"
+)
+_UNUSUAL_DOCS: Final = f"""(
+  SELECT value FROM json_each(:listed)
+  UNION ALL SELECT arrival FROM docs WHERE arrival > :after AND arrival < ((:after >> {SPAN_BITS}) + 1) << {SPAN_BITS}
+  UNION ALL SELECT arrival FROM docs INDEXED BY docs_retracted WHERE retracted AND arrival > :after
+  UNION ALL SELECT arrival FROM docs INDEXED BY docs_type WHERE type IN ('alert', 'rfi') AND counts AND arrival > :after
+  UNION ALL SELECT doc FROM expiries WHERE doc > :after UNION ALL SELECT doc FROM import_files WHERE doc > :after
+)"""  # noqa: S608  # the new records that the kept counts lack, or whose kind may be more than a type and an author
 _NEWS_COUNTS_SQL: Final = {  # by whether the records are new, or only some steps on them
-    is_new: f"SELECT count(*), {_KIND_COLUMNS} FROM {source} {_KIND_JOINS} WHERE {condition}"  # noqa: S608
-    " AND d.arrival NOT IN (SELECT value FROM json_each(:listed)) GROUP BY 3, 2, 4, 5, 6, 7 ORDER BY 1 DESC, 2"
-    for is_new, source, condition in (
-        (True, "docs d NOT INDEXED", _NEW_DOCS),
-        (False, "json_each(:stepped) j CROSS JOIN docs d ON d.arrival = j.value", f"NOT ({_NEW_DOCS})"),
+    is_new: f"SELECT count(*), {_KIND_COLUMNS}, d.arrival IN (SELECT value FROM json_each(:listed)),"  # noqa: S608
+    f" d.arrival >> {SPAN_BITS} > :after >> {SPAN_BITS} FROM docs d NOT INDEXED {_KIND_JOINS}"
+    f" WHERE d.arrival IN {docs} AND {condition} GROUP BY 3, 2, 4, 5, 6, 7, 8, 9"
+    for is_new, docs, condition in (
+        (True, _UNUSUAL_DOCS, _NEW_DOCS.replace("d.arrival", "+d.arrival")),  # `+` keeps SQLite from scanning the range
+        (False, "(SELECT value FROM json_each(:stepped))", f"NOT ({_NEW_DOCS})"),
     )
 }
 _NEW_TO_READ_SQL: Final = (
@@ -127,13 +139,23 @@ class NewsTables(ChangeTables):
         remarked = [doc for doc, has_remarks in stepped.items() if has_remarks]
         lists = {"stepped": json.dumps([*stepped]), "remarked": json.dumps(remarked), "listed": json.dumps([*listed])}
         counts = Counter[NewsKind]()
-        with self.connection() as db:
+        with self.snapshot() as db:
             values = {**_new_since(after, reader), **lists, "unit": unit, "now": now_ms}
             authors = _load_authors(db)
+
+            def plain_kind(type_name: str, author: int) -> NewsKind:
+                return _read_kind((type_name, author, False, False, "", False), authors)
+
+            for count, type_name, author in db.execute(_KEPT_COUNTS_SQL, values):
+                counts[plain_kind(type_name, author)] += count
             for is_new, sql in _NEWS_COUNTS_SQL.items():
-                for count, *kind in db.execute(sql, values):
-                    counts[_read_kind(kind, authors, is_new=is_new)] += count
-        return counts
+                for count, *kind, is_listed, is_kept in db.execute(sql, values):
+                    if is_new and is_kept:
+                        counts[plain_kind(*kind[:2])] -= count
+                    if not is_listed:
+                        counts[_read_kind(kind, authors, is_new=is_new)] += count
+        rows = [(kind, count) for kind, count in counts.items() if count]
+        return Counter(dict(sorted(rows, key=lambda row: (not row[0].is_new, -row[1], row[0]))))
 
     def concerning(self, after: int, reader: bytes, unit: str, now_ms: int) -> dict[EntryId, int]:
         with self.connection() as db:

@@ -7,7 +7,7 @@
 | `successors`     | alert that ends another, or itself   | the id of the one that ends, and the agency that says so  |
 | `import_files`   | imported record                      | the name of its file                                      |
 | `type_counts`    | type                                 | how many records count, and how many of them are retracted |
-| `arrival_counts` | author and span of arrivals          | how many records count; author 0 stands for everybody     |
+| `arrival_counts` | author, span of arrivals and type    | how many records count; author 0 has all, without a type  |
 
 The rows of a marked record hold only what a masked row shows too, so it never expires here and has no handovers. The
 exception is to whom an exhibit was given. Triggers follow the rows of `docs` that are changed or deleted.
@@ -59,8 +59,10 @@ CREATE TABLE import_files (doc INTEGER PRIMARY KEY, name TEXT NOT NULL) STRICT;
 CREATE TABLE type_counts (type TEXT PRIMARY KEY, count INTEGER NOT NULL, retracted INTEGER NOT NULL)
 STRICT, WITHOUT ROWID;
 CREATE TABLE arrival_counts (
-  author INTEGER NOT NULL, span INTEGER NOT NULL, count INTEGER NOT NULL, PRIMARY KEY (author, span)
+  author INTEGER NOT NULL, span INTEGER NOT NULL, count INTEGER NOT NULL, type TEXT NOT NULL,
+  PRIMARY KEY (author, span, type)
 ) STRICT, WITHOUT ROWID;
+CREATE INDEX docs_retracted ON docs (arrival) WHERE retracted;
 CREATE INDEX steps_news ON steps (arrival) WHERE type NOT IN ('receipt', 'read');
 CREATE TRIGGER count_retraction AFTER UPDATE OF retracted ON docs WHEN old.counts AND new.retracted != old.retracted
 BEGIN
@@ -70,7 +72,7 @@ CREATE TRIGGER forget_work AFTER DELETE ON docs WHEN old.counts
 BEGIN
   UPDATE type_counts SET count = count - 1, retracted = retracted - old.retracted WHERE type = old.type;
   UPDATE arrival_counts SET count = count - 1
-    WHERE author IN ({EVERYBODY}, old.author) AND span = old.arrival >> {SPAN_BITS};
+    WHERE author IN ({EVERYBODY}, old.author) AND span = old.arrival >> {SPAN_BITS} AND type IN ('', old.type);
   DELETE FROM work WHERE doc = old.arrival;
   DELETE FROM work_units WHERE doc = old.arrival;
   DELETE FROM successors WHERE doc = old.arrival;
@@ -156,15 +158,15 @@ class WorkRows:
             self._add_to_counts(db)
 
     def _add_to_counts(self, db: sqlite3.Connection) -> None:
-        by_type, by_arrival = Counter[str](), Counter[tuple[int, int]]()
+        by_type, by_arrival = Counter[str](), Counter[tuple[int, int, str]]()
         for (type_name, author, span), count in Counter(self.new_records).items():
             by_type[type_name] += count
-            by_arrival[author, span] += count
-            by_arrival[EVERYBODY, span] += count
+            by_arrival[author, span, type_name] += count
+            by_arrival[EVERYBODY, span, ""] += count
         sql = "INSERT INTO type_counts VALUES (?, ?, 0) ON CONFLICT DO UPDATE SET count = count + excluded.count"
         db.executemany(sql, by_type.items())
-        sql = "INSERT INTO arrival_counts VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET count = count + excluded.count"
-        db.executemany(sql, [(*key, count) for key, count in by_arrival.items()])
+        sql = "INSERT INTO arrival_counts VALUES (?, ?, ?, ?) ON CONFLICT DO UPDATE SET count = count + excluded.count"
+        db.executemany(sql, [(author, span, count, name) for (author, span, name), count in by_arrival.items()])
 
 
 def rewrite_work_rows(

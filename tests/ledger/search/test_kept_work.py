@@ -234,7 +234,7 @@ def test_records_that_are_not_shown_cost_nothing() -> None:
             waiting = world.ask("waiting", unit="unit-mia", exhibits=True, given=["unit-mia"], owed_max=5, own_max=5)
             boards = [world.ask(op, settled_max=5, open_max=5) for op in ("alerts", "custody")]
             db.set_progress_handler(None, 0)
-        news = world.ask("news", by=world.mia.public, brief=True, limit=5)  # it counts every new record by its kind
+        news = world.ask("news", by=world.mia.public, brief=True, limit=5)
         assert sum(group["count"] for group in news["groups"]) == news["total"] - 5
         assert [len(answer["rows"]) for answer in (news, waiting, *boards)] == [5, 1, 6, 5]
         assert news["total"] == world.index.counts()["vehicle"] * 3 + 1
@@ -244,6 +244,29 @@ def test_records_that_are_not_shown_cost_nothing() -> None:
         assert world.index.count_came(after, b"") == len(world.index.came(after, 10_000))
         new_ids = [record.id for record in world.index.new_records(after, b"", "", world.now_ms, 10_000)]
         assert new_ids == [record for _arrival, _entry, record in world.index.came(after, 10_000)]
+
+
+def test_news_of_ordinary_records_is_counted_without_reading_them() -> None:
+    world, instruction_counts = ChangingLedger(), []
+    for count in (2100, 2 * 2048):  # the last span stays equally full
+        world.write(world.scc, [("record", encode_record("vehicle", {"plate": "01A777BC"}), ())] * count)
+        world.step(world.scc, world.add(world.scc, "vehicle"), "retract", reason="mistake")
+        fill(world, 2)
+        with world.index.connection() as db:
+            ticks: list[None] = []
+            db.set_progress_handler(lambda: ticks.append(None), 1)  # noqa: B023  # it is replaced before `ticks` is
+            world.ask("news", by=world.mia.public, brief=True, limit=5)
+            db.set_progress_handler(None, 0)
+        instruction_counts.append(len(ticks))
+    assert instruction_counts[1] < instruction_counts[0] + 2 * 2048  # less than one for each further record
+    for after in (-1, 2047, 2048, 4000):  # around the ends of the spans that are counted together
+        came = [record for _arrival, entry, record in world.index.came(after, 10_000) if entry == record]
+        expected = Counter(
+            (name, document.retracted is not None)
+            for name, _entry, document in world.index.documents(world.ledger, came)
+        )
+        counts = world.index.count_news(after, b"", "", world.now_ms, stepped={}, listed=())
+        assert Counter((kind.type, kind.is_retracted) for kind in counts.elements()) == expected
 
 
 def test_records_are_due_by_the_term_of_their_agency_and_type() -> None:
