@@ -8,7 +8,7 @@ constant or a default. `node/text/cut_list.py` says what was left out.
 # In an answer of the node.
 NEWS_ROWS = 500  # unless the request has a limit
 REMARKS = 3  # the latest, of one match of a search
-LATER_ALERTS = 8  # that update or cancel one alert, the decisive one first
+LATER_ALERTS = 8  # of other agencies, that dispute one alert
 OVERLAPS = 64  # of one operation
 RETURNING_ROWS = 1000  # records in which an erasure or a revocation brings a value back
 CHECKPOINT_ALARMS = 100

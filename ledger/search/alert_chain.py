@@ -8,7 +8,6 @@ from ledger.records.causes import cause_of_end
 from ledger.records.document import LINK, Document
 from ledger.records.state import AlertEnd, LaterAlert
 from ledger.search.alert_ends import list_ends
-from protocol import list_limits
 from protocol.entry import Entry, EntryId
 
 _RELATIONS: Final = {"cancel": "cancels", "update": "updates"}  # an alert's kind -> its link to the earlier alert
@@ -90,8 +89,7 @@ def find_later_alerts(ledger: Ledger, index: AlertSource, alert: Document) -> li
                 if relation_of(later.document) == "cancels" and later.document.time_ms >= alert.time_ms
             ]
     distinct = {later.document.record: later for later in later_alerts}.values()
-    ordered = sorted(distinct, key=lambda later: rank(later.is_binding, later.order_ms, later.document.record))
-    return ordered[: list_limits.LATER_ALERTS]
+    return sorted(distinct, key=lambda later: rank(later.is_binding, later.order_ms, later.document.record))
 
 
 def rank(is_binding: bool, order_ms: int, record: bytes) -> tuple[bool, int, bytes]:  # noqa: FBT001  # a sort key

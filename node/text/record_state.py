@@ -10,10 +10,12 @@ from ledger.records.field_values import extract_message, names, time_ms
 from ledger.records.sharing_limits import sealed_level
 from node.api.row_state import binding_successor, cause_in
 from node.text.audience import notice_text
+from node.text.cut_list import cut_list
 from node.text.field_lines import fields_of
 from node.text.formatting import when
 from node.text.i18n import _, translate
 from node.text.notices import Notice
+from protocol import list_limits
 from protocol.schema import happened
 from protocol.zone import written
 
@@ -84,13 +86,15 @@ def state_sentences(row: "RecordRow | HistoryAnswer", now_ms: int) -> list[str]:
         return sentences
     if ended_ms := row.get("ended_ms"):
         return [f"{_('EXPIRED')} {clock_time(ended_ms, now_ms)}"]
-    for alert in row.get("followed_by") or ():
+    disputes = cut_list(row.get("followed_by") or (), list_limits.LATER_ALERTS, f"hamkor show {row['id'][:12]}")
+    for alert in disputes.rows:
         sentence = (
             _("CANCELLED BY ANOTHER AGENCY, not confirmed by {unit}")
             if alert["relation"] == "cancels"
             else _("CHANGED BY ANOTHER AGENCY, not confirmed by {unit}")
         )
         sentences.append(f"{sentence.format(unit=sender_name(row))}; {_quote_alert(alert, now_ms)}")
+    sentences += disputes.lines()
     return sentences + _describe_foreign_cancellation(cast("RecordRow", row)) + _describe_disputes(row)
 
 

@@ -31,7 +31,6 @@ from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from node.api.calls.rows import RelatedAlert, Validity
 from node.requests.views.rows import writer_row
-from protocol import list_limits
 from protocol.codec import Value
 from protocol.ids import EntryId
 
@@ -122,10 +121,9 @@ def later_alerts_of(ledger: Ledger, index: Index, record: bytes, agency: str) ->
 
 
 def decisive_alerts_first(rows: Iterable[RelatedAlert]) -> list[RelatedAlert]:
-    """Return the first few of these later alerts without duplicates: the binding ones first, and then the newest."""
+    """Return these later alerts without duplicates: the binding ones first, and then the newest."""
     by_id = {row["id"]: row.copy() for row in rows}
-    ordered = sorted(by_id.values(), key=lambda row: rank(row["binding"], row["order_ms"], bytes.fromhex(row["id"])))
-    return ordered[: list_limits.LATER_ALERTS]
+    return sorted(by_id.values(), key=lambda row: rank(row["binding"], row["order_ms"], bytes.fromhex(row["id"])))
 
 
 def with_all_targets(alert: Document) -> dict[str, Value]:

@@ -5,9 +5,11 @@ from pathlib import Path
 import pytest
 
 from keys.keyfile import load_key_file
+from node.api.row_duties import units_owing
 from node.client import open_node
 from node.client.writing import write
 from node.home import open_home
+from protocol import list_limits
 from protocol.body import encode_step
 from protocol.erasure import Erasure, encode_erasure
 from tests.support.sealed_town import answering, town
@@ -151,3 +153,16 @@ def test_handover_has_every_alert_in_force_with_both_sides_of_a_conflict(town):
         listed = town.ok(line, at="imt-4").partition("what changed")[0]
         assert all(word in listed for word in ("01A112AA", "01A117AA")), line
     assert [row["id"] for row in town.json("handover", at="imt-4")["alerts_in_force"]] == [alert]
+
+
+def test_checks_use_all_later_alerts_and_a_cut_list_of_them_says_so(town, monkeypatch):
+    monkeypatch.setattr(list_limits, "LATER_ALERTS", 1)
+    disputed, updated = send(town), send(town)
+    for words in ("Found", "Seen"):
+        fields = f"kind=cancel status=actual to[]=mia-hq instruction={words} links[0].to={disputed}"
+        town.ok(f"add alert {fields} links[0].relation=cancels --yes", "Tosheva")
+    assert "shown: 1 of 2" in town.ok(f"show {disputed}")
+    follow(town, "update", updated, "Armed")
+    follow(town, "update", updated, "Left --to imt-4")  # the first update has relieved scc-hq
+    (row,) = (row for row in town.json("alert list --all")["rows"] if row["id"] == updated)
+    assert (len(row["followed_by"]), units_owing(row)) == (2, [])
