@@ -8,8 +8,12 @@ import time
 from mmap import PAGESIZE, mmap
 from typing import Any
 
-from keys.sodium import ffi, lib
+import nacl.bindings  # noqa: F401  # starts libsodium
+from nacl._sodium import ffi, lib  # the public wrappers take bytes, which would copy the secret out of its page
+
 from keys.translatable import translatable
+
+__all__ = ["Guarded", "close_to_others", "ffi", "lib", "seconds_since_boot"]
 
 _PR_SET_DUMPABLE = 4
 _SWAP_WARNING = translatable(

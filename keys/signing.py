@@ -46,31 +46,11 @@ class SigningKey:
 
     def sign(self, message: bytes) -> Signature:
         """Return the signature of `message`, 64 bytes, deterministic. Cost: about 20 us."""
-        return self.signing()(message)
+        return Signature(_load_sodium().crypto_sign(message, self._secret)[:SIGNATURE_BYTES])
 
     def signing(self) -> Callable[[bytes], Signature]:
-        """Return a faster `sign` function for one thread. It reuses one buffer, which saves 0.5 us a call.
-
-        It calls the same libsodium function as PyNaCl's wrapper, whose copies cost 1 us.
-        """
-        sodium = _load_sodium()
-        ffi, lib = sodium.ffi, sodium.lib
-        secret, size = self._secret, 1024
-        signed = ffi.new(sodium.BUFFER, size)  # the signature, then a copy of the message
-        signature = ffi.buffer(signed, SIGNATURE_BYTES)
-
-        def sign(message: bytes) -> Signature:
-            nonlocal signed, signature, size
-            if SIGNATURE_BYTES + len(message) > size:
-                size = SIGNATURE_BYTES + 2 * len(message)
-                signed = ffi.new(sodium.BUFFER, size)
-                signature = ffi.buffer(signed, SIGNATURE_BYTES)
-            if lib.crypto_sign(signed, ffi.NULL, message, len(message), secret) != 0:
-                raise RuntimeError("libsodium does not sign")
-            signature_copy: Signature = signature[:]
-            return signature_copy
-
-        return sign
+        """Return `sign`, for the callers of version 0.1."""
+        return self.sign
 
     def unseal(self, box: bytes) -> bytes | None:
         """Open a libsodium sealed box with this key's X25519 pair; None if it does not open."""
@@ -89,23 +69,7 @@ def verify(public: bytes, message: bytes, signature: bytes) -> bool:
 
 
 def all_hold(public: bytes, signed: Iterable[bytes]) -> bool:
-    """Return whether all of `signed` were signed by `public`. Each is a 64-byte signature, then its message.
-
-    Malformed input gives False. This calls the same libsodium function as `verify`, but reuses one buffer, which saves
-    the 2 us a signature that the copies in PyNaCl's wrapper cost.
-    """
-    if len(public) != PUBLIC_BYTES:
-        return False
-    sodium = _load_sodium()
-    ffi, sign_open, size = sodium.ffi, sodium.lib.crypto_sign_open, 0
-    message, length = ffi.NULL, ffi.new("unsigned long long *")
-    for signed_message in signed:
-        if len(signed_message) > size:
-            size = 2 * len(signed_message)
-            message = ffi.new("unsigned char[]", size)
-        if (
-            len(signed_message) < SIGNATURE_BYTES
-            or sign_open(message, length, signed_message, len(signed_message), public) != 0
-        ):
-            return False
-    return True
+    """Return whether all of `signed` were signed by `public`. Each is a 64-byte signature, then its message."""
+    return len(public) == PUBLIC_BYTES and all(
+        verify(public, joined[SIGNATURE_BYTES:], joined[:SIGNATURE_BYTES]) for joined in signed
+    )

@@ -3,9 +3,9 @@
 That takes a tenth of a short command's time, so `signing.py` imports it only when a key is used.
 """
 
-from nacl._sodium import ffi, lib
 from nacl.bindings import (
     crypto_box_seal_open,
+    crypto_sign,
     crypto_sign_ed25519_pk_to_curve25519,
     crypto_sign_ed25519_sk_to_curve25519,
     crypto_sign_open,
@@ -15,9 +15,7 @@ from nacl.exceptions import BadSignatureError, CryptoError
 
 from keys.edge_signatures import check_verifier
 
-__all__ = ["BUFFER", "crypto_sign_seed_keypair", "ffi", "is_signed", "lib", "open_sealed_box"]
-
-BUFFER = ffi.typeof("unsigned char[]")
+__all__ = ["crypto_sign", "crypto_sign_seed_keypair", "is_signed", "open_sealed_box"]
 
 
 def is_signed(public: bytes, message: bytes, signature: bytes) -> bool:

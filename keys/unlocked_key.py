@@ -19,7 +19,7 @@ import os
 import socket
 import stat
 import struct
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -55,9 +55,9 @@ class OpenedKey(SigningKey):
         """Close this connection now. The key stays unlocked."""
         self._stream.close()
 
-    def signing(self) -> Callable[[bytes], Signature]:
-        """Return a function that asks the key agent to sign a message."""
-        return lambda message: Signature(self._request(b"s" + message))
+    def sign(self, message: bytes) -> Signature:
+        """Ask the key agent to sign a message."""
+        return Signature(self._request(b"s" + message))
 
     def unseal(self, box: bytes) -> bytes | None:
         """Open a box; None if it is not for this key."""

@@ -114,7 +114,7 @@ def encode_record(record_type: str, fields: Mapping[str, object]) -> bytes:
     """Return the body of a `record` entry. Raises FormatError on a wrong type name or a value with no encoding."""
     value = cast("Value", {"fields": fields, "type": record_type})
     # a short body can break no bound that only decoding checks
-    return written(value, lambda raw: record_of(value) if len(raw) <= ITEMS_MAX else parse_record(raw))
+    return written(value, lambda raw: record_of(value) if len(raw) <= ITEMS_MAX else parse_record(_fitting(raw)))
 
 
 def encode_step(
@@ -122,7 +122,19 @@ def encode_step(
 ) -> bytes:
     """Return the body of a `step` entry. Raises FormatError."""
     stated = {} if saw is None else {"saw": [[key, saw[key]] for key in sorted(saw)]}
-    return written({"fields": fields, "record": record, "step": step, **stated}, parse_step)
+    return written({"fields": fields, "record": record, "step": step, **stated}, lambda raw: parse_step(_fitting(raw)))
+
+
+def _fitting(body: bytes) -> bytes:
+    """Return the body of a new record or step. Raises FormatError, in words for its author, if it is too large."""
+    if len(body) > BODY_BYTES_MAX:
+        raise FormatError(
+            "the text is too long: it takes {count} bytes, and one entry holds {most} (a Cyrillic letter takes two). "
+            "Shorten it, or attach it as a file",
+            count=len(body),
+            most=BODY_BYTES_MAX,
+        )
+    return body
 
 
 def last_seen(author: bytes, seq: int, saw: Mapping[bytes, int] | None, key: bytes) -> int:

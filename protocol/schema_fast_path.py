@@ -6,9 +6,10 @@ The library also explains the fault, but takes 0.1 s to load.
 
 import re
 from collections.abc import Callable, Mapping
-from datetime import datetime
 from sys import maxsize
 from typing import Any, Final, TypeAlias
+
+from protocol.zone import parse_iso
 
 SchemaTest: TypeAlias = Callable[[Any], object]  # returns a true value if its argument fits
 
@@ -35,7 +36,7 @@ def is_time(value: object) -> bool:
     if not isinstance(value, str):
         return True
     try:
-        return datetime.fromisoformat(value).tzinfo is not None and value[10:11] == "T"
+        return parse_iso(value).tzinfo is not None and value[10:11] == "T"
     except ValueError:
         return False
 

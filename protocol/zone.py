@@ -4,13 +4,33 @@ A time that was shown can be typed back, whatever the machine's zone. On the wir
 independent of zones or names its zone.
 """
 
+import re
 from datetime import datetime, timedelta, timezone
 from typing import Final
 
 ZONE_OFFSET_S: Final = 5 * 3600
 ZONE: Final = timezone(timedelta(seconds=ZONE_OFFSET_S))
-ZONE_NAME: Final = "UTC+05:00"
-_MS_MAX: Final = 253_402_282_799_999  # the last ms of the year 9999 there
+ZONE_NAME: Final = str(ZONE)  # UTC+05:00
+ZONE_SUFFIX: Final = ZONE_NAME.removeprefix("UTC")  # as RFC 3339 writes it
+_MS_MAX: Final = (253_402_300_800 - ZONE_OFFSET_S) * 1000 - 1  # the last ms of the year 9999 there
+_ISO_TIME: Final = re.compile(
+    r"(\d{4}(?:-\d\d-\d\d|\d{4}|-W\d\d(?:-\d)?|W\d\d\d?))"
+    r"(?:[Tt ]((?:[01]\d|2[0-3])(?:(?P<colon>:?)\d\d(?:(?P=colon)\d\d(?:[.,]\d+)?)?)?)"
+    r"(?: ?(Z|[+-]\d\d(?:(?P<zone_colon>:?)[0-5]\d(?:(?P=zone_colon)[0-5]\d)?)?))?)?",
+    re.ASCII,
+)
+
+
+def parse_iso(text: str) -> datetime:
+    """Parse an ISO 8601 day or time, with or without a zone. Raises ValueError for any other text.
+
+    What `datetime.fromisoformat` accepts depends on Python's version: 3.11 takes "21,15" for 21:00:00.15, and 3.14
+    alone reads "24:00". So it is given only what all versions read alike.
+    """
+    match = _ISO_TIME.fullmatch(text)
+    if match is None:
+        raise ValueError("not an ISO 8601 time")
+    return datetime.fromisoformat(f"{match[1]}T{match[2] or '00'}{match[4] or ''}")  # noqa: TID251
 
 
 def local(time_ms: int) -> datetime:

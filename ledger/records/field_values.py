@@ -1,11 +1,11 @@
 """Reads texts, numbers and times from a record's fields, tolerating any value that a peer has written there."""
 
 from collections.abc import Mapping
-from datetime import datetime
 from decimal import Decimal, InvalidOperation
 
 from protocol.codec import Value
 from protocol.schema import ends
+from protocol.zone import parse_iso
 
 
 def extract_message(type_name: str, fields: Mapping[str, Value]) -> str:
@@ -40,7 +40,7 @@ def decimal(value: Value) -> Decimal | None:
 def time_ms(value: Value) -> int | None:
     """Convert an RFC 3339 time with a zone to milliseconds since 1970 UTC. Return None for anything else."""
     try:
-        moment = datetime.fromisoformat(value) if isinstance(value, str) else None
+        moment = parse_iso(value) if isinstance(value, str) else None
     except ValueError:
         return None
     return round(moment.timestamp() * 1000) if moment is not None and moment.tzinfo is not None else None

@@ -6,13 +6,13 @@ The key is used here and never reaches the daemon: the client asks where the log
 import fcntl
 import os
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TypeAlias
 
 from keys.entropy import system_entropy
-from keys.errors import BusyError, KeyFileError, MarkError
+from keys.errors import BusyError, HamkorError, KeyFileError, MarkError
 from keys.mark import Mark, mark_path
 from keys.signing import PublicKey, SigningKey
 from keys.translatable import translatable
@@ -21,6 +21,7 @@ from node.api.errors import not_understood
 from node.api.request import send
 from node.api.submit import BATCH_MAX, batch_size, naming, pending_runs, refuse_other_network, remember, salted
 from node.client.connection import Node
+from node.client.unsent_texts import forget_unsent
 from node.system.clock import wall_ms
 from node.text.clock_warnings import check_clock
 from protocol.acts import required_capability
@@ -69,6 +70,8 @@ def write(
         }
         prepared = _flush_pending(node, mark, kind, sorted(capabilities))
         check_clock(prepared.doubt, prepared.now_ms, insisted=clock_is_right)
+        with suppress(OSError, HamkorError):  # this must not stop a writer; `news` tries again and reports the failure
+            forget_unsent(node, key_path)
 
         def submit(run: Run, batch_ids: Sequence[EntryId], start: int) -> None:
             if before_submit is not None:

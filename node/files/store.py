@@ -195,8 +195,8 @@ class FileStore:
     def drop(self, gone: Iterable[bytes], kept: Iterable[bytes]) -> None:
         """Delete the files in `gone`, except the chunks that they share with files in `kept` or with pinned files."""
         protected = {*kept, *self.pinned()}
-        chunks = {chunk_hash for listed in gone for chunk_hash in (listed, *self._listed_chunks(listed))}
-        for chunk_hash in chunks.difference(protected, *map(self._listed_chunks, protected)):
+        chunks = {chunk_hash for listed in gone for chunk_hash in (listed, *self.listed_chunks(listed))}
+        for chunk_hash in chunks.difference(protected, *map(self.listed_chunks, protected)):
             self.path(chunk_hash).unlink(missing_ok=True)
             self._holder_path(chunk_hash).unlink(missing_ok=True)
         if chunks:
@@ -214,7 +214,7 @@ class FileStore:
         try:
             return {
                 chunk_hash: self.path(chunk_hash).stat().st_size
-                for chunk_hash in (list_hash, *self._listed_chunks(list_hash))
+                for chunk_hash in (list_hash, *self.listed_chunks(list_hash))
             }
         except OSError:
             return {}
@@ -241,7 +241,7 @@ class FileStore:
         disk = disk_usage(self._folder if self._folder.exists() else self._folder.parent)
         return disk.free >= min(_SPARE_BYTES, disk.total // 10)
 
-    def _listed_chunks(self, list_hash: bytes) -> list[bytes]:
+    def listed_chunks(self, list_hash: bytes) -> list[bytes]:
         """Return the chunk hashes in a file's list, or none if the list is missing or malformed."""
         listed = self.read(list_hash)
         return (

@@ -12,10 +12,11 @@ from typing import Final, Literal
 
 from keys.errors import HamkorError, UsageError
 from keys.files import replace_file
-from node.home.layout import Home, read_bounded
+from keys.signing import PUBLIC_BYTES, PublicKey
+from node.home.layout import Home, read_bounded, whole_address
 from node.system.interfaces import machine_hosts
 from protocol.card import decode_card_file
-from protocol.limits import ADDRESSES_MAX, CARD_BYTES_MAX
+from protocol.limits import ADDRESS_BYTES_MAX, ADDRESSES_MAX, CARD_BYTES_MAX
 
 PORT: Final = 4090
 EVERY_INTERFACE: Final = ("0.0.0.0", "::")  # noqa: S104
@@ -86,6 +87,19 @@ def reachable_at(listen: Sequence[str], hosts: Sequence[str]) -> list[str]:
 def listening_host(host: str) -> str:
     """Return where to listen to be reached at an IPv4 address: that address, or 0.0.0.0 if it is a router's."""
     return host if ip_address(host).is_loopback or host in machine_hosts() else EVERY_INTERFACE[0]
+
+
+def check_announce(addresses: Sequence[str]) -> None:
+    """Raise UsageError if a node could not publish all of these addresses, each with its peer id."""
+    if len(addresses) > ADDRESSES_MAX:
+        raise UsageError(
+            "announce has {count} addresses, and a node can publish {most}; remove some",
+            count=len(addresses),
+            most=ADDRESSES_MAX,
+        )
+    for address in addresses:
+        if len(whole_address(address, PublicKey(bytes(PUBLIC_BYTES))).encode()) > ADDRESS_BYTES_MAX:
+            raise UsageError("announce has an address that is too long to publish: {address}", address=address)
 
 
 def announced(home: Home, hosts: Sequence[str]) -> tuple[str, ...]:

@@ -4,14 +4,13 @@ A copy is a home without a node key. Its file `copied-from` holds the public key
 in hexadecimal; copies that earlier versions made lack it.
 """
 
+import errno
 import grp
-from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
 from hashlib import sha256
 from itertools import islice
 from pathlib import Path
-from shutil import copyfile
 from typing import Final
 
 from keys.errors import HamkorError, HomeError, LocalError
@@ -52,11 +51,23 @@ def save_files(home: Home, copy: Home) -> None:
     for chunk in home.files_path.glob(_CHUNKS):
         target = copy.files_path / chunk.parent.name
         owned_folder(target)
-        with suppress(FileNotFoundError):  # erased meanwhile
-            copyfile(chunk, target / chunk.name)  # copies no modes, which FAT refuses
+        try:
+            content = chunk.read_bytes()
+        except FileNotFoundError:  # erased meanwhile
+            continue
+        except OSError as error:
+            if error.errno != errno.EIO:
+                raise
+            content = b""  # a bad sector must not cost the rest of the copy; `damaged_chunks` reports this chunk
+        (target / chunk.name).write_bytes(content)
     _carry_local_state(home, copy)
     if (origin := origin_of(home)) is not None:
         replace_file(copy.path / _ORIGIN, f"{origin.hex()}\n".encode())
+
+
+def damaged_chunks(copy: Home) -> set[str]:
+    """Return the hexadecimal hashes of the chunks in a copy that `restore_files` would leave out."""
+    return {path.parent.name + path.name for path in copy.files_path.glob(_CHUNKS) if _read_chunk(path) is None}
 
 
 def save_settings(home: Home, copy: Home) -> None:
@@ -74,7 +85,7 @@ def restore_files(copy: Home, home: Home) -> int:
     Raises OSError or LocalError if the home cannot be written.
     """
     store, damaged = FileStore(home.files_path), 0
-    chunks = _read_chunks(copy.files_path)
+    chunks = map(_read_chunk, copy.files_path.glob(_CHUNKS))
     while batch := list(islice(chunks, SAVED_TOGETHER)):
         damaged += batch.count(None)
         store.save_all(dict(filter(None, batch)))
@@ -103,16 +114,14 @@ def _is_in(address: str, wildcards: set[str]) -> bool:
     return ":" not in host and address_of(EVERY_INTERFACE[0], port) in wildcards
 
 
-def _read_chunks(folder: Path) -> Iterator[tuple[bytes, bytes] | None]:
-    """Yield the hash and content of each chunk in a folder, or None for one that is unreadable or not what it says."""
-    for path in folder.glob(_CHUNKS):
-        try:
-            content = read_bounded(path, CHUNK_BYTES_MAX) if path.is_file() else b""
-        except (OSError, HomeError):
-            yield None
-            continue
-        digest = sha256(content).digest()
-        yield (digest, content) if digest.hex() == path.parent.name + path.name else None
+def _read_chunk(path: Path) -> tuple[bytes, bytes] | None:
+    """Return the hash and content of a chunk, or None if it is unreadable or not what its name says."""
+    try:
+        content = read_bounded(path, CHUNK_BYTES_MAX) if path.is_file() else b""
+    except (OSError, HomeError):
+        return None
+    digest = sha256(content).digest()
+    return (digest, content) if digest.hex() == path.parent.name + path.name else None
 
 
 def _read_carried(path: Path) -> bytes:

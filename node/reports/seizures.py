@@ -6,7 +6,6 @@ result lists the nodes that are not heard from, since they may know more.
 
 import re
 from collections.abc import Callable, Container, Iterable, Sequence
-from datetime import datetime
 from decimal import Decimal, InvalidOperation
 from html import escape
 from typing import Final
@@ -30,7 +29,7 @@ from node.text.double_counting import credited_lines, uncounted_lines
 from node.text.i18n import language, noted
 from node.text.labels import label, page_lines, type_label
 from protocol import list_limits
-from protocol.zone import written
+from protocol.zone import parse_iso, written
 
 _GAP_MONTHS_MAX: Final = 6  # a longer gap is one mark, so that a single wrong year does not push all others away
 _CHART_PX, _BAR_PX = 940, 150
@@ -409,7 +408,7 @@ def record_time(row: ReportRecord) -> tuple[int, str]:
     """
     time_text = str(row.get("time") or "")
     try:
-        parsed = datetime.fromisoformat(time_text)
+        parsed = parse_iso(time_text)
         if parsed.tzinfo is not None:
             at_ms = int(parsed.timestamp() * 1000)
             return at_ms, when_of(at_ms)

@@ -26,6 +26,7 @@ _HOST: Final = re.compile(r"[a-z0-9_-]{1,63}(?:\.[a-z0-9_-]{1,63})*\.?|[0-9a-f:.
 _CREDENTIAL_BYTES_MAX: Final = 255  # SOCKS5 sends the length in one byte
 _LOGIN_STATUSES: Final = (401, 407)
 _STATUS_LINE: Final = re.compile(rb"HTTP/1\.[01] +(\d{3}[^\r\n]*)")
+_INTERIM_REPLIES: Final = re.compile(rb"\A(?:HTTP/1\.[01] +1\d\d.*?\n\r?\n)+", re.DOTALL)  # RFC 9110, 15.2
 _REPLY_BYTES_MAX: Final = 16 * 1024
 _REPLY_CHARS_MAX: Final = 80  # of a refusal, in our message
 
@@ -159,7 +160,10 @@ def _add_to_http_reply(reply: bytearray, byte: bytes) -> bool:
     reply += byte
     if byte and len(reply) < _REPLY_BYTES_MAX and not reply.endswith((b"\n\r\n", b"\n\n")):
         return False
-    status = _STATUS_LINE.match(reply)
+    final_reply = _INTERIM_REPLIES.sub(b"", reply)
+    if byte and len(reply) < _REPLY_BYTES_MAX and not final_reply:
+        return False
+    status = _STATUS_LINE.match(final_reply)
     if status is not None and not status[1].startswith(b"2"):
         raise ProxyError(status[1].decode("latin-1"), error_code=int(status[1][:3]))
     if status is None or not byte or len(reply) >= _REPLY_BYTES_MAX:

@@ -6,7 +6,6 @@ those too.
 
 import re
 from collections.abc import Mapping
-from datetime import datetime
 from functools import lru_cache
 from typing import TYPE_CHECKING, Final
 
@@ -16,7 +15,7 @@ from node.text.field_lines import fields_of, lines_of
 from node.text.i18n import _, language, noted
 from protocol.codec import Value
 from protocol.schema import resolve, type_names, type_schema
-from protocol.zone import ZONE
+from protocol.zone import ZONE, parse_iso
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow, AnyTypedRow
@@ -326,7 +325,7 @@ def stated_mass_text(drug: Mapping[str, Value]) -> str:
 def time_text(value: Value) -> str:
     """Format an ISO 8601 time as somebody would type it, in Uzbekistan's zone. Anything else is returned as text."""
     try:
-        return datetime.fromisoformat(str(value)).astimezone(ZONE).strftime("%Y-%m-%d %H:%M")
+        return parse_iso(str(value)).astimezone(ZONE).strftime("%Y-%m-%d %H:%M")
     except (ValueError, OverflowError):
         return str(value)
 

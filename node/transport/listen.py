@@ -11,7 +11,9 @@ import trio
 
 from keys.errors import BusyError, LocalError, UsageError
 from keys.signing import PublicKey
+from node.home.addresses import check_announce
 from node.transport.libp2p_patches import parse_listen, parse_target, peer_name
+from protocol.limits import ADDRESSES_MAX
 
 _WILDCARDS = ("/ip4/0.0.0.0", "/ip6/::")
 
@@ -60,9 +62,10 @@ def published_addresses(
     if ports:
         announced = [f"{a.removesuffix('/tcp/0')}/tcp/{ports[0]}" if a.endswith("/tcp/0") else a for a in announced]
     addresses = tuple(f"{address}{suffix}" for address in announced or listened)
+    check_announce(announced)
     for address in addresses:
         try:
             parse_target(address)
         except ValueError as error:
             raise UsageError("cannot announce the address: {error}", error=error) from None
-    return addresses
+    return addresses[:ADDRESSES_MAX]

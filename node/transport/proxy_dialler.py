@@ -5,6 +5,7 @@ from typing import Final
 
 import trio
 
+from keys.translatable import translatable
 from node.system.proxy import ProxyRefusedError, ProxyServer, ProxyUnusableError
 
 _log = logging.getLogger("hamkor.transport")
@@ -16,7 +17,7 @@ class ProxyDialler:
     """Opens connections through one proxy. Each failure is logged once, and again only after it has worked."""
 
     def __init__(self, proxy: ProxyServer) -> None:
-        self.trouble = ""  # why the last dial could not use the proxy at all
+        self.trouble = ""  # why the last dial could not use the proxy at all, or got no answer from it
         self._proxy = proxy
         self._logged: dict[tuple[str, int], str] = {}
 
@@ -29,9 +30,15 @@ class ProxyDialler:
             self.trouble = error.told if isinstance(error, ProxyUnusableError) else ""
             self._log_once(host, port, str(error))
             raise OSError(str(error)) from None
-        except trio.Cancelled:  # the dial has timed out, or another one has overtaken it
+        except (trio.Cancelled, BaseExceptionGroup):  # timed out or overtaken; `open_tcp_stream` raises that in a group
             if trio.current_time() - began_s >= _SILENT_S:
-                self._log_once(host, port, f"no answer from the proxy {self._proxy}, or from {host} at port {port}")
+                self.trouble = translatable(
+                    "no answer from the proxy {proxy}, or from {host} at port {port}; check its address and type",
+                    proxy=str(self._proxy),
+                    host=host,
+                    port=port,
+                )
+                self._log_once(host, port, str(self.trouble))
             raise
         self.trouble = ""
         self._logged.pop((host, port), None)

@@ -7,7 +7,8 @@ from typing import Any, Final, NoReturn
 
 from keys.errors import FormatError
 from keys.translatable import TranslatableMessage, translatable
-from sim.exercise.case import LANGUAGES, Text
+from protocol.country import LANGUAGES
+from sim.exercise.case import Text
 
 EVENTS_MAX: Final = 1000
 SPAN_MAX_MS: Final = 14 * 86_400_000

@@ -12,7 +12,7 @@ const CONTENT = {
 };
 
 const unitOf = ({ unit, rank, name }) => unit || (rank === "node" ? name : "");
-const timeOf = (text) => (/^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : null);
+const timeOf = (text) => (/^\d{4}-\d\d-\d\dT(?!24)[\d:.]+(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : null);
 
 /** For each unit in `to`, the steps that are its word. */
 function wordsOf(document, agencies, teams) {

@@ -277,6 +277,12 @@ def test_docstrings_and_pages_name_files_that_exist() -> None:
     assert not missing, "\n".join(sorted(missing))
 
 
+def test_contributing_names_folders_that_exist() -> None:
+    folders = re.findall(r"`([a-z][a-z_/]*/)`", (ROOT / "CONTRIBUTING.md").read_text())
+    assert len(folders) > 40
+    assert [folder for folder in folders if not (ROOT / folder).is_dir()] == []
+
+
 def test_a_file_of_another_folder_needs_its_path() -> None:
     text = "`signing.py`, `protocol/entry.py`, `entry.py`, keys/gone.py"
     assert missing_files("keys/__init__.py", text) == ["entry.py", "keys/gone.py"]

@@ -7,6 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from keys.errors import AdmissionError, FormatError
+from protocol.body import encode_record, encode_step
 from protocol.codec import pack
 from protocol.entry import EntryId, NetworkId, Place, check_link, open_row, read_row, sign_row, verify_entry
 from protocol.limits import BODY_BYTES_MAX, HEADER_BYTES_MAX, REFS_MAX, SEQ_MAX
@@ -129,3 +130,11 @@ def test_withholding_the_body_leaves_the_id() -> None:
     assert (without.id, without.header, without.body) == (entry.id, entry.header, None)
     verify_entry(without, NETWORK)
     assert FIELDS["place"].encode() not in bare
+
+
+def test_text_that_is_too_long_in_bytes_is_refused_with_the_reason() -> None:
+    text = "я" * 150_000
+    with pytest.raises(FormatError, match="a Cyrillic letter takes two"):
+        encode_record("note", {"text": text})
+    with pytest.raises(FormatError, match="a Cyrillic letter takes two"):
+        encode_step(bytes(32), "comment", {"text": text})

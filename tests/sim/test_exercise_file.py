@@ -13,8 +13,9 @@ from keys.errors import FormatError
 from node.system import clock
 from node.system.clock import Pace, set_clock
 from protocol.charter import exercise_name
+from protocol.country import LANGUAGES
 from sim.exercise.board import Deed
-from sim.exercise.case import LANGUAGES, Case, Text, spoken_in
+from sim.exercise.case import Case, Text, spoken_in
 from sim.exercise.cexf import convert, draft
 from sim.exercise.command import case_of, shipped
 from sim.exercise.conduct import Conductor

@@ -11,8 +11,8 @@ from ledger.hits.keeping import TargetChanges
 from ledger.hits.matching import Matcher
 from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.reports import Reporter
-from sim.hits.records import StoryRecord
-from sim.hits.seeds import play_hits
+from tests.sim.hits.records import StoryRecord
+from tests.sim.hits.seeds import play_hits
 
 pytestmark = pytest.mark.sim
 

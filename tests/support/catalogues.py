@@ -17,6 +17,7 @@ from jinja2 import Environment
 from jinja2.ext import extract_from_ast
 
 from keys import errors
+from protocol.country import TRANSLATIONS
 from tests.support.paths import ROOT
 
 FOLDER = ROOT / "node" / "locale"
@@ -25,7 +26,7 @@ KEYWORDS = {  # which argument is a sentence that somebody sees
     "mapping": 1, "exactly": 2, "_array": 3, "take": 1, "read_file": 2, "_body": 2,  # what is wrong, by its name
     **{name: int(name == "AdmissionError") for name, kind in vars(errors).items() if isinstance(kind, type)},
 }  # fmt: skip
-LANGUAGES = ("uz", "ru")
+LANGUAGES = TRANSLATIONS
 SAID = [  # files whose functions return sentences that somebody sees
     ROOT / path for path in ("ledger/entries/what_if.py", "node/home/health.py", "node/daemon/indexer/process.py")
 ]

@@ -18,6 +18,7 @@ from typing import Any, Final
 
 from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import Remembered, coarse, fold, words_of
+from protocol.country import COUNTRY, LANGUAGE_NAMES
 
 _WORDS_MAX: Final = 5  # in one name
 _WORD_MIN: Final = 4  # shorter words are not searched for an ending
@@ -37,9 +38,9 @@ _KINDS: Final = {  # folded word -> the word that stands for all of its kind
     }.items()
     for word in words.split()
 }
-_LANGUAGES: Final = ("uz", "uz_cyrl", "ru", "en")
+_LANGUAGES: Final = tuple(code + script for code in LANGUAGE_NAMES for script in ("", "_cyrl"))
 _NEVER_ALONE: Final = frozenset({"other"})  # the code for anything unnamed; no text refers to it
-UNKNOWN_REGION: Final = "UZ-XX"  # somewhere in Uzbekistan. ISO 3166-2 has no such code, but it fits the schema
+UNKNOWN_REGION: Final = f"{COUNTRY}-XX"  # somewhere in Uzbekistan. ISO 3166-2 lacks this code, but the schema allows it
 _UNKNOWN_REGION_NAMES: Final = {"en": "region unknown", "uz": "hududi noma’lum", "ru": "регион неизвестен"}
 _UNKNOWN_REGION_WORDS: Final = frozenset(
     map(fold, (UNKNOWN_REGION, "unknown", "noma’lum", "неизвестно", "неизвестен", *_UNKNOWN_REGION_NAMES.values()))

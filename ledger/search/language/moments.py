@@ -12,7 +12,7 @@ from typing import Final, Literal, TypeAlias
 
 from keys.errors import UsageError
 from ledger.search.language.date_words import DateParts, date_parts, distance_from_now, month_number
-from protocol.zone import ZONE, local
+from protocol.zone import ZONE, ZONE_SUFFIX, local, parse_iso
 
 _MOMENT: Final = re.compile(
     r"(?:(?P<first>\d{4})(?P<mark>[./-])(?P<month>\d{1,2})(?P=mark)(?P<last>\d{1,2})"
@@ -23,7 +23,6 @@ _MOMENT: Final = re.compile(
     re.IGNORECASE,
 )
 _USUAL: Final = re.compile(r"(\d\d)\.(\d\d)\.(\d{4})(?: ((?:[01]\d|2[0-3]):[0-5]\d))?", re.ASCII)
-_OFFSET: Final = datetime(2000, 1, 1, tzinfo=ZONE).isoformat()[-6:]
 Tense: TypeAlias = Literal["past", "nearest", "future"]  # How to complete a time whose day or year is left out.
 _SECOND: Final = re.compile(r":\d\d:\d\d")
 _AGO: Final = {"d": 86_400_000, "h": 3_600_000}
@@ -70,7 +69,7 @@ def _parse_period(text: str, now_ms: int, tense: Tense) -> tuple[datetime, datet
     if len(readings) > 1:
         return None
     iso_text = readings[0] if readings else text
-    begin = datetime.fromisoformat(iso_text)
+    begin = parse_iso(iso_text)
     begin = begin if begin.tzinfo is not None else begin.replace(tzinfo=ZONE)
     with suppress(ValueError):
         date.fromisoformat(iso_text)
@@ -142,7 +141,7 @@ def moments(text: str) -> list[str]:
     if usual := _USUAL.fullmatch(text):  # the usual form in tables; this path takes a quarter of the time
         with suppress(ValueError):
             date.fromisoformat(written := f"{usual[3]}-{usual[2]}-{usual[1]}")
-            return [f"{written}T{usual[4]}:00{_OFFSET}" if usual[4] else written]
+            return [f"{written}T{usual[4]}:00{ZONE_SUFFIX}" if usual[4] else written]
     match = _MOMENT.fullmatch(" ".join(text.split()))
     if match is None:
         dated_parts = [parts for parts in date_parts(text) if parts.year]
@@ -175,10 +174,6 @@ def _format_moment(day: Sequence[str], match: re.Match[str], zone: str) -> str:
         moment = datetime(year, month, date, hour, minute, second, tzinfo=ZONE)
         if not match["hour"]:
             return moment.date().isoformat()
-        return (
-            moment.isoformat()
-            if not zone
-            else datetime.fromisoformat(moment.isoformat()[:19] + zone.upper()).isoformat()
-        )
+        return moment.isoformat() if not zone else parse_iso(moment.isoformat()[:19] + zone.upper()).isoformat()
     except ValueError:
         return ""

@@ -13,18 +13,19 @@ from typing import Final, NamedTuple
 
 from ledger.search.language.labels import split_label
 
+HOME_CODE: Final = "998"  # Uzbekistan's
 NATIONAL_DIGITS: Final = 9  # in Uzbekistan, Tajikistan, Kyrgyzstan and Afghanistan
 _DIGITS_MIN, _DIGITS_MAX = 7, 18  # the longest is dialled with 8 10
 _OPERATORS: Final = re.compile(  # mobile operators and the regions' area codes in Uzbekistan
     r"20|33|50|55|6[1-25-79]|7[0-9]|8[078]|9[0-57-9]"
 )
 _LENGTHS: Final = {  # of a country's numbers, with its code
-    **dict.fromkeys(("998", "996", "992", "994", "995", "375", "380", "90", "98", "92", "91"), 12),
+    **dict.fromkeys((HOME_CODE, "996", "992", "994", "995", "375", "380", "90", "98", "92", "91"), 12),
     **dict.fromkeys(("993", "93", "7"), 11),
     "86": 13,
 }
 _CODE: Final = re.compile("|".join(_LENGTHS))
-_NINE_DIGIT_CODES: Final = ("998", "992", "996", "93")
+_NINE_DIGIT_CODES: Final = (HOME_CODE, "992", "996", "93")
 _DECIMAL: Final = re.compile(r"\d+[.,]0+")  # as a spreadsheet writes a number
 _PHONE_ALONE: Final = re.compile(r"[\W\d_]+")
 
@@ -38,7 +39,7 @@ class _Dialling(NamedTuple):
 
 
 _DIALLING: Final = (  # the likeliest first
-    _Dialling(998, ("", "8"), 9),
+    _Dialling(int(HOME_CODE), ("", "8"), NATIONAL_DIGITS),
     _Dialling(992, ("", "8"), 9),
     _Dialling(93, ("", "0"), 9),
     _Dialling(996, ("", "0"), 9),
@@ -111,7 +112,7 @@ def usual_phone(digits: str) -> str | None:
     if has_exit_code(digits):
         return _read_international(digits[_exit_code_digits(digits) :])
     if (national := home_digits(digits)) is not None:
-        return "+998" + national
+        return f"+{HOME_CODE}{national}"
     if len(digits) == 11 and digits.startswith(("89", "87")):
         return "+7" + digits[1:]
     code = _CODE.match(digits)
@@ -130,7 +131,8 @@ def national_readings(digits: str, *, mobile_only: bool = False) -> tuple[str, .
     candidates = (f"+{code}{national}" for code, national in _split_national(digits))
     numbers = tuple(number for number in candidates if _is_valid(number, mobile_only=mobile_only))
     if not numbers and digits[0] == "0" and len(digits) == NATIONAL_DIGITS + 1:  # as foreigners write Uzbek numbers
-        return ("+998" + digits[1:],) if _is_valid("+998" + digits[1:], mobile_only=mobile_only) else ()
+        number = f"+{HOME_CODE}{digits[1:]}"
+        return (number,) if _is_valid(number, mobile_only=mobile_only) else ()
     return numbers
 
 

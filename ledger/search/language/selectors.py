@@ -16,6 +16,7 @@ from typing import Final
 from ledger.records.lookalikes import LOOKALIKES, compact_number
 from ledger.search.language.folding import Remembered
 from ledger.search.language.phone_numbers import (
+    HOME_CODE,
     NATIONAL_DIGITS,
     ascii_digits,
     countryless_key,
@@ -45,7 +46,7 @@ _RUN: Final = re.compile(  # a digit comes first, so that a search goes from one
     rf"\d(?<!\w\d)(?:[{_SEPARATORS}]{{0,3}}\+?\d){{8,}}(?!\w)"
 )
 _PLUS: Final = re.compile(rf"\+[{_SEPARATORS}]{{0,2}}\Z")  # before a run
-_STORED_PHONE: Final = re.compile(r"\+998[0-9]{9}")  # nearly every value of a phone field; it needs no parsing
+_STORED_PHONE: Final = re.compile(rf"\+{HOME_CODE}[0-9]{{{NATIONAL_DIGITS}}}")  # the usual value; it needs no parsing
 _GROUP: Final = re.compile(r"\+?\d+")
 _GROUPS_MAX: Final = 8  # 8 10 998 90 123 45 67 has seven
 _CUT_BEFORE: Final = re.compile(r"\d[.:/]|\w-")  # a run that goes on from a time, a date or the number of a paper
@@ -211,7 +212,9 @@ def _is_usual_grouping(digits: str, shape: tuple[int, ...]) -> bool:
     if len(digits) == 11:
         return digits[:2] in ("89", "87", "79", "77") and shape in _LONG
     if len(digits) == 12:
-        return digits.startswith(("992", "996")) or (digits.startswith("998") and home_digits(digits[3:]) is not None)
+        return digits.startswith(("992", "996")) or (
+            digits.startswith(HOME_CODE) and home_digits(digits[3:]) is not None
+        )
     return home_digits(digits) is not None
 
 

@@ -3,15 +3,34 @@
 from dataclasses import dataclass
 from pathlib import Path
 from shutil import rmtree
+from typing import cast
 
 from keys.errors import LocalError
 from keys.files import owned_folder, replace_file, sync_disk, sync_folder
+from ledger.entries.eraser import scan_attachments
+from ledger.entries.ledger import Ledger
+from ledger.storage.damage import Undamaged
 from node.app.core.session import Session
 from node.app.reading.bundles import log_marked_export
 from node.app.reading.settled_store import settled_view
 from node.app.reading.store import open_reader
+from node.files.store import FileStore
 from node.home import Home
-from node.home.copies import save_files, save_settings
+from node.home.copies import damaged_chunks, save_files, save_settings
+from protocol.body import parse_step
+from protocol.codec import unpack_row
+
+
+@dataclass(frozen=True, slots=True)
+class CopyDamage:
+    """What a restore could not get back from a copy."""
+
+    has_damaged_entries: bool
+    pieces: int  # of attached files, damaged or missing
+    records: tuple[str, ...]  # the ids of the unsealed records that those files are attached to
+
+    def __bool__(self) -> bool:
+        return self.has_damaged_entries or self.pieces > 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,10 +39,11 @@ class CopyResult:
     entries: int
     root: bytes
     is_complete: bool  # it has every entry that other nodes attest
+    damage: CopyDamage
 
 
 def make_copy(session: Session, folder: Path) -> CopyResult:
-    """Copy the home into a new folder, which is removed again if that fails."""
+    """Copy the home into a new folder, which is removed again if that fails. A copy with damage is kept."""
     home = session.home
     if folder.exists():
         raise LocalError("{path} exists already; nothing was changed", path=folder)
@@ -39,7 +59,27 @@ def make_copy(session: Session, folder: Path) -> CopyResult:
         rmtree(folder, ignore_errors=True)
         raise
     with open_reader(Home(folder)) as ledger:
-        return CopyResult(folder, ledger.entries, ledger.root(), is_complete)
+        return CopyResult(folder, ledger.entries, ledger.root(), is_complete, _find_damage(Home(folder), ledger))
+
+
+def _find_damage(copy: Home, ledger: Ledger) -> CopyDamage:
+    """Read all entries and attached files of a copy, and return what is damaged.
+
+    A file that the node has not fetched is no damage, but one of which it has only a part is.
+    """
+    store = FileStore(copy.files_path, is_foreign=True)
+    with ledger.storage.read() as txn:
+        view = Undamaged(txn)
+        files = [(list_hash, view.get("rows", place)) for list_hash, place in list(scan_attachments(view))]
+    damaged = damaged_chunks(copy)
+    pieces, records = set(damaged), set[str]()
+    for list_hash, id_and_row in (*files, *((sealed, None) for sealed in store.pinned() | store.steps().keys())):
+        chunks = [list_hash, *store.listed_chunks(list_hash)] if store.has(list_hash) else []
+        lost = {chunk.hex() for chunk in chunks if chunk.hex() in damaged or not store.has(chunk)}
+        pieces |= lost
+        if lost and id_and_row is not None:
+            records.add(parse_step(cast("bytes", unpack_row(id_and_row[32:])[4])).record.hex())
+    return CopyDamage(bool(view.lost or ledger.damage), len(pieces), tuple(sorted(records)))
 
 
 def _copy_home(home: Home, folder: Path) -> bool:

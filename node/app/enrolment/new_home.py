@@ -22,7 +22,7 @@ from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.client import open_node
 from node.home import Home, open_home
-from node.home.addresses import EVERY_INTERFACE, PORT, address_of
+from node.home.addresses import EVERY_INTERFACE, PORT, address_of, check_announce
 from node.home.bundle_import import commit_bundle
 from node.home.layout import SETTINGS, Settings, create_home, dialable, peer_id, write_settings
 from node.home.lost_store import renew
@@ -79,6 +79,7 @@ def check_new_node(plan: NodePlan) -> None:
 
     check_sqlite_version()
     parse_proxy(plan.proxy or "")
+    check_announce(plan.announce)
     for address in [*(plan.listen or ()), *plan.announce]:
         if not address.startswith("/"):
             raise UsageError(

@@ -9,6 +9,7 @@ from unicodedata import combining, normalize
 
 from ledger.search.language.folding import coarse, fold, words_of
 from ledger.search.language.gazetteer import country_of
+from protocol.country import TRANSLATIONS
 
 _NAME_CHARS_MAX: Final = 120
 _SMALL_WORDS: Final = frozenset({"of", "the", "and", "i", "va"})
@@ -102,7 +103,7 @@ def _all_names() -> Iterator[tuple[str, str]]:
     import pycountry  # imported late: it takes 50 ms
 
     catalogues = [
-        gettext.translation("iso3166-1", pycountry.LOCALES_DIR, [code], fallback=True) for code in ("ru", "uz")
+        gettext.translation("iso3166-1", pycountry.LOCALES_DIR, [code], fallback=True) for code in TRANSLATIONS
     ]
     for country in pycountry.countries:
         yield country.alpha_2, country.alpha_3

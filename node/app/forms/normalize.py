@@ -8,7 +8,6 @@ check reports it. A derived value keeps its source: a mass in grams beside the a
 import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from datetime import datetime
 from functools import cache, partial
 from itertools import zip_longest
 from typing import Any, Final
@@ -37,7 +36,7 @@ from node.app.forms.regions import parse_region
 from node.text.labels import has_calculated_mass
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, step_schemas, type_schema
-from protocol.zone import ZONE
+from protocol.zone import ZONE, parse_iso
 
 _TENSES: Final[Mapping[str, Tense]] = {  # where a field's time lies if its day or year is left out; others: the past
     **dict.fromkeys(("valid_until", "deadline", "expires_at", "due_at", "until", "window.to"), "future"),
@@ -173,7 +172,7 @@ class _Fitter:
                 if isinstance(value, str) and _WHOLE_DAY.fullmatch(
                     value
                 ):  # use midnight, and record that no hour was typed
-                    fitted[name] = datetime.fromisoformat(value).replace(tzinfo=ZONE).isoformat()
+                    fitted[name] = parse_iso(value).replace(tzinfo=ZONE).isoformat()
                     fitted.setdefault(words_field, str(fields[name]).strip())
             elif words := _find_original_words(_as_list(schema, fields[name]), value):
                 fitted[words_field] = _merge_original_words(words, fields.get(words_field))
@@ -472,7 +471,7 @@ def local_time(text: str, now_ms: int, choose: Choose = choose, tense: Tense = "
     if parsed is not None and not _FRACTION.match(text):  # keep fractions of a second
         return parsed
     try:
-        moment = datetime.fromisoformat(text)
+        moment = parse_iso(text)
     except (ValueError, OverflowError):
         return text
     if len(text) <= 10:

@@ -30,6 +30,7 @@ from node.app.forms.substances import known_substance, resembles_a_drug, substan
 from node.text.i18n import _, language, noted
 from node.text.labels import amount_text, unit_text, value_text
 from protocol.codec import Value
+from protocol.zone import ZONE_SUFFIX
 
 UNITS: Final = ("g", "kg", "mg", "l", "ml", "tablet", "plant", "package")
 _PIECES: Final = frozenset(
@@ -308,7 +309,7 @@ def time_written(text: str, choose: Choose, now_ms: int | None = None, tense: Te
     times = moments(text) if now_ms is None else typed_moments(text, now_ms, tense)
     if len(times) < 2:
         return times[0] if times else None
-    options = Unranked(value_text(time) if time.endswith(":00+05:00") else time for time in times)
+    options = Unranked(value_text(time) if time.endswith(f":00{ZONE_SUFFIX}") else time for time in times)
     return times[choose(_("{text}: which do you mean?").format(text=text), options)]
 
 

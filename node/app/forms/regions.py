@@ -18,6 +18,7 @@ from ledger.search.language.gazetteer import (
 )
 from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _, language
+from protocol.country import COUNTRY
 
 _REGION_CODE: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
 _ROUTE_WORDS: Final = frozenset(
@@ -50,7 +51,7 @@ def is_abroad(place: str) -> bool:
     """Return whether a text names a foreign town or province, or is just the name of another country."""
     words = words_of(fold(place))
     return any(
-        name[:2].isupper() and name[:2] != "UZ" and ("/" in name or end - start == len(words))
+        name[:2].isupper() and name[:2] != COUNTRY and ("/" in name or end - start == len(words))
         for start, end, names in named(words)
         for name in names
     )

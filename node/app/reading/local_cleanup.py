@@ -14,6 +14,7 @@ from node.app.core.interaction import notify
 from node.app.core.officer_files import officer_of, own_file, read_own, write_own
 from node.app.core.session import Session
 from node.client import Node
+from node.client.unsent_texts import forget_unsent
 from node.home import Home
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
@@ -63,9 +64,21 @@ def clean_mark(session: Session, node: Node) -> None:
         notify(notice_of(error))
 
 
+def _clean_unsent(session: Session, node: Node) -> None:
+    """Delete the unsent texts about erased records: the officer's, and those that were typed without a key."""
+    for key_path in {own_file(session, "unsigned").with_suffix(""), session.home.of_account("nobody")}:
+        try:
+            forget_unsent(node, key_path)
+        except (FileNotFoundError, UsageError):
+            continue  # no folder for such texts yet, or a node that has not been restarted since the upgrade
+        except OSError as error:
+            notify(Notice(_("{path} cannot be written: {why}").format(path=error.filename, why=error.strerror)))
+
+
 def forget_erased_locally(session: Session, node: Node) -> None:
-    """Remove what was erased from the key's mark file, the saved searches, and the last plate."""
+    """Remove what was erased from the key's mark file, unsent texts, the saved searches, and the last plate."""
     clean_mark(session, node)
+    _clean_unsent(session, node)
     home, seen_path = session.home, own_file(session, "seen")
     seen, subjects = read_own(seen_path), read_own(home.of_account(_SUBJECTS))
     if _are_erased(node, seen.get(_PLATE_SUBJECTS)):

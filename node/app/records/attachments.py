@@ -158,6 +158,9 @@ def fetch_files(session: Session, id_: str, *, folder: Path | None, name: str | 
         files = [file for file in attached_files(record) if name in (None, file.name, file.here)]
         if not files:
             raise UsageError("{id} has no such file", id=id_)
+        for file in files if folder is None else ():  # writing a file out reads it anyway
+            for chunk_hash in store.listed_chunks(file.list_hash):
+                store.read(chunk_hash)  # deletes a damaged chunk, so that it is downloaded again
         _download(node, store, files, wait_s)
         unheard = _unheard_nodes(node) if any(file.missing for file in files) else ()
         for file in files:

@@ -57,9 +57,8 @@ def write_sealed(
         for audience in groups:
             warn_of_old_nodes(node, sealed, audience, "sealed")
             levels = [never_plain(records[index][0]) for index in groups[audience]]
-            if warn_of_open_list(sealed, audience, levels) and can_ask() and not session.json:
-                _confirm_despite_warning(session, sealed, audience)
-            _confirm_audience(session, sealed, audience, signer.public, readers)
+            is_warned = warn_of_open_list(sealed, audience, levels) and can_ask() and not session.json
+            _confirm_audience(session, sealed, audience, signer.public, readers, is_warned=is_warned)
             if can_ask():
                 addressees |= _other_places(session, sealed, audience)
         written: dict[int, SealedRecord] = {}
@@ -186,29 +185,25 @@ def _other_places(session: Session, sealed: Sealed, audience: Definition) -> set
     return places - {owner.unit, owner.agency}
 
 
-def _confirm_audience(session: Session, sealed: Sealed, audience: Definition, key: PublicKey, readers: Readers) -> None:
-    """Say who will read the record, and have named readers confirmed unless this key has written for them before."""
+def _confirm_audience(
+    session: Session, sealed: Sealed, audience: Definition, key: PublicKey, readers: Readers, *, is_warned: bool
+) -> None:
+    """Say who will read the record, and have named readers confirmed unless this key has written for them before.
+
+    After a warning, they are always confirmed.
+    """
     space = audience.space(sealed.held.network_id)
     is_familiar = readers and any(stored.entry.key == key and stored.entry.space == space for stored in sealed.entries)
     sentence = describe_audiences(sealed, [audience])
-    if sentence == session.memory.readers_shown or (is_familiar and not can_ask()):
-        return
-    notify(Notice(sentence))
-    if is_familiar or not isinstance(readers, list) or not readers or session.yes:
+    is_shown = sentence == session.memory.readers_shown
+    if not is_shown and (can_ask() or not is_familiar):
+        notify(Notice(sentence))
+    are_new = isinstance(readers, list) and readers and not is_familiar and not is_shown
+    if session.yes or not (is_warned or are_new):
         return
     # Whoever can type a passphrase can also answer, even if the command's messages are redirected.
     can_answer = can_ask() or current_prompter().can_ask_passphrase()
     if not can_answer:
         raise unconfirmed_readers_error()
     if not confirmed(yes=False):
-        raise UsageError("nothing was changed; nothing was written")
-
-
-def _confirm_despite_warning(session: Session, sealed: Sealed, audience: Definition) -> None:
-    """Have the readers confirmed, even if the officer has written for them before. Raises UsageError on a no."""
-    sentence = describe_audiences(sealed, [audience])
-    if sentence != session.memory.readers_shown:
-        notify(Notice(sentence))
-    if not confirmed(yes=session.yes):
-        raise UsageError("nothing was signed")
-    session.memory.readers_shown = sentence
+        raise UsageError("nothing was signed") if is_warned else UsageError("nothing was changed; nothing was written")

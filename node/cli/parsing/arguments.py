@@ -7,7 +7,8 @@ from pathlib import Path
 from shutil import get_terminal_size
 from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeAlias
 
-from node.text.i18n import LANGUAGES, _
+from node.text.i18n import _
+from protocol.country import LANGUAGES
 
 if TYPE_CHECKING:
     from node.app.core.results import WriteResult

@@ -5,7 +5,7 @@ import os
 import shlex
 import subprocess
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -13,9 +13,10 @@ from tempfile import TemporaryDirectory
 from keys.errors import LocalError, UsageError
 from keys.files import replace_file
 from keys.translatable import translatable
-from node.app.core.officer_files import own_file
+from node.app.core.officer_files import own_file, write_own
 from node.app.core.session import Session
 from node.app.forms.fields import parse_json
+from node.app.records.write import Target
 from node.cli.terminal.output import note
 from node.text.i18n import _, translate
 from protocol.codec import Value
@@ -54,17 +55,30 @@ class Typed:
         """Delete the text, once it is written or abandoned."""
         self.before = ""
         self.path.unlink(missing_ok=True)
+        self.path.with_suffix(".ids").unlink(missing_ok=True)
 
 
 @contextmanager
-def typed(session: Session, about: str) -> Iterator[Typed]:
-    """Yield the editor text for a type or a record. If the block fails, the text is kept and its path is printed."""
-    text = Typed(own_file(session, f"{about}.json"))
+def typed(session: Session, about: str, target: Target | None = None, steps: Iterable[str] = ()) -> Iterator[Typed]:
+    """Yield the editor text for a type, or about `target`. If the block fails, it is kept and its path is printed.
+
+    A text about a marked record is not kept. Any other is deleted when the record is erased, or one of the `steps`
+    whose values it holds (`node/client/unsent_texts.py`).
+    """
+    if target is not None and target.is_secret:
+        with TemporaryDirectory(prefix="hamkor-") as folder:
+            yield Typed(Path(folder) / "fields.json")
+        return
+    text = Typed(own_file(session, f"{about}.json" if target is None else f"{target.record.hex()[:10]}-{about}.json"))
+    if target is not None:
+        write_own(text.path.with_suffix(".ids"), {"ids": [target.record.hex(), *sorted(set(steps))]})
     try:
         yield text
     except BaseException:
         if text.path.exists():
             note(_("your text is saved in {path}: to continue, run the same command again").format(path=text.path))
+        else:
+            text.forget()
         raise
     text.forget()
 

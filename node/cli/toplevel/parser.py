@@ -14,7 +14,8 @@ from node.cli.parsing.table import COMMANDS
 from node.cli.toplevel.errors import Chosen, Front, alone
 from node.cli.toplevel.version_option import PrintVersion
 from node.text.dashes import dashed_words, glued_words
-from node.text.i18n import LANGUAGES, _
+from node.text.i18n import _
+from protocol.country import LANGUAGES
 
 
 def parse(words: Sequence[str]) -> argparse.Namespace:

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING
 
 from node.api.calls.imports import ImportAnswer
 from node.app.core.session import Session
-from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.output import alarm, note, print_json, say
 from node.text.i18n import _
 
 if TYPE_CHECKING:
@@ -33,7 +33,8 @@ def counts_text(counts: Mapping[str, int]) -> str:
     return ", ".join(f"{name} {count}" for name, count in counts.items())
 
 
-def print_copy(session: Session, copy: "CopyResult") -> None:
+def print_copy(session: Session, copy: "CopyResult") -> int:
+    """Print what a copy holds and what is damaged in it, and return the exit status: 1 if anything is."""
     if session.json:
         print_json({"folder": str(copy.folder), "entries": copy.entries, "root": copy.root})
     else:
@@ -41,3 +42,11 @@ def print_copy(session: Session, copy: "CopyResult") -> None:
         say(text.format(folder=copy.folder, entries=copy.entries, root=copy.root.hex()[:16]))
     if not copy.is_complete:
         note(_("other nodes attest entries that this node has not received; audit the copy to see which"))
+    if copy.damage.has_damaged_entries:
+        alarm(_("the copy has damaged entries, so keep the earlier copies; to check this node: hamkor audit"))
+    if copy.damage.pieces:
+        text = _("{count} pieces of attached files are damaged or missing in the copy, so keep the earlier copies")
+        alarm(text.format(count=copy.damage.pieces))
+    for record in copy.damage.records:
+        note(_("to get the files of {id} from another node: hamkor fetch {id}").format(id=record[:10]))
+    return int(bool(copy.damage))

@@ -27,7 +27,7 @@ def match_table(sources: Sources, request: MatchTableRequest) -> MatchTableAnswe
     matches = (SortedMatch(id=id_.hex(), rank=rank, key=key, at_ms=at_ms) for id_, rank, key, at_ms in tally.first)
     marks = record_marks(sources.ledger, sources.index, tally.marked)
     return {
-        "matches": first_matches(matches, request),
+        "matches": first_matches(matches, request) if request.heaviest else [*matches],  # a tally is sorted already
         "total": tally.total,
         "is_cut": False,
         "counts": tally.counts,

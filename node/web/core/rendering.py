@@ -52,6 +52,7 @@ from node.text.record_state import (
 )
 from node.text.summaries import detail_lines, operation_text, printable_fields, row_marks, row_text
 from protocol import list_limits
+from protocol.country import LANGUAGE_NAMES
 from protocol.schema import type_names
 
 _HERE: Final = Path(__file__).parents[1]
@@ -173,6 +174,7 @@ def _environment() -> Environment:
     environment.globals.update(
         {function.__name__: function for function in functions},
         now_ms=wall_ms,
+        language_names=LANGUAGE_NAMES,
         CutList=CutList,
         cut_list=cut_list,
         list_limits=list_limits,

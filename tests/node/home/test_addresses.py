@@ -11,11 +11,13 @@ from trio.testing import MockClock
 
 from keys.errors import UsageError
 from keys.signing import SigningKey
+from node.app.enrolment.new_home import NodePlan, check_new_node
 from node.client.enrolment import split_address
 from node.daemon.signing import address_watch as roaming
 from node.home import Home
 from node.home.addresses import announced, as_typed, host_and_port, listening_host, note_first_address, reachable_at
 from node.home.layout import Settings, dialable
+from node.transport.listen import published_addresses
 from protocol.card import Card, encode_card_file
 
 KEY = SigningKey.from_seed(bytes(32))
@@ -101,3 +103,13 @@ def test_a_machine_is_found_where_its_default_route_is() -> None:
     """
     listed = subprocess.check_output(["unshare", "-rn", "sh", "-ec", script, sys.executable], text=True)
     assert listed.split() == ["10.2.0.1", "10.2.0.2", "fd09::1", "10.1.0.1"]
+
+
+def test_announce_that_could_not_be_published_is_refused_by_name() -> None:
+    addresses = [f"/ip4/192.0.2.{number}/tcp/4090" for number in range(1, 18)]
+    check_new_node(NodePlan(announce=addresses[:16]))
+    for announce in (addresses, [f"/dns/{'a.' * 110}uz/tcp/4090"]):
+        with pytest.raises(UsageError, match="announce has"):
+            check_new_node(NodePlan(announce=announce))
+        with pytest.raises(UsageError, match="announce has"):
+            published_addresses(bytes(32), [], announce, [])

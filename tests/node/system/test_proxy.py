@@ -70,10 +70,13 @@ def test_setting_is_saved_and_checked(tmp_path: Path) -> None:
         ),
         ("http", b"HTTP/1.1 407 Login\r\n\r\n", ProxyUnusableError, "user name and password"),
         ("http", b"\x1b[2J\xff" * 9000, ProxyUnusableError, "check its type"),
+        ("http", b"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 403 No\r\n\r\n", ProxyRefusedError, "4090: 403"),
+        ("http", b"HTTP/1.1 100 Continue\r\n\r\n", ProxyUnusableError, "check its type"),
+        ("http", b"HTTP/1.1 100 Continue\r\n\r\n" * 900, ProxyUnusableError, "check its type"),
         ("http", b"", ProxyUnusableError, "check its type"),
         ("socks5", b"HTTP/1.1 400 Bad\r\n\r\n", ProxyUnusableError, "check its type"),
     ],
-    ids=range(5),
+    ids=range(8),
 )
 def test_failure_names_its_cause_and_not_the_password(scheme, reply, error, words) -> None:
     def answer() -> None:
@@ -93,11 +96,12 @@ def test_failure_names_its_cause_and_not_the_password(scheme, reply, error, word
     assert "hunter2" not in message
 
 
+@pytest.mark.parametrize("interim", [b"", b"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Hints\r\nLink: x\r\n\r\n"])
 @pytest.mark.parametrize("piece_bytes", [1, 1000])
-async def test_tunnel_begins_exactly_after_the_reply_however_that_arrives(piece_bytes: int) -> None:
+async def test_tunnel_begins_exactly_after_the_reply_however_that_arrives(piece_bytes: int, interim: bytes) -> None:
     async def answer(stream: trio.SocketStream) -> None:
         assert (await stream.receive_some()).startswith(b"CONNECT [2001:db8::7]:443 HTTP/1.1\r\n")
-        reply = b"HTTP/1.0 200 Connection established\r\nProxy-agent: test\r\n\r\n!"
+        reply = interim + b"HTTP/1.0 200 Connection established\r\nProxy-agent: test\r\n\r\n!"
         for start in range(0, len(reply), piece_bytes):
             await stream.send_all(reply[start : start + piece_bytes])
 

@@ -11,6 +11,7 @@ from node.app.forms.normalize import AS_WRITTEN
 from node.app.forms.regions import find_regions, is_abroad
 from node.app.tables.column_maps import Map
 from protocol.codec import Value
+from protocol.country import COUNTRY
 
 _CACHED_MAX: Final = 4096
 _PLACE_CHARS_MAX: Final = 2000  # the schema refuses a longer one
@@ -31,7 +32,7 @@ class RegionFinder:
     def fill(self, fields: dict[str, Value], country: str) -> None:
         """Set the region unless its own cell settles it, or it is left to be refused. Raises UsageError."""
         written, place = str(fields.get("region", ""))[:_PLACE_CHARS_MAX], str(fields.get("place", ""))
-        if country and self._country_of(country) not in (None, "UZ") and not _REGION_CODE.fullmatch(written):
+        if country and self._country_of(country) not in (None, COUNTRY) and not _REGION_CODE.fullmatch(written):
             raise UsageError("it was seized in {country}; give its region as a code such as TJ-DU", country=country)
         codes = self._regions_of(written) if written else []
         if len(codes) == 1 and codes[0] != UNKNOWN_REGION:

@@ -26,13 +26,13 @@ def declare(parser: Parser) -> None:
 
 
 def backup(session: Session, *, folder: Path) -> int:
-    """Put a dated copy of the home into `folder`, and print the command that restores the copy."""
+    """Put a dated copy of the home into `folder`, and print the command that restores it. Damage gives 1."""
     if (folder / SETTINGS).exists():  # `restore` and `audit` would take the folder itself, and not the newest copy
         raise LocalError("{path} is a node folder or a copy of one; give another folder for backups", path=folder)
     moment = datetime.fromtimestamp(machine_ms() // 1000, UTC).astimezone()
     dated = next(path for path in numbered_paths(folder / f"hamkor-{moment:%Y-%m-%d-%H%M%S}") if not path.exists())
-    print_copy(session, make_copy(session, dated))
+    status = print_copy(session, make_copy(session, dated))
     if not session.json:
         say(_("The backup does not include root keys or officers' keys. If this node is lost, run:"))
         say("  " + command_for(session.home_path, join(["restore", str(dated)])))
-    return 0
+    return status

@@ -16,5 +16,4 @@ def declare(parser: Parser) -> None:
 
 
 def copy(session: Session, *, folder: Path) -> int:
-    print_copy(session, make_copy(session, folder))
-    return 0
+    return print_copy(session, make_copy(session, folder))

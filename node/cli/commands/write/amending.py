@@ -24,9 +24,8 @@ def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | N
     if edit:
         refuse_editor(sealed=target.mine is not None)
         version = sha256(json.dumps(target.values, sort_keys=True, default=str).encode()).hexdigest()[:8]
-        with typed(
-            session, f"{target.record.hex()[:10]}-{version}"
-        ) as text:  # an unsent text is offered only for the same version of the record
+        steps = [step for slot_steps in target.live.values() for step in slot_steps]
+        with typed(session, version, target, steps) as text:  # an unsent text is offered only for the same version
             edited = edited_fields(
                 target.values, editor_hints(target.type) if target.type in type_names() else [], text
             )

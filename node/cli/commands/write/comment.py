@@ -28,6 +28,6 @@ def comment(
         return steps.comment(session, id_=id_, text=text, readers=readers)
     target = steps.comment_target(session, id_, readers)
     refuse_editor(sealed=target.mine is not None or bool(readers))
-    with typed(session, f"{target.record.hex()[:10]}-comment") as editor_text:
+    with typed(session, "comment", target) as editor_text:
         fields = edited_fields({"text": " ".join(text)}, [], editor_text)
         return steps.write_comment(session, target, fields.get("text"))

@@ -25,6 +25,7 @@ from node.cli.commands.write.amending import amend
 from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.terminal.output import note
 from node.cli.views.questionnaire import review
+from node.client.unsent_texts import BASED_ON
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.labels import value_text
@@ -32,7 +33,6 @@ from protocol.codec import Value
 from protocol.schema import resolve, type_names, type_schema
 
 _LIST_EDIT: Final = re.compile(r"([A-Za-z_]\w*)([+-])=(.*)", re.DOTALL)
-_BASED_ON: Final = ":based on"  # a key in a saved correction that cannot be the name of a field
 
 
 def declare(parser: Parser) -> None:
@@ -93,7 +93,7 @@ def _kept_until_signed(session: Session, target: Target, changed: dict[str, Valu
         "saw": None if target.saw is None else {key.hex(): seq for key, seq in target.saw.items()},
         "values": {name: target.values.get(name) for name in changed},
     }
-    content = changed | {_BASED_ON: based_on}
+    content = changed | {BASED_ON: based_on}
     return kept_until_signed(session, target.record.hex(), content, secret=target.is_secret or not changed)
 
 
@@ -104,7 +104,7 @@ def _load_unsent(session: Session, target: Target) -> tuple[dict[str, Value], Ta
     """
     saved = unsigned(session, target.record.hex())
     changed = dict(saved) if isinstance(saved, dict) else {}
-    match changed.pop(_BASED_ON, None):
+    match changed.pop(BASED_ON, None):
         case {"live": dict() as live, "values": dict() as values, **others}:
             old_live = {**target.live, **cast("dict[str, list[str]]", live)}
             positions = cast("dict[str, int] | None", others.get("saw", {}))

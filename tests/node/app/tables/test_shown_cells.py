@@ -189,3 +189,11 @@ def test_line_beyond_the_limits_is_named(tmp_path: Path, row: str, message: str)
     (tmp_path / "t").write_text(f"{';'.join(HEAD)}\n{row}\n" + "1;2;3;4;5\n" * 3)
     with pytest.raises(UsageError, match=message):
         rows_in(tmp_path / "t")
+
+
+@pytest.mark.parametrize("is_inline", [False, True])
+def test_carriage_return_in_a_cell_is_not_read_as_its_escape(tmp_path: Path, is_inline: bool) -> None:
+    with xlsxwriter.Workbook(tmp_path / "t.xlsx", {"constant_memory": is_inline}) as book:
+        book.add_worksheet().write_row(0, 0, ["first\r\nsecond", "_x000D_"])
+    (row,) = sheet_of(tmp_path / "t.xlsx", "t.xlsx").rows()
+    assert [cell.split() for cell in row.cells] == [["first", "second"], ["_x000D_"]]

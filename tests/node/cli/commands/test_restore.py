@@ -1,5 +1,6 @@
 """`copy`, `backup` and `restore`: a lost node comes back with a new key, its files and its settings."""
 
+import errno
 import json
 import os
 import shlex
@@ -108,6 +109,59 @@ def test_damaged_piece_of_a_file_is_left_out_and_reported(shell: Shell) -> None:
     assert status == 1
     assert "1 pieces of attached files are damaged" in error
     assert not (shell.folder / "new" / chunk.relative_to(shell.folder / "copy")).exists()
+
+
+@pytest.mark.parametrize("command", ["copy", "backup"])
+@pytest.mark.parametrize("fault", ["altered piece", "altered list", "missing piece", "bad sector"])
+def test_copy_with_a_damaged_file_is_kept_but_is_no_success(
+    shell: Shell, monkeypatch: pytest.MonkeyPatch, command: str, fault: str
+) -> None:
+    by_size = sorted((shell.folder / "copy" / "files").glob("??/*"), key=lambda path: path.stat().st_size)
+    chunk, read_bytes = by_size[0 if fault == "altered list" else -1], Path.read_bytes
+
+    def read_or_fail(path: Path) -> bytes:
+        if path.resolve() == chunk:
+            raise OSError(errno.EIO, "Input/output error")
+        return read_bytes(path)
+
+    if fault == "missing piece":
+        chunk.unlink()
+    elif fault == "bad sector":
+        monkeypatch.setattr(Path, "read_bytes", read_or_fail)
+    else:
+        chunk.write_bytes(b"x" + chunk.read_bytes()[1:])
+    status, _printed, error = shell.here("--home", "copy", command, "again")
+    assert status == 1
+    assert "1 pieces of attached files are damaged or missing" in error
+    record = json.loads(shell.here("--home", "copy", "find", "boysun", "--json")[1])["hits"][0]["id"]
+    assert f"fetch {record[:10]}" in error
+    assert list((shell.folder / "again").rglob("hamkor.toml"))
+
+
+def test_fetch_does_not_take_a_damaged_piece_for_present(network: Network) -> None:
+    chunk = max((network.folder / "scc" / "files").glob("??/*"), key=lambda path: path.stat().st_size)
+    record, content = network.run("--home", "scc", "find", "boysun", secret=None)["hits"][0]["id"], chunk.read_bytes()
+    chunk.write_bytes(b"x" + content[1:])
+    try:
+        assert "1 parts are not available" in network.shell.here("--home", "scc", "fetch", record)[2]
+    finally:
+        chunk.write_bytes(content)
+
+
+def test_copy_without_a_file_that_was_never_fetched_is_a_success(shell: Shell) -> None:
+    shutil.rmtree(shell.folder / "copy" / "files")
+    assert shell.here("--home", "copy", "backup", "again")[0] == 0
+
+
+def test_copy_with_a_damaged_entry_is_no_success(network: Network, shell: Shell) -> None:
+    record = network.run("--home", "scc", "find", "boysun", secret=None)["hits"][0]["id"]
+    with open_reader(open_home(shell.folder / "copy")) as ledger:
+        signature = ledger.entry(bytes.fromhex(record)).signature
+    store = shell.folder / "copy" / "store" / "data.mdb"
+    store.write_bytes(store.read_bytes().replace(signature, signature[::-1]))
+    status, _printed, error = shell.here("--home", "copy", "backup", "again")
+    assert status == 1
+    assert "the copy has damaged entries" in error
 
 
 @pytest.mark.parametrize(("is_act", "words"), [(True, "the copy copy is damaged"), (False, "entries are intact")])

@@ -34,14 +34,14 @@ from protocol.erasure import Erasure, encode_erasure
 from protocol.hit import HitBody, encode_hit, hit_kind_of
 from protocol.sealed_body import contents
 from sim.actors.writers import ALL, Spaced
-from sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor
-from sim.hits.judge import Measures
-from sim.hits.story import HitStory
 from sim.invariants import check
 from sim.machines.founding import key_of
 from sim.machines.stage import MINUTE, MS, SECOND, Machine, Stage
 from sim.scenario import SETTLE_NS, draw_weather
 from sim.world import World
+from tests.sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor
+from tests.sim.hits.judge import Measures
+from tests.sim.hits.story import HitStory
 
 _MACHINES: Final = 2 * len(CODES)
 _ROUND_MS: Final = 180_000

@@ -10,10 +10,10 @@ from unittest.mock import patch
 
 from ledger.hits import answers, papers
 from protocol import question
-from sim.hits import judge, story
-from sim.hits.desk_world import DeskWorld
-from sim.hits.engine_world import EngineWorld
-from sim.hits.judge import Measures
+from tests.sim.hits import judge, story
+from tests.sim.hits.desk_world import DeskWorld
+from tests.sim.hits.engine_world import EngineWorld
+from tests.sim.hits.judge import Measures
 
 _SMALL: Final = Measures(officer=4, asked=5, kept=5)  # so that a few targets reach them
 _PURE: Final = (

@@ -12,9 +12,9 @@ from ledger.hits.papers import HitMessage, HitMessages
 from ledger.hits.standing import TargetStatus, list_target_statuses
 from protocol.entry import EntryId
 from protocol.hit import KEEP, ONCE, SILENT, OrderBody, Progress, Selector, TargetBody, parse_hit
-from sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor, HitWorld
-from sim.hits.judge import DAY_MS, HitJudge, Measures, Wish, beyond_measure
-from sim.hits.records import StoryRecord, correct
+from tests.sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor, HitWorld
+from tests.sim.hits.judge import DAY_MS, HitJudge, Measures, Wish, beyond_measure
+from tests.sim.hits.records import StoryRecord, correct
 
 THINGS: Final = (  # each as different people write it. Some differ from the next in one sign only
     ("01A777BC", "01 а 777 вс", "01-a-777-bc"),

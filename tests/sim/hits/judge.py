@@ -15,7 +15,7 @@ from ledger.hits.papers import HitMessage
 from ledger.hits.standing import TargetStatus
 from protocol.entry import EntryId
 from protocol.hit import AnswerBody, HeardBody, Progress, QuestionBody, parse_hit
-from sim.hits.cast import Actor
+from tests.sim.hits.cast import Actor
 
 DAY_MS: Final = 86_400_000
 _KEPT_DAYS: Final = 180

@@ -5,7 +5,7 @@ import sys
 from collections import Counter
 from time import process_time
 
-from sim.hits.seeds import play_hits
+from tests.sim.hits.seeds import play_hits
 
 
 def main() -> int:
@@ -13,7 +13,7 @@ def main() -> int:
 
     A failing seed is named at once; a single seed prints its whole trace.
     """
-    parser = argparse.ArgumentParser(prog="python -m sim.hits", description=__doc__)
+    parser = argparse.ArgumentParser(prog="python -m tests.sim.hits", description=__doc__)
     parser.add_argument("--seeds", type=int, default=1, metavar="N")
     parser.add_argument("--from", dest="first", type=int, default=1, metavar="SEED")
     parser.add_argument("--engine", action="store_true", help="sealed entries over real engines and ledgers")

@@ -12,8 +12,8 @@ from ledger.hits.papers import HitMessages
 from ledger.hits.record_targets import RecordVersion, read_history
 from protocol.entry import EntryId
 from protocol.hit import Selector
-from sim.hits.cast import Actor
-from sim.hits.judge import Wish
+from tests.sim.hits.cast import Actor
+from tests.sim.hits.judge import Wish
 
 
 @dataclass(eq=False)

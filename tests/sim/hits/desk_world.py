@@ -24,11 +24,11 @@ from protocol.compartment import Grantee
 from protocol.desk import DeskBody
 from protocol.entry import EntryId
 from protocol.hit import HitBody, encode_hit, hit_kind_of
-from sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor
-from sim.hits.judge import DAY_MS, Measures
-from sim.hits.story import HitStory
 from sim.machines.founding import START_WALL_MS, founding, key_of
 from sim.machines.stage import MINUTE, MS, SECOND, Stage, Weather
+from tests.sim.hits.cast import CODES, DUTY, NODES, OFFICERS, Actor
+from tests.sim.hits.judge import DAY_MS, Measures
+from tests.sim.hits.story import HitStory
 
 _HOUR: Final = 60 * MINUTE
 _DAY: Final = DAY_MS * MS
