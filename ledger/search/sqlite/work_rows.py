@@ -59,7 +59,7 @@ CREATE TABLE import_files (doc INTEGER PRIMARY KEY, name TEXT NOT NULL) STRICT;
 CREATE TABLE type_counts (type TEXT PRIMARY KEY, count INTEGER NOT NULL, retracted INTEGER NOT NULL)
 STRICT, WITHOUT ROWID;
 CREATE TABLE arrival_counts (
-  author INTEGER NOT NULL, span INTEGER NOT NULL, count INTEGER NOT NULL, type TEXT NOT NULL,
+  author INTEGER NOT NULL, span INTEGER NOT NULL, type TEXT NOT NULL, count INTEGER NOT NULL,
   PRIMARY KEY (author, span, type)
 ) STRICT, WITHOUT ROWID;
 CREATE INDEX docs_retracted ON docs (arrival) WHERE retracted;
@@ -166,7 +166,7 @@ class WorkRows:
         sql = "INSERT INTO type_counts VALUES (?, ?, 0) ON CONFLICT DO UPDATE SET count = count + excluded.count"
         db.executemany(sql, by_type.items())
         sql = "INSERT INTO arrival_counts VALUES (?, ?, ?, ?) ON CONFLICT DO UPDATE SET count = count + excluded.count"
-        db.executemany(sql, [(author, span, count, name) for (author, span, name), count in by_arrival.items()])
+        db.executemany(sql, [(*key, count) for key, count in by_arrival.items()])
 
 
 def rewrite_work_rows(

@@ -117,7 +117,7 @@ def dump(index: MemoryIndex) -> dict[str, Any]:
     with index.connection() as db:
         tables = {table: sorted(db.execute(f"SELECT * FROM {table}")) for table in TABLES}
     tables["type_counts"] = [row for row in tables["type_counts"] if row[1]]
-    return tables | {"arrival_counts": [row for row in tables["arrival_counts"] if row[2]]}
+    return tables | {"arrival_counts": [row for row in tables["arrival_counts"] if row[-1]]}
 
 
 def check_counts(world: ChangingLedger) -> None:
