@@ -55,12 +55,12 @@ def text(fields: Mapping[str, Value], name: str, *, bytes_max: int = NAME_BYTES_
     if not isinstance(value, str) or len(value.encode()) > bytes_max or (not value and not empty):
         raise FormatError(
             "{name} must be text of {value} to {bytes_max} bytes",
-            name=name,
+            name=translatable(name),
             value=0 if empty else 1,
             bytes_max=bytes_max,
         )
     if not _CONTROLS.isdisjoint(value) or not _ISOLATES.isdisjoint(value):
-        raise FormatError("{name} contains a control character", name=name)
+        raise FormatError("{name} contains a control character", name=translatable(name))
     return value
 
 
@@ -70,11 +70,11 @@ def code(fields: Mapping[str, Value], name: str, *, empty: bool = False) -> str:
     if not isinstance(value, str) or len(value) > CODE_CHARS_MAX or not _CODE_LETTERS.issuperset(value):
         raise FormatError(
             "{name} must be up to {code_chars_max} characters (a-z, 0-9 and '-'), such as imt-4",
-            name=name,
+            name=translatable(name),
             code_chars_max=CODE_CHARS_MAX,
         )
     if not value and not empty:
-        raise FormatError("{name} is missing", name=name)
+        raise FormatError("{name} is missing", name=translatable(name))
     return value
 
 

@@ -1,4 +1,4 @@
-"""Describe a change in words: "heroin 24.350 → 24.410 kg", "suspects: + Karimov Olim"."""
+"""Describe a change in words: "heroin 24.350 → 24.410 kg", "suspects: Karimov Olim added"."""
 
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
@@ -17,6 +17,7 @@ from node.text.labels import (
     is_bookkeeping,
     label,
     label_beside,
+    or_not_stated,
     step_sentence,
     value_text,
 )
@@ -46,13 +47,10 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
         if name == "items" and isinstance(new_value, list):
             yield from _describe_item_changes(old_value if isinstance(old_value, list) else [], new_value)
         elif isinstance(old_value, list) and isinstance(new_value, list):
-            removals = [
-                f"− {text}" for element in old_value if element not in new_value and (text := value_text(element))
-            ]
-            additions = [
-                f"+ {text}" for element in new_value if element not in old_value and (text := value_text(element))
-            ]
-            yield f"{title}: " + (", ".join([*removals, *additions]) or _("order changed"))
+            removals = [_format_value(name, element) for element in old_value if element not in new_value]
+            additions = [_format_value(name, element) for element in new_value if element not in old_value]
+            texts = [*map(_removal, filter(None, removals)), *map(_addition, filter(None, additions))]
+            yield f"{title}: " + (", ".join(texts) or _("order changed"))
         elif old_value is None:
             yield f"{title}: {_format_value(name, new_value)}"
         elif new_value is None:
@@ -79,13 +77,21 @@ def _own_change_lines(replaced: "Fields", proposed: "Fields") -> list[str]:
 
 
 def _format_value(name: str, value: Value) -> str:
-    return code_label(name, value) if name == "net_mass_g" else value_text(value)
+    return value_text(value) if shows_codes() else code_label(name, value)
+
+
+def _addition(text: str) -> str:
+    return f"+ {text}" if shows_codes() else _("{value} added").format(value=text)
+
+
+def _removal(text: str) -> str:
+    return f"− {text}" if shows_codes() else _("{value} removed").format(value=text)
 
 
 def _format_change(old_text: str, new_text: str) -> str:
     """Return "old → new", or only the addition if a longer text was extended."""
     if len(old_text) > 12 and new_text.startswith(old_text):
-        return f'+ "{new_text[len(old_text) :]}"'
+        return _addition(f'"{new_text[len(old_text) :]}"')
     return f"{old_text} → {new_text}"
 
 
@@ -98,10 +104,10 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
     for position, drug in enumerate(new_items):
         old_drug = old_items[position] if position < len(old_items) else None
         if not isinstance(drug, dict) or not isinstance(old_drug, dict):
-            yield f"+ {describe_item(drug)}"
+            yield _addition(describe_item(drug))
             if isinstance(drug, dict):
                 for name in sorted(_stated_parts(drug).keys() - MAIN_PARTS):
-                    yield f"{describe_item(drug)}: {label(name)} {drug[name]}"
+                    yield f"{describe_item(drug)}: {label(name)} {_format_value(name, drug[name])}"
             continue
         changed_names = _differing_names(_stated_parts(old_drug), _stated_parts(drug))
         changed_names = changed_names or _differing_names(old_drug, drug)
@@ -114,8 +120,9 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
         elif changed_names & MAIN_PARTS:
             yield f"{describe_item(old_drug)} → {describe_item(drug)}"
         for name in sorted(changed_names - MAIN_PARTS):
-            yield f"{describe_item(drug)}: {label(name)} {old_drug.get(name, '-')} → {drug.get(name, '-')}"
-    yield from (f"− {describe_item(drug)}" for drug in old_items[len(new_items) :])
+            old, new = (or_not_stated(_format_value(name, version.get(name, ""))) for version in (old_drug, drug))
+            yield f"{describe_item(drug)}: {label(name)} {old} → {new}"
+    yield from (_removal(describe_item(drug)) for drug in old_items[len(new_items) :])
 
 
 def _stated_parts(drug: Mapping[str, Value]) -> dict[str, Value]:
@@ -192,7 +199,7 @@ def describe_condition_changes(last: "Fields | None", given: "Fields | CustodySt
     lines = []
     if seal_differs:
         line = _("the seal differs: last recorded {last}, now {now}")
-        lines.append(line.format(last=last["seal_no"], now=given.get("seal_no") or "-"))
+        lines.append(line.format(last=last["seal_no"], now=or_not_stated(given.get("seal_no"))))
     if grams:
         line = _("the mass differs: last recorded {last}, now {now}")
         last_mass, mass = (amount_text(str(side["net_mass_g"]), "g") for side in (last, given))

@@ -5,11 +5,18 @@ those too.
 """
 
 import re
-from collections.abc import Mapping
-from functools import lru_cache
+from collections.abc import Callable, Mapping
+from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Final
 
-from ledger.search.language.gazetteer import UNKNOWN_REGION, region_codes, region_name, substance_codes, substance_name
+from ledger.search.language.gazetteer import (
+    UNKNOWN_REGION,
+    country_name,
+    region_codes,
+    region_name,
+    substance_codes,
+    substance_name,
+)
 from node.text.audience import shows_codes
 from node.text.field_lines import fields_of, lines_of
 from node.text.i18n import _, language, noted
@@ -68,6 +75,11 @@ LABELS: Final[Mapping[str, str]] = {
     "title": noted("title"), "tlp": noted("TLP"), "to": noted("to"), "transport": noted("carried by"),
     "unit": noted("unit"), "urgency": noted("urgency"), "valid_until": noted("valid until"),
     "vehicles": noted("vehicles"), "version": noted("version"), "vin": noted("VIN"), "window": noted("time window"),
+    "add": noted("added"), "after": noted("after the step"), "cause": noted("reason"), "comment": noted("comment"),
+    "chunks": noted("digest of the parts"), "detach": noted("withdrawal"), "for_unit": noted("on behalf of"),
+    "give": noted("handover"), "hide": noted("hidden from other agencies"), "key": noted("key"),
+    "media": noted("media type"), "readers": noted("readers"), "remove": noted("removed"), "set": noted("correction"),
+    "sha256": noted("digest"), "size": noted("size"), "undo": noted("undone"),
 }  # fmt: skip
 TYPES: Final[Mapping[str, str]] = {
     "alert": noted("alert"),
@@ -123,7 +135,19 @@ _RELATIONS: Final[Mapping[str, str]] = {
     "mentions": noted("mentions"),
     "related": noted("related"),
 }
-_CODED_FIELDS: Final = frozenset({"kind", "status", "precedence", "role", "urgency", "condition", "script"})
+_LINK_SENTENCES: Final[Mapping[str, str]] = {  # the other record does not come last in every language
+    "cancels": noted("cancels record {other}"),
+    "updates": noted("updates record {other}"),
+    "same_event": noted("the same event as record {other}"),
+    "part_of": noted("part of record {other}"),
+    "includes": noted("includes record {other}"),
+    "mentions": noted("mentions record {other}"),
+    "related": noted("related to record {other}"),
+}
+_CODED_FIELDS: Final = frozenset(
+    {"kind", "status", "precedence", "role", "urgency", "condition", "script", "cause", "form"}
+)
+_COUNTRY_FIELDS: Final = ("country", "citizenship", "producing_country", "departure_country", "destination_country")
 _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entry in the catalogue
     "priority": noted("priority"), "immediate": noted("immediate"), "flash": noted("flash"),
     "latin": noted("Latin"), "cyrillic": noted("Cyrillic"), "arabic": noted("Arabic"), "other": noted("other"),
@@ -134,6 +158,7 @@ _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entr
     "search": noted("search operation"), "checkpoint": noted("road checkpoint"), "scanner": noted("scanner"),
     "test_kit": noted("test kit"), "protective": noted("protective gear"), "radio": noted("radio"),
     "good": noted("good"), "worn": noted("worn"), "broken": noted("broken"), "lost": noted("lost"),
+    "cancelled": noted("cancelled"), "replaced": noted("replaced"),
 }  # fmt: skip
 _ID_DIGITS: Final = 7  # shown of a linked record's id
 GIST: Final = (  # the fields that say what a record is about, in the order in which they are shown
@@ -150,6 +175,7 @@ GIST: Final = (  # the fields that say what a record is about, in the order in w
     "suspects",
     "vehicles",
 )
+_PATH_PART: Final = re.compile(r"([^.\[]+)(?:\[([0-9]{0,9})\])?\.?")  # of "items[1].amount"
 _AMOUNT: Final = re.compile(r"(?<![^ ])([a-z0-9_-]+) ([0-9.]+) ([a-z]+)(?=,|$)")  # a drug in a summary
 _LIKE_THOUSANDS: Final = re.compile(r"([1-9][0-9]{0,2})\.([0-9]{3})")
 THOUSANDTHS: Final = {"kg": "g", "g": "mg", "l": "ml"}
@@ -160,8 +186,22 @@ MASS_PARTS: Final = frozenset({"mass_g", "mass_from"})  # of a seized drug: its 
 
 
 def label(field: str) -> str:
-    """Translate the name of a field or of a part of one. An unknown name is returned as it is."""
-    return _(LABELS[field]) if field in LABELS else field
+    """Translate the name of a field, or the path to a part of one. An unknown name is returned as it is.
+
+    >>> label("valid_until"), label("items[1].unit"), label("window.to")
+    ('valid until', 'seized 2, unit of measure', 'time window, end')
+    """
+    if field in LABELS:
+        return _(LABELS[field])
+    parts = _PATH_PART.findall(field)
+    if not parts or parts[0][0] not in LABELS:
+        return field
+    in_period = {"from": _("start"), "to": _("end")} if parts[0][0] in ("window", "period") else {}
+    inner = {"unit": _("unit of measure"), **in_period}
+    return ", ".join(
+        (inner.get(name) or _(LABELS.get(name, name))) + (f" {int(index) + 1}" if int(index or 0) else "")
+        for name, index in parts
+    )
 
 
 def type_label(name: str) -> str:
@@ -197,12 +237,42 @@ def relation_label(name: str) -> str:
 
 
 def code_label(field: str, value: Value) -> str:
-    """Return a field's value on one line, translated if it is one of the field's codes."""
+    """Return a field's value on one line, translated if it is one of the field's codes. `field` may be a path."""
+    if field.endswith("].unit") and isinstance(value, str) and not shows_codes():
+        return unit_text(value)
+    field = field.rpartition(".")[2]
     if field == "region" and isinstance(value, str) and (value in region_codes() or value == UNKNOWN_REGION):
         return region_name(value, language())
     if field == "net_mass_g" and isinstance(value, str):
         return format_amount_for_reader(value)
-    return _(_CODE_LABELS.get(value, value)) if field in _CODED_FIELDS and isinstance(value, str) else value_text(value)
+    if (field, value) == ("status", "closed") and language() != "en":
+        return _("concluded")  # a case is not closed in the sense in which a record is
+    if field in _CODED_FIELDS and isinstance(value, str):
+        return _(_CODE_LABELS.get(value, value))
+    if shows_codes():
+        return value_text(value)
+    if field == "regions" and isinstance(value, list):
+        return ", ".join(code_label("region", code) for code in value)
+    return _text_for_person(field, value) if isinstance(value, str) else value_text(value)
+
+
+def _text_for_person(field: str, text: str) -> str:
+    """Put what a field stores as a code, an id or a decimal number into the reader's words."""
+    if field in _COUNTRY_FIELDS:
+        return country_name(text, language())
+    if field in ("record", "proposal", "comment") and re.fullmatch("[0-9a-f]{64}", text):
+        return text[:_ID_DIGITS]
+    if field == "mass_from" and has_calculated_mass({field: text}):
+        return _("the amount")
+    convert: Mapping[str, Callable[[str], str]] = {
+        "regions": partial(code_label, "region"),
+        "substance": partial(substance_name, lang=language()),
+        "record_type": type_label,
+        "relation": relation_label,
+        "mass_g": amount_text,
+        "purity_pct": amount_text,
+    }
+    return convert.get(field, value_text)(text)
 
 
 def is_bookkeeping(field: str) -> bool:
@@ -223,17 +293,23 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
             "link", f"{fields.get('relation', '')}:{fields['to']}", gone=bool(fields.get("remove"))
         )
     if step == "tag" and fields.keys() == {"remove"}:  # a single field is shown without its name
-        return describe_tag_or_link("tag", code_label("remove", fields["remove"]), gone=True)
+        return describe_tag_or_link("tag", value_text(fields["remove"]), gone=True)
     if step == "retract" and fields.get("undo"):
         return _("no longer retracted")
     if step == "retract":
         fields = {name: value for name, value in fields.items() if name != "hide"}
     texts = [
-        code_label(name, value) if len(fields) == 1 else f"{label(name)} {code_label(name, value)}"
+        code_label(name, value) if len(fields) == 1 else _labelled_value(name, value)
         for name, value in fields.items()
-        if (step, name) != ("take", "give")
+        if (step, name) != ("take", "give") and (name != "after" or shows_codes())  # the ids of earlier steps
     ]
     return f"{step_label(step)}: {', '.join(texts)}" if texts else step_label(step)
+
+
+def _labelled_value(name: str, value: Value) -> str:
+    if name == "net_mass_g" and not shows_codes():
+        return _("net mass {mass}").format(mass=amount_text(str(value), "g"))
+    return f"{label(name)} {code_label(name, value)}"
 
 
 def _describe_ending(step: str, fields: Mapping[str, Value]) -> str:
@@ -242,9 +318,14 @@ def _describe_ending(step: str, fields: Mapping[str, Value]) -> str:
         causes = {"cancelled": _("the alert is cancelled"), "replaced": _("the alert is replaced")}
         return _("the alert is in force again") if fields.get("undo") else causes.get(str(fields.get("cause")), step)
     if step == "attach":
-        return _("a file is withdrawn: {reason}").format(reason=fields.get("reason") or "-")
+        return _("a file is withdrawn: {reason}").format(reason=or_not_stated(fields.get("reason")))
     text = _("comment {id} is restored") if fields.get("undo") else _("comment {id} is withdrawn: {reason}")
-    return text.format(id=str(fields.get("comment"))[:7], reason=fields.get("reason") or "-")
+    return text.format(id=str(fields.get("comment"))[:7], reason=or_not_stated(fields.get("reason")))
+
+
+def or_not_stated(value: Value) -> str:
+    """Return a value as text, or say that there is none. A script gets a dash."""
+    return value_text(value) if value else "-" if shows_codes() else _("unspecified")
 
 
 def describe_set_fields(fields: Mapping[str, Value]) -> str:
@@ -253,16 +334,32 @@ def describe_set_fields(fields: Mapping[str, Value]) -> str:
     if not isinstance(new_values, dict):
         return ""
     names = [name for name in new_values if not is_bookkeeping(name)] or list(new_values)
+    removed = "-" if shows_codes() else _("removed")
     return "; ".join(
-        f"{label(name)}: {'-' if new_values[name] is None else code_label(name, new_values[name])}" for name in names
+        f"{label_beside(name, value)}: {removed if value is None else code_label(name, value)}"
+        for name, value in new_values.items()
+        if name in names
     )
 
 
-def describe_tag_or_link(kind: str, name: str, *, gone: bool) -> str:
-    """Say that a tag or link was added, or with `gone` removed. A link's `name` is "relation:id"."""
+def describe_tag_or_link(kind: str, name: str, *, gone: bool, titles: Mapping[str, str] | None = None) -> str:
+    """Say that a tag or link was added, or with `gone` removed.
+
+    A link's `name` is "relation:id". `titles` says, by id, what linked records are about.
+    """
     relation, _colon, other_id = name.partition(":")
-    text = f"{relation_label(relation)} {other_id[:_ID_DIGITS]}".strip() if kind == "link" else name
-    return f"{_(kind)}: {'−' if gone else '+'} {text}"
+    other = other_id[:_ID_DIGITS]
+    if shows_codes():
+        text = f"{relation_label(relation)} {other}".strip() if kind == "link" else name
+        return f"{kind}: {'−' if gone else '+'} {text}"
+    if kind != "link":
+        return (_("tag removed: {text}") if gone else _("tag added: {text}")).format(text=name)
+    if titles and titles.get(other_id):
+        other += f" «{titles[other_id]}»"
+    text = _(_LINK_SENTENCES.get(relation, _LINK_SENTENCES["related"])).format(other=other)
+    if relation and relation not in _LINK_SENTENCES:
+        text += f" ({relation_label(relation)})"
+    return (_("link removed: {text}") if gone else _("link added: {text}")).format(text=text)
 
 
 def unit_text(unit: str) -> str:
@@ -337,6 +434,8 @@ def _is_item(value: Mapping[str, Value]) -> bool:
 
 def value_text(value: Value) -> str:
     """Format any value of a field on one line, without JSON."""
+    if isinstance(value, bool) and not shows_codes():
+        return _("yes") if value else _("no")
     if isinstance(value, str):
         return time_text(value) if len(value) > 18 and value[10:11] == "T" else value
     if isinstance(value, list):
@@ -353,8 +452,8 @@ def value_text(value: Value) -> str:
     return str(value)
 
 
-def _part_text(name: str, text: str) -> str:
-    return format_amount_for_reader(text) if name == "net_mass_g" else value_text(text)
+def _part_text(name: str, text: Value) -> str:
+    return value_text(text) if shows_codes() else code_label(name, text)
 
 
 def gist(fields: Mapping[str, Value]) -> str:
@@ -405,7 +504,7 @@ def summary_text(hit: "AnyRecordRow") -> str:
 def _describe_assignment(part: str) -> str:
     """Put a part of a summary, such as "period=2025-03-14T08:00:00+05:00", into words."""
     name, _equals, text = part.partition("=")
-    return f"{label(name)} {value_text(text)}" if text and name in LABELS else value_text(part)
+    return f"{label(name)} {code_label(name, text)}" if text and name in LABELS else value_text(part)
 
 
 @lru_cache(maxsize=64)
@@ -423,10 +522,10 @@ def page_lines(field: str, value: Value) -> str:
         if [*value] == ["text"]:
             return value_text(value)
         if not _is_item(value):
-            return "\n".join(f"{label_beside(name, element)}: {value_text(element)}" for name, element in value.items())
+            return "\n".join(f"{label_beside(name, part)}: {_part_text(name, part)}" for name, part in value.items())
         named_parts = MAIN_PARTS | MASS_PARTS
         other_parts = [
-            f"{label(name)} {value_text(element)}" for name, element in value.items() if name not in named_parts
+            f"{label(name)} {_part_text(name, element)}" for name, element in value.items() if name not in named_parts
         ]
         return ", ".join([describe_item(value) + stated_mass_text(value), *other_parts])
     return code_label("region" if field == "regions" else field, value)

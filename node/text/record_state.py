@@ -86,7 +86,7 @@ def state_sentences(row: "RecordRow | HistoryAnswer", now_ms: int) -> list[str]:
         return sentences
     if ended_ms := row.get("ended_ms"):
         return [f"{_('EXPIRED')} {clock_time(ended_ms, now_ms)}"]
-    disputes = cut_list(row.get("followed_by") or (), list_limits.LATER_ALERTS, f"hamkor show {row['id'][:12]}")
+    disputes = cut_list(row.get("followed_by") or (), list_limits.LATER_ALERTS, f"hamkor show {row.get('id', '')[:12]}")
     for alert in disputes.rows:
         sentence = (
             _("CANCELLED BY ANOTHER AGENCY, not confirmed by {unit}")

@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, cast
 
+from node.text.audience import shows_codes
 from node.text.cut_list import CutList
 from node.text.entities import people_in
 from node.text.formatting import masked_text
@@ -109,7 +110,9 @@ def operation_text(row: "OperationRow") -> str:
     point = _as_map(area.get("point"))
     period = f"{time_text(window.get('from'))} – {time_text(window.get('to'))}"
     radius = _("{metres} m").format(metres=area.get("radius_m"))
-    return f"{code_label('kind', row['kind'])}  {period}  {point.get('latitude')},{point.get('longitude')} ± {radius}"
+    template = "{latitude},{longitude} ± {radius}" if shows_codes() else _("within {radius} of {latitude}, {longitude}")
+    place = template.format(latitude=point.get("latitude"), longitude=point.get("longitude"), radius=radius)
+    return f"{code_label('kind', row['kind'])}  {period}  {place}"
 
 
 def _as_map(field: "FieldValue") -> "Mapping[str, FieldValue]":

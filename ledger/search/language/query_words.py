@@ -14,13 +14,13 @@ _PREPOSITIONS: Final = frozenset(
 )
 _POSTPOSITIONS: Final = frozenset(fold("bilan uchun haqida bo‘yicha orqali yaqinida yonida").split())
 _TYPE_NAMES: Final = {  # the index has the code of each record's type among its words
-    "alert": "оповещение оповещения ориентировка ogohlantirish alerts",
+    "alert": "оповещение оповещения ориентировка ориентировки ogohlantirish alerts",
     "asset": "оборудование jihoz equipment",
     "case": "дело дела делу ish file",
     "document": "документ hujjat documents",
     "evidence": "вещдок вещественное доказательство ashyoviy dalil exhibit exhibits",
     "inject": "вводная mashg‘ulot hodisasi exercise event",
-    "intel": "разведсообщение razvedka xabari intelligence report",
+    "intel": "оперативное сообщение разведсообщение tezkor ma’lumot razvedka xabari intelligence report",
     "location": "место joy locations",
     "operation": "операция operatsiya operations",
     "person": "лицо лица shaxs persons",
@@ -28,8 +28,8 @@ _TYPE_NAMES: Final = {  # the index has the code of each record's type among its
     "retention": "правило хранения saqlash qoidasi rule",
     "rfi": "вопрос запрос savol so‘rov question questions",
     "roster": "график дежурств navbatchilik jadvali duty",
-    "seizure": "изъятие изъятия изъятий изъятии musodara seizures",
-    "sitrep": "донесение обстановке vaziyat hisoboti situation report",
+    "seizure": "изъятие изъятия изъятий изъятии olib qo‘yish musodara seizures",
+    "sitrep": "сводка донесение обстановке vaziyat xabar hisoboti situation report",
     "sop": "порядок действий tartib procedure",
     "vehicle": "транспортное средство автомобиль transport vositasi avtomobil vehicles",
 }

@@ -33,9 +33,10 @@ from node.app.forms.parse_values import (
 from node.app.forms.past_dates import possible_date
 from node.app.forms.phones import parse_phone
 from node.app.forms.regions import parse_region
-from node.text.labels import has_calculated_mass
+from node.text.audience import shows_codes
+from node.text.labels import code_label, has_calculated_mass, label
 from protocol.codec import Value
-from protocol.schema import Schema, resolve, step_schemas, type_schema
+from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
 from protocol.zone import ZONE, parse_iso
 
 _TENSES: Final[Mapping[str, Tense]] = {  # where a field's time lies if its day or year is left out; others: the past
@@ -399,8 +400,9 @@ class _FitContext:
     typed: bool
 
     def about(self, path: str) -> Choose:
-        """Return a `Choose` that puts the field's path before each question."""
-        return lambda question, options: self.choose(f"{path}: {question}", options)
+        """Return a `Choose` that puts the field before each question. An import replaces the path by a column."""
+        name = label(path) if self.typed and not shows_codes() else path
+        return lambda question, options: self.choose(f"{name}: {question}", options)
 
     def text(self, schema: Schema, reference: str, text: str, path: str) -> str:
         """Return a text in the canonical form for its field, or unchanged.
@@ -430,9 +432,10 @@ class _FitContext:
         code = _find_code(words, text) if isinstance(words, Mapping) else code
         if code is not None:
             return code
-        if "enum" in schema:
-            allowed: list[str] = schema["enum"]
-            return next((word for word in allowed if word.casefold() == text.casefold()), text)
+        if allowed := schema.get("enum") or (type_names() if path == "record_type" else ()):
+            codes: dict[str, str] = {code_label(path, code).casefold(): code for code in allowed}
+            codes |= {code.casefold(): code for code in allowed}
+            return codes.get(text.casefold(), text)
         is_number = reference in ("amount", "decimal")  # "-5" is not 5, and "5-10" is not 510
         return text if is_number else _strip_separators(schema.get("pattern"), text)
 

@@ -306,5 +306,5 @@ def summarize_answers(answers: Answers, questions: Sequence[Question]) -> str:
                 file_names = ", ".join(path.name for path in answers.photos())
                 parts.append(_("files: {names}").format(names=file_names))
         elif values:
-            parts.append(", ".join(map(question.show, values)))
+            parts.append(", ".join(map(question.describe, values)))
     return "; ".join(parts)

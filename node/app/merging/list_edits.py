@@ -8,7 +8,8 @@ from keys.translatable import translatable
 from ledger.records.document import FIELD
 from ledger.records.merged_field import ITEM_WORDS, ITEMS, MergedField, Option
 from node.app.forms.normalize import AS_WRITTEN, keep_words
-from node.text.labels import MASS_PARTS
+from node.text.audience import shows_codes
+from node.text.labels import MASS_PARTS, label
 from protocol.codec import Value
 from protocol.schema import resolve, type_schema
 
@@ -59,7 +60,7 @@ def unsettled_error(target: EditedRecord, name: str) -> UsageError:
     return UsageError(
         "{field} is in conflict, and this change would drop one of its values. Resolve the conflict first; nothing "
         "was written",
-        field=name,
+        field=name if shows_codes() else label(name),
         hint=translatable("see the values with: hamkor conflicts {id}", id=target.record.hex()[:10]),
     )
 

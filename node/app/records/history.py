@@ -1,6 +1,6 @@
 """Load what happened to a record, and describe it step by step."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -11,6 +11,7 @@ from node.app.core.session import Session
 from node.app.reading.gaps import not_found_notices
 from node.app.reading.purpose import read_one
 from node.client import Node
+from node.text.audience import shows_codes
 from node.text.changes import change_lines, describe_condition_changes, describe_handover_differences, with_caveat
 from node.text.i18n import _
 from node.text.labels import GIST, code_label, describe_tag_or_link, gist, label_beside, step_sentence, value_text
@@ -42,9 +43,12 @@ def load_history(session: Session, node: Node, id_prefix: str) -> HistoryResult:
     return HistoryResult(answer)
 
 
-def history_sentences(row: HistoryRow) -> list[str]:
-    """Say what one operation wrote or changed. If it does not simply apply, its state comes first."""
-    first, *rest = [_describe_creation(row)] if row["step"] == "created" else _describe_changes(row)
+def history_sentences(row: HistoryRow, titles: Mapping[str, str] | None = None) -> list[str]:
+    """Say what one operation wrote or changed. If it does not simply apply, its state comes first.
+
+    `titles` says, by id, what linked records are about.
+    """
+    first, *rest = [_describe_creation(row, titles)] if row["step"] == "created" else _describe_changes(row, titles)
     return [f"[{_(row['state'])}] {first}" if row["state"] else with_caveat(row, first), *rest]
 
 
@@ -65,7 +69,7 @@ def handover_warnings(steps: Sequence[EntryView]) -> dict[str, list[str]]:
     }
 
 
-def _describe_creation(row: HistoryRow) -> str:
+def _describe_creation(row: HistoryRow, titles: Mapping[str, str] | None) -> str:
     """Return the line for a record's creation: its summary, then the other fields that matter to a reader."""
     summary_fields: dict[str, Value] = {}
     other_texts = []
@@ -73,16 +77,17 @@ def _describe_creation(row: HistoryRow) -> str:
         name, value = change["field"], change.get("value")
         kind, blank, tie = name.partition(" ")
         if blank:
-            other_texts.append(describe_tag_or_link(kind, tie, gone=False))
+            other_texts.append(describe_tag_or_link(kind, tie, gone=False, titles=titles))
         elif name in GIST:
             summary_fields[name] = value
         elif name not in _ONLY_FOR_LISTS and not name.endswith(("_as_written", "import_id")):
-            other_texts.append(f"{label_beside(name, value)} {code_label(name, value)}")
+            colon = "" if shows_codes() else ":"
+            other_texts.append(f"{label_beside(name, value)}{colon} {code_label(name, value)}")
     content = "; ".join(filter(None, (gist(summary_fields), *other_texts)))
     return f"{_('written')}: {content}" if content else _("written")
 
 
-def _describe_changes(row: HistoryRow) -> list[str]:
+def _describe_changes(row: HistoryRow, titles: Mapping[str, str] | None) -> list[str]:
     """Return a line for each field, tag, link or file that a step changed; if it changed none, what the step says."""
     if row["fields"]:
         return [step_sentence(row["step"], row["fields"])]
@@ -101,7 +106,7 @@ def _describe_changes(row: HistoryRow) -> list[str]:
             return [_("no longer retracted")]
         kind, blank, tie = name.partition(" ")
         if blank and kind in ("tag", "link"):
-            tie_lines.append(describe_tag_or_link(kind, tie, gone=value is None))
+            tie_lines.append(describe_tag_or_link(kind, tie, gone=value is None, titles=titles))
             continue
         old_values = [version.get("value") for version in change["replaces"] if not version.get("removed")]
         before[name] = old_values[0] if len(old_values) == 1 else " / ".join(map(value_text, old_values)) or None

@@ -12,6 +12,8 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.merging.list_edits import unsettled_error
 from node.app.records.write import CORRECTING_STEPS, Target, target_of, write_changes, write_step
+from node.text.audience import shows_codes
+from node.text.labels import label
 from protocol.codec import Value
 
 
@@ -45,7 +47,7 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
         if packed is None:
             raise UsageError(
                 "{field} has changed since this was proposed, and the two cannot be combined; nothing was written",
-                field=name,
+                field=name if shows_codes() else label(name),
                 hint=translatable("make the change with hamkor fix, and answer the proposal with --decline"),
             )
         changed = changed | MergedField.unpack(name, packed).fields(partial(_proposed_option, target, name, proposal))

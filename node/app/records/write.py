@@ -30,8 +30,11 @@ from node.app.reading.record_ids import whole_ids
 from node.app.records.addressees import ADDRESSED, check_units
 from node.client import Node
 from node.system.clock import wall_ms
-from node.text.i18n import _
-from node.text.notices import Notice, notice_of
+from node.text.audience import shows_codes
+from node.text.field_problems import problem_message, typing_advice
+from node.text.i18n import _, translate
+from node.text.labels import type_label
+from node.text.notices import Notice
 from node.text.record_state import state_word
 from protocol.body import encode_record, encode_step, parse_step
 from protocol.codec import Value
@@ -101,13 +104,14 @@ class Target:
 def check(problems: Sequence[Problem], what: str) -> None:
     """Show each problem, then raise UsageError if there are any. `what` is a record type, or "TYPE STEP"."""
     for problem in problems:
-        notify(notice_of(problem.told))
+        notify(Notice(translate(problem_message(problem)), typing_advice(problem)))
     if problems:
+        type_name = what.split(maxsplit=1)[0]
         raise UsageError(
             "nothing was written: {count} fields of {what} are invalid",
             count=len(problems),
-            what=what,
-            hint=translatable("see: hamkor types {type}", type=what.split(maxsplit=1)[0]),
+            what=what if shows_codes() else type_label(type_name),
+            hint=translatable("see: hamkor types {type}", type=type_name),
         )
 
 

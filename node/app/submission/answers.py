@@ -17,6 +17,7 @@ from node.app.forms.split_answers import split_items, split_people, split_plate_
 from node.app.reading.record_ids import resolve_plate_or_phone, whole_ids
 from node.app.records.addressees import ADDRESSED, check_units
 from node.app.submission.item_lines import parse_item_line
+from node.text.field_problems import problem_message
 from node.text.i18n import _
 from protocol.codec import Value
 from protocol.schema import record_problems, type_schema
@@ -75,7 +76,7 @@ def _check_against_schema(type_name: str, question: Question, value: Value) -> N
         put_field(fields, question.name, [value] if question.many else value)
     for problem in record_problems(type_name, derive(type_name, fields)):
         if problem.field.startswith(question.name) or problem.field in fields:
-            raise UsageError(problem.told)
+            raise UsageError(problem_message(problem))
 
 
 def _split_plate(type_name: str, question: Question, text: str) -> tuple[str, str]:

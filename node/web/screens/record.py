@@ -16,6 +16,7 @@ from node.api.request import as_value, send
 from node.api.signed_reading import check_purpose
 from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
 from node.app.cases.linked import load_linked
+from node.app.cases.listing import case_title
 from node.app.cases.membership import INCLUDES, PART_OF
 from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts
@@ -50,7 +51,7 @@ def record(call: PageCall) -> Response:
         return call.screen("entry", view=view, warnings=outcome.notices)
     is_ours = view["author"]["agency"] == call.shift.owner.agency
     progress = ProgressRequest(records=[bytes.fromhex(view["id"])])
-    is_case = view["type"] == "case"
+    is_case, linked = view["type"] == "case", _load_linked(call, view)
     exhibits, steps = _load_exhibits(call, view), offered_steps(call, view)
     if view["type"] == "evidence" and exhibits:
         impossible = {"give": not can_give(call.session, exhibits[0]), "take": not takeable_gives(exhibits)}
@@ -68,7 +69,8 @@ def record(call: PageCall) -> Response:
         files=listed_files(call, view),
         steps=steps,
         exhibits=exhibits,
-        linked=_load_linked(call, view),
+        linked=linked,
+        linked_titles={id_: case_title(row) for id_, row in linked.items() if row["type"] == "case"},
         subjects={mention.text: mention.subject for mention in mentions_in(view["fields"])},
         case_relations=(PART_OF, INCLUDES),
         usual_relations=USUAL_RELATIONS,

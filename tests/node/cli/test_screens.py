@@ -150,8 +150,8 @@ def test_who_writes_hears_what_is_known_and_to_whom(desk):
 
 def test_change_is_told_as_a_person_says_it(look, desk):
     text = "\n".join(look("history", desk.record.hex()[:10])[1])
-    assert 'place: + ", 2-yo‘lak"' in text
-    assert "suspects: − Karimov Olim" in text
+    assert 'place: ", 2-yo‘lak" added' in " ".join(text.split())
+    assert "suspects: Karimov Olim removed" in text
     assert "{" not in text
 
 

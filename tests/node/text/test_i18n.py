@@ -116,7 +116,7 @@ def test_help_speaks_the_language(code: str, told: str, capsys: pytest.CaptureFi
 def test_problems_are_told_in_the_language(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     assert main(["--lang", "ru", "types", "seizure"]) == 0
     shown = capsys.readouterr().out
-    assert "изъятые наркотики" in shown
+    assert "изъятые вещества" in shown
     assert "seized_at*" in shown  # fields and codes are the same in every language
 
 

@@ -1,11 +1,12 @@
 """The page sets whatever `hamkor add`, `fix`, `tag` and `link` can: each field of each type, down to its parts."""
 
+import re
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
-from node.text.labels import is_bookkeeping
+from node.text.labels import LABELS, is_bookkeeping
 from protocol.schema import resolve, type_names, type_schema
 from tests.support.page_world import Units, Window, form_inputs, running_units, serving
 
@@ -103,6 +104,17 @@ def test_every_part_of_every_field_is_set_and_corrected(
     corrected = show()
     unchanged = {path for path in paths if value_at(corrected, path) == value_at(written, path)}
     assert unchanged == {*STEP_FIELDS, "links.to", "links.relation", *(["kind"] if type_name == "alert" else [])}
+
+    window.get(address)  # it shows the correction's notices, which are in English
+    window.post("/language", {"language": "ru"})
+    try:
+        window.send("/purpose", {"why": "дело 7", ":back": address})
+        text = re.sub("<[^>]*>", " ", window.get(address).partition("<main")[2].partition("</main")[0])
+    finally:
+        window.post("/language", {"language": "en"})
+    assert "История" in text
+    assert set(re.findall("[a-z_]+", text.replace("Seen at night", ""))) & set(LABELS) == set()
+    assert re.findall(r"[a-z]+_[a-z]+|UZ-[A-Z]{2}|[0-9a-f]{64}|: [+−] ", text) == []
 
 
 def test_tags_and_links_are_added_and_removed(units: Units, window: Window, seizures: list[str]) -> None:

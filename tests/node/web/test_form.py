@@ -261,7 +261,7 @@ def test_proposal_shows_its_own_change_and_a_retraction_cannot_be_accepted(units
     retraction = units.write("karimov", "retract", record, "It is ours")
     units.write("tosheva", "fix", record, "members-=Aliyev")
     for screen in (window.get("/?all=1"), window.get(f"/r/{record}")):
-        assert "<b>members: + Saidov</b>" in screen
+        assert "<b>members: Saidov added</b>" in screen
         assert "Aliyev, Umarov, Saidov" not in screen
         forms = [screen.partition(f"/r/{id_}/step/accept")[2].partition("</form>")[0] for id_ in (change, retraction)]
         assert [("Accept" in form, "Decline" in form) for form in forms] == [(True, True), (False, True)]

@@ -6,7 +6,6 @@ The ids include the agency, so two agencies that import the same table each get 
 import json
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from functools import cache, partial
 from hashlib import sha256
 from typing import Any, Final, NamedTuple
@@ -22,6 +21,7 @@ from node.app.tables.importing.options import ImportOptions
 from node.app.tables.rows.row_ids import quoted
 from node.app.tables.table_rows import ImportedRow
 from node.system.clock import wall_ms
+from node.text.field_problems import problem_message
 from node.text.i18n import _, translate
 from node.text.notices import Notice, notice_of
 from protocol.body import encode_record
@@ -146,7 +146,7 @@ def _describe_problem(problem: Problem, fields: Mapping[str, Any], names: FieldN
     elif problem.field.endswith("_at") and _DAY_AND_MONTH.fullmatch(text := str(fields.get(problem.field))):
         return _('the date "{text}" has no year').format(text=text)
     if not problem.field:
-        return translate(problem.told)
+        return translate(problem_message(problem))
     if "value" not in problem.values and "allowed" not in problem.values and names.columns_of(problem.field):
         return _("{field}: the value is missing").format(field=names.name(problem.field))
-    return translate(replace(problem, values={**problem.values, "field": names.name(problem.field)}).told)
+    return translate(problem_message(problem, names.name(problem.field)))
