@@ -1,4 +1,4 @@
-"""Check that the links and the `make` targets in every Markdown file of the repository exist."""
+"""Check that the links and `make` targets in every Markdown file exist, and that the manual stays short."""
 
 import os
 import re
@@ -17,6 +17,10 @@ INDENTED_CODE = re.compile(r"^ {4}.*", re.MULTILINE)
 INLINE_CODE = re.compile(r"`[^`]+`")
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]: +(\S+)|\b(?:src|href)=\"([^\"]+)\"", re.MULTILINE)
 MAKE = re.compile(r"(?:^|[`$;&]|\bsudo)\s*make +(?:-\w+ +)*([a-z][\w-]*)", re.MULTILINE)
+
+MANUAL_WORDS_MAX = 54_000
+GUIDE_WORDS_MAX = 2_900
+PRINTED_BY_A_PROGRAM = {"docs/reference.md", "docs/benchmarks.md"}  # These count towards the total, but are not guides.
 
 
 def markdown_files() -> Iterator[str]:
@@ -71,6 +75,28 @@ def test_named_make_targets_exist(page: str) -> None:
     rules = re.findall(r"^([a-z][\w -]*):(?!=)", (ROOT / "Makefile").read_text(), re.MULTILINE)
     targets = {target for rule in rules for target in rule.split()}
     assert named_make_targets((ROOT / page).read_text()) <= targets
+
+
+def words_of_the_manual() -> dict[str, int]:
+    """Return the length of each page as `wc -w` counts it. The design decisions are not part of the manual."""
+    pages = [page for page in PAGES if re.fullmatch(r"(README|CHANGELOG|docs/[^/]+)\.md", page)]
+    return {page: len((ROOT / page).read_text("utf-8").split()) for page in pages}
+
+
+def test_manual_stays_within_its_budget() -> None:
+    words = words_of_the_manual()
+    assert {"README.md", "CHANGELOG.md", "docs/setup.md", *PRINTED_BY_A_PROGRAM} <= set(words)
+    assert sum(words.values()) <= MANUAL_WORDS_MAX
+
+
+def test_no_guide_is_too_long() -> None:
+    guides = {page: count for page, count in words_of_the_manual().items() if page not in PRINTED_BY_A_PROGRAM}
+    assert {page: count for page, count in guides.items() if count > GUIDE_WORDS_MAX} == {}
+
+
+def test_every_page_is_linked_from_the_readme() -> None:
+    linked = set(map("".join, LINK.findall((ROOT / "README.md").read_text("utf-8"))))
+    assert set(words_of_the_manual()) - linked == {"README.md"}
 
 
 def test_missing_files_and_headings_are_reported(tmp_path: Path) -> None:

@@ -14,14 +14,17 @@ from tests.support.ports import free_ports
 
 # Each page continues with the nodes and records of those before it.
 PAGES = (
-    "setup",
+    "setup-files",
     "operations",
     "networking",
     "keys",
     "people",
     "officer",
+    "units",
     "sealing",
+    "hits",
     "tables",
+    "export",
     "auditing",
     "api",
     "recovery",

@@ -13,6 +13,7 @@ from keys import errors
 from node.cli.parsing.table import COMMANDS, GROUPS
 from node.home.layout import Settings
 from node.text.i18n import language, use
+from protocol.schema import type_names, type_schema
 from tests.support.catalogues import SOURCES
 from tests.support.reference import (
     DOCS,
@@ -60,6 +61,23 @@ def test_every_command_has_a_section_with_an_example() -> None:
     assert set(GROUP_TITLES) == set(GROUPS)
 
 
+def test_common_arguments_and_fields_are_described_once() -> None:
+    commands, types = ((DOCS / name).read_text("utf-8") for name in ("reference.md", "record-types.md"))
+    for option, meaning in (("--json", "print JSON\n"), ("--clock-is-right", "sign with")):
+        assert commands.count(f"\n- `{option}`: {meaning}") == 1
+        assert f"[{option}]" in commands, "usage lines still show who accepts it"
+    for field in ("handling.tlp", "import_key"):
+        assert types.count(f"\n- `{field}`: ") == 1
+
+
+def test_every_field_of_every_type_is_named() -> None:
+    common, *sections = (DOCS / "record-types.md").read_text("utf-8").split("\n### Type ")
+    common = common.partition("## Fields of several types")[0]
+    for name, section in zip(type_names(), sections, strict=True):
+        named = set(re.findall(r"`(\w+)\*?`", common + section))
+        assert set(type_schema(name)["properties"]) <= named, name
+
+
 def test_every_setting_is_described() -> None:
     assert {name for name, _meaning in setting_rows()} == {field.name for field in dataclasses.fields(Settings)}
 
@@ -87,8 +105,8 @@ def test_usage_shows_what_is_required_repeated_and_exclusive() -> None:
 
 
 def test_markup_in_help_texts_is_escaped() -> None:
-    blocks = [Terms("option", [("--to a|b", ".hidden <name> or `a*`, o‘g")]), Code(". ./seat.sh")]
-    assert "| `--to a\\|b` | .hidden \\<name> or `a*`, o‘g |" in to_markdown(blocks)
+    blocks = [Terms([("--to a|b", ".hidden <name> or `a*`, o‘g")]), Code(". ./seat.sh")]
+    assert "- `--to a|b`: .hidden \\<name> or `a*`, o‘g\n" in to_markdown("Title", blocks)
     man_page = to_man_page(blocks)
     assert "\\fB\\-\\-to a|b\\fR\n\\&.hidden <name> or \\fBa*\\fR, o\\[u2018]g\n" in man_page
     assert "\n\\&. ./seat.sh\n" in man_page

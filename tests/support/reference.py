@@ -1,6 +1,6 @@
-"""Generate docs/reference.md and the man page docs/hamkor.1 from the program itself. Called by `make reference`.
+"""Generate docs/reference.md, docs/record-types.md and the man page from the program. Called by `make reference`.
 
-Commands come from the parser, settings from the file that a new home gets, and record types from their schemas. Both
+Commands come from the parser, settings from the file that a new home gets, and record types from their schemas. The
 files are committed, so nothing in them may depend on the terminal, the language, the Python version or the date. That
 is why usage lines are built here: argparse lays them out differently in each version of Python.
 """
@@ -8,6 +8,7 @@ is why usage lines are built here: argparse lays them out differently in each ve
 import argparse
 import re
 import tempfile
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -73,6 +74,10 @@ EXIT_STATUSES: Final = {
 }
 _USAGE_WIDTH: Final = 72  # man indents it by 7 columns
 _PARAGRAPH_WIDTH: Final = 120
+_COMMON_USES_MIN: Final = 3  # an argument that so many commands share is described once, for all of them
+_COMMANDS_NAMED_MAX: Final = 15  # if more share it, they are not named; their usage lines show it
+
+Row = tuple[str, str]  # a name and its meaning
 
 
 @dataclass(frozen=True)
@@ -92,15 +97,26 @@ class Code:
 
 
 @dataclass(frozen=True)
+class Examples:
+    commands: Sequence[str]
+
+
+@dataclass(frozen=True)
 class Terms:
-    """Names and what they mean: a table in Markdown, a tagged list in the man page."""
+    """Names and what they mean: a list in Markdown, a tagged list in the man page."""
+
+    rows: Sequence[Row]
+
+
+@dataclass(frozen=True)
+class CommandLinks:
+    """Links to the sections of some commands. A man page has no links, so it leaves them out."""
 
     title: str
-    rows: Sequence[tuple[str, str]]
-    links_to_commands: bool = False
+    names: Sequence[str]
 
 
-Block = Heading | Paragraph | Code | Terms
+Block = Heading | Paragraph | Code | Examples | Terms | CommandLinks
 
 
 def generate() -> dict[str, str]:
@@ -109,10 +125,15 @@ def generate() -> dict[str, str]:
     use("en")
     try:
         with patch("sys.stdin", None):  # At a terminal, arguments that a command can ask for are optional.
-            blocks = [*_overview(), *_commands(), *_settings(), *_environment(), *_exit_statuses(), *_record_types()]
+            blocks = [*_overview(), *_commands(), *_settings(), *_environment(), *_exit_statuses()]
+        types = list(_record_types())
     finally:
         use(language_before)
-    return {"reference.md": to_markdown(blocks), "hamkor.1": to_man_page(blocks)}
+    return {
+        "reference.md": to_markdown("Command reference", blocks),
+        "record-types.md": to_markdown("Record types", types),
+        "hamkor.1": to_man_page([*blocks, *types]),
+    }
 
 
 # -- what the reference says --------------------------------------------------------------------------
@@ -129,38 +150,63 @@ def _overview() -> Iterator[Block]:
     )
     yield Paragraph(
         "The usage lines below show what a script must give. At a terminal, many commands ask for what is missing. "
-        "Options cannot be abbreviated. Every command accepts `--help`."
+        "Options cannot be abbreviated. Every command accepts `--help`. `hamkor types` lists the record types."
     )
     yield Heading(2, "Options")
-    yield Terms("option", [_argument_row(action) for action in _arguments(build_parser(whole=False))])
+    yield Terms([_argument_row(action) for action in _arguments(build_parser(whole=False))])
 
 
 def _commands() -> Iterator[Block]:
+    parsers = {name: _subcommands(build_parser([name], whole=False))[name] for name in sorted(COMMANDS)}
+    common = _common_arguments([parser for top in parsers.values() for parser in _with_subcommands(top)])
+    yield Heading(2, "Common arguments")
+    yield Paragraph(
+        "Several commands share these arguments. A command's usage line shows which of them it accepts, and its "
+        "section describes only the others."
+    )
+    yield Terms([(name, _with_commands(meaning, users)) for (name, meaning), users in common.items()])
     yield Heading(2, "Commands")
     for group, title in GROUP_TITLES.items():
-        rows = [(name, row.summary) for name, row in COMMANDS.items() if row.group == group]
-        yield Heading(3, title)
-        yield Terms("command", rows, links_to_commands=True)
-    yield Heading(2, "Commands in detail")
-    for name in sorted(COMMANDS):
-        parser = _subcommands(build_parser([name], whole=False))[name]
-        yield from _command(parser, level=3, main_way=COMMANDS[name].main_way)
+        yield CommandLinks(title, [name for name, row in COMMANDS.items() if row.group == group])
+    for name, top in parsers.items():
+        for parser in _with_subcommands(top):
+            yield Heading(3 if parser is top else 4, parser.prog)
+            yield Paragraph(" ".join((parser.description or "").split()))
+            if parser is top and COMMANDS[name].main_way:
+                yield Paragraph(f"See also `hamkor {COMMANDS[name].main_way}`.")
+            yield Code(usage(parser))
+            if own_rows := [row for row in _described_arguments(parser) if row not in common]:
+                yield Terms(own_rows)
+            yield from _examples(parser)
 
 
-def _command(parser: argparse.ArgumentParser, level: int, main_way: str = "") -> Iterator[Block]:
-    yield Heading(level, parser.prog)
-    yield Paragraph(" ".join((parser.description or "").split()))
-    if main_way:
-        yield Paragraph(f"The usual command for this job is `hamkor {main_way}`.")
-    yield Code(usage(parser))
-    if arguments := _arguments(parser):
-        yield Terms("argument", [_argument_row(action) for action in arguments])
+def _common_arguments(parsers: Sequence[argparse.ArgumentParser]) -> dict[Row, list[str]]:
+    """Return the arguments that several commands describe in the same words, each with the names of those commands."""
+    users: dict[Row, list[str]] = {}
+    for parser in parsers:
+        for row in _described_arguments(parser):
+            users.setdefault(row, []).append(parser.prog.removeprefix("hamkor "))
+    names = [name for name, _meaning in users]  # Keep this order: some meanings refer to the option before them.
+    rows = sorted(users, key=lambda row: (names.index(row[0]), -len(users[row])))
+    return {row: users[row] for row in rows if len(users[row]) >= _COMMON_USES_MIN}
+
+
+def _with_commands(meaning: str, commands: Sequence[str]) -> str:
+    if len(commands) > _COMMANDS_NAMED_MAX:
+        return meaning
+    return f"{meaning}. Used by {', '.join(f'`{name}`' for name in commands)}."
+
+
+def _examples(parser: argparse.ArgumentParser) -> Iterator[Block]:
     label, _colon, examples = (parser.epilog or "").partition(": ")
     if label in ("example", "examples"):
-        yield Paragraph(f"{label.capitalize()}:")
-        yield Code(examples.replace("; hamkor ", "\nhamkor "))
+        yield Examples(re.split("; (?=hamkor )", examples))
+
+
+def _with_subcommands(parser: argparse.ArgumentParser) -> Iterator[argparse.ArgumentParser]:
+    yield parser
     for subcommand in _subcommands(parser).values():
-        yield from _command(subcommand, level=4)
+        yield from _with_subcommands(subcommand)
 
 
 def _subcommands(parser: argparse.ArgumentParser) -> dict[str, argparse.ArgumentParser]:
@@ -211,7 +257,12 @@ def _values(action: argparse.Action) -> str:
     return forms[action.nargs]
 
 
-def _argument_row(action: argparse.Action) -> tuple[str, str]:
+def _described_arguments(parser: argparse.ArgumentParser) -> list[Row]:
+    """Return the arguments about which there is more to say than the usage line does."""
+    return [(name, meaning) for name, meaning in map(_argument_row, _arguments(parser)) if meaning]
+
+
+def _argument_row(action: argparse.Action) -> Row:
     name = " ".join(filter(None, [", ".join(action.option_strings), _values(action)]))
     help_text = (action.help or "") % vars(action)
     notes = [help_text] if help_text else []
@@ -220,18 +271,16 @@ def _argument_row(action: argparse.Action) -> tuple[str, str]:
     has_default = action.nargs != 0 and action.default and action.default != argparse.SUPPRESS
     if has_default and "default" not in help_text:
         notes.append(f"default: `{action.default}`")
-    if action.option_strings and action.required:
-        notes.append("required")
     return name, "; ".join(notes)
 
 
 def _settings() -> Iterator[Block]:
     yield Heading(2, "Settings")
     yield Paragraph("A node reads `hamkor.toml` in its home. Restart the node after you change the file.")
-    yield Terms("setting", list(setting_rows()))
+    yield Terms(list(setting_rows()))
 
 
-def setting_rows() -> Iterator[tuple[str, str]]:
+def setting_rows() -> Iterator[Row]:
     """Yield each setting of a new hamkor.toml, with the comment above it and its default."""
     with tempfile.TemporaryDirectory() as folder:
         home = Home(Path(folder))
@@ -247,38 +296,52 @@ def setting_rows() -> Iterator[tuple[str, str]]:
 
 def _environment() -> Iterator[Block]:
     yield Heading(2, "Environment")
-    yield Terms("variable", list(ENVIRONMENT.items()))
+    yield Terms(list(ENVIRONMENT.items()))
 
 
 def _exit_statuses() -> Iterator[Block]:
     yield Heading(2, "Exit status")
-    yield Terms("status", [(str(status), meaning) for status, meaning in EXIT_STATUSES.items()])
+    yield Terms([(str(status), meaning) for status, meaning in EXIT_STATUSES.items()])
 
 
 def _record_types() -> Iterator[Block]:
-    yield Heading(2, "Record types")
+    schemas = {name: type_schema(name) for name in type_names()}
+    fields = {name: _field_meanings(schema) for name, schema in schemas.items()}
+    uses = Counter(row for rows in fields.values() for row in rows)
+    common = [row for row, count in uses.items() if count == len(schemas)]
+    yield Heading(2, "Writing records")
     yield Paragraph(
         "Write a record with `hamkor new TYPE`, which asks for each field, or with `hamkor add TYPE FIELD=VALUE...`. "
         "`hamkor types TYPE` prints a complete example, and with `--json` the type's JSON Schema. A step adds to an "
         "existing record: `hamkor step ID STEP FIELD=VALUE...`. Required fields are marked with `*`."
     )
-    common_steps = step_schemas("")
-    yield Terms("step on any record", [_step_row(name, step) for name, step in common_steps.items()])
-    for name in type_names():
-        schema = type_schema(name)
-        fields = [
-            (field, f"{meaning} ({allowed})".strip() if allowed else meaning)
-            for field, meaning, allowed in _field_rows(schema, "")
-        ]
+    yield Heading(2, "Fields of every type")
+    yield Terms(common)
+    shared = [row for row, count in uses.items() if _COMMON_USES_MIN <= count < len(schemas)]
+    yield Heading(2, "Fields of several types")
+    yield Terms(shared)
+    yield Heading(2, "Steps on any record")
+    yield Terms([_step_row(name, step) for name, step in step_schemas("").items()])
+    yield Heading(2, "Types")
+    for name, schema in schemas.items():
         yield Heading(3, f"Type {name}")
         yield Paragraph(f"{schema['title']}: {schema['description']}.")
-        yield Terms("field", fields)
+        yield Terms([row for row in fields[name] if row not in common and row not in shared])
+        if names := [f"`{field}`" for field, meaning in fields[name] if (field, meaning) in shared]:
+            yield Paragraph(f"It also has {', '.join(names)}.")
         if schema["steps"]:
             yield Paragraph("Its own steps:")
-            yield Terms("step", [_step_row(step_name, step) for step_name, step in schema["steps"].items()])
+            yield Terms([_step_row(step_name, step) for step_name, step in schema["steps"].items()])
 
 
-def _step_row(name: str, schema: Mapping[str, Any]) -> tuple[str, str]:
+def _field_meanings(schema: Mapping[str, Any]) -> list[Row]:
+    return [
+        (field, f"{meaning} ({allowed})".strip() if allowed not in ("", meaning) else meaning)
+        for field, meaning, allowed in _field_rows(schema, "")
+    ]
+
+
+def _step_row(name: str, schema: Mapping[str, Any]) -> Row:
     required = schema.get("required", ())
     fields = [f"`{field}*`" if field in required else f"`{field}`" for field in schema.get("properties", ())]
     return name, schema["description"] + (f"; fields: {', '.join(fields)}" if fields else "")
@@ -287,11 +350,11 @@ def _step_row(name: str, schema: Mapping[str, Any]) -> tuple[str, str]:
 # -- Markdown -----------------------------------------------------------------------------------------
 
 
-def to_markdown(blocks: Sequence[Block]) -> str:
+def to_markdown(title: str, blocks: Sequence[Block]) -> str:
     """Return the blocks as a Markdown page with links to its chapters."""
     chapters = [block.text for block in blocks if isinstance(block, Heading) and block.level == 2]
     parts = [
-        "# Reference",
+        f"# {title}",
         "<!-- Generated by `make reference`. Change the program or tests/support/reference.py, not this file. -->",
         "\n".join(f"- [{chapter}](#{chapter.lower().replace(' ', '-')})" for chapter in chapters),
         *map(_markdown_block, blocks),
@@ -307,13 +370,12 @@ def _markdown_block(block: Block) -> str:
             return fill(_markdown_text(text), _PARAGRAPH_WIDTH, break_long_words=False, break_on_hyphens=False)
         case Code(text):
             return f"```text\n{text}\n```"
-        case Terms(title, rows, links_to_commands):
-            lines = [f"| {title} | meaning |", "|---|---|"]
-            for name, meaning in rows:
-                term = f"[`{name}`](#hamkor-{name})" if links_to_commands else f"`{name}`"
-                cells = [cell.replace("|", "\\|") for cell in (term, _markdown_text(meaning))]
-                lines.append(f"| {' | '.join(cells)} |")
-            return "\n".join(lines)
+        case Examples(commands):
+            return "\n\n".join(f"Example: `{command}`" for command in commands)
+        case Terms(rows):
+            return "\n".join(f"- `{name}`: {_markdown_text(meaning)}".rstrip(": ") for name, meaning in rows)
+        case CommandLinks(title, names):
+            return f"**{title}:** " + ", ".join(f"[`{name}`](#hamkor-{name})" for name in names)
 
 
 def _markdown_text(text: str) -> str:
@@ -335,7 +397,7 @@ def to_man_page(blocks: Sequence[Block]) -> str:
         ".ad l",
         ".SH NAME",
         "hamkor \\- a peer-to-peer ledger for law-enforcement agencies",
-        *map(_man_block, blocks),
+        *filter(None, map(_man_block, blocks)),
     ]
     return "\n".join(parts) + "\n"
 
@@ -350,7 +412,11 @@ def _man_block(block: Block) -> str:
             return f".PP\n{_man_text(text)}"
         case Code(text):
             return "\n".join([".PP", ".EX", *map(_roff, _continued(text)), ".EE"])
-        case Terms(_title, rows):
+        case Examples(commands):
+            return ".PP\nExample:\n" + _man_block(Code("\n".join(commands)))
+        case CommandLinks():
+            return ""
+        case Terms(rows):
             return "\n".join(f".TP\n\\fB{_roff(name)}\\fR\n{_man_text(meaning)}".rstrip() for name, meaning in rows)
 
 
@@ -382,7 +448,7 @@ def _roff(line: str) -> str:
 
 
 def main() -> None:
-    """Write both files."""
+    """Write the generated files."""
     DOCS.mkdir(exist_ok=True)
     for name, text in generate().items():
         (DOCS / name).write_text(text, encoding="utf-8")

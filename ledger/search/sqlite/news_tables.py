@@ -151,7 +151,7 @@ class NewsTables(ChangeTables):
             for is_new, sql in _NEWS_COUNTS_SQL.items():
                 for count, *kind, is_listed, is_kept in db.execute(sql, values):
                     if is_new and is_kept:
-                        counts[plain_kind(*kind[:2])] -= count
+                        counts[plain_kind(kind[0], kind[1])] -= count
                     if not is_listed:
                         counts[_read_kind(kind, authors, is_new=is_new)] += count
         rows = [(kind, count) for kind, count in counts.items() if count]
