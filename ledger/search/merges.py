@@ -10,19 +10,11 @@ from protocol.codec import Value
 from protocol.entry import EntryId
 
 
-def proposal_merges(ledger: Ledger, index: Index, document: Document) -> dict[EntryId, dict[str, Value]]:
-    """Return `Document.merge_proposal` for each open proposal, with each merge packed."""
-    if not document.proposals:
-        return {}
+def pack_proposal_merges(ledger: Ledger, index: Index, document: Document, proposal: EntryId) -> dict[str, Value]:
+    """Return `Document.merge_proposal` with each merge packed. Cost: each of its lists' history is replayed."""
     read_operation = _operation_reader(ledger, index, document)
-    list_steps = partial(index.steps_of, document.record)
-    return {
-        proposal: {
-            name: None if merged is None else merged.pack()
-            for name, merged in document.merge_proposal(proposal, read_operation, list_steps).items()
-        }
-        for proposal in document.proposals
-    }
+    merges = document.merge_proposal(proposal, read_operation, partial(index.steps_of, document.record))
+    return {name: None if merged is None else merged.pack() for name, merged in merges.items()}
 
 
 def replaced_by_proposals(ledger: Ledger, index: Index, document: Document) -> dict[EntryId, dict[str, Value]]:
@@ -35,11 +27,15 @@ def replaced_by_proposals(ledger: Ledger, index: Index, document: Document) -> d
         return {}
     read_operation = _operation_reader(ledger, index, document)
     creation, current = read_operation(document.record), document.fields()
+
+    @cache
+    def read_seen_fields(refs: tuple[EntryId, ...]) -> dict[str, Value]:
+        return fold(creation, _named_steps(refs, read_operation)).fields() if creation else current
+
     replaced = {}
     for proposal in filter(None, map(read_operation, sorted(document.proposals))):
-        seen = fold(creation, _named_steps(proposal, read_operation)).fields() if creation else current
         sources = {
-            slot.removeprefix(FIELD): seen if isinstance(value, list | dict) else current
+            slot.removeprefix(FIELD): read_seen_fields(proposal.refs) if isinstance(value, list | dict) else current
             for slot, value in changes(proposal)
             if slot.startswith(FIELD)
         }
@@ -47,10 +43,10 @@ def replaced_by_proposals(ledger: Ledger, index: Index, document: Document) -> d
     return replaced
 
 
-def _named_steps(step: Operation, read_operation: OperationReader) -> list[Operation]:
-    """Return the operations that a step names, directly or through others."""
+def _named_steps(refs: tuple[EntryId, ...], read_operation: OperationReader) -> list[Operation]:
+    """Return the operations that a step's `refs` name, directly or through others."""
     steps_by_id: dict[EntryId, Operation] = {}
-    unread = [*step.refs]
+    unread = [*refs]
     while unread:
         if (ref := unread.pop()) not in steps_by_id and (named := read_operation(ref)) is not None:
             steps_by_id[ref] = named

@@ -192,7 +192,7 @@ def submit_answer(outcome: "Outcome") -> SubmitAnswer:
             raise AdmissionError("revoked", "key {key} has been revoked; nothing was written", key=aside.key.hex()[:12])
         if aside.reason == "room":
             raise StorageError(
-                "the disk is nearly full, and log {key} already uses more space than is left; the rest is reserved "
+                "the disk is nearly full, and log {key} has used up its share; the rest is reserved "
                 "for other logs; nothing was written; free some space, or raise store_mib_max in hamkor.toml",
                 key=aside.key.hex()[:12],
             )

@@ -22,7 +22,7 @@ class RequestSpec(NamedTuple):
     whole: bool = False  # it needs a complete index, or a record that is not found would be written twice
     answers: bool = True  # a person reads the answer; False if it only helps to write
     counts: bool = False  # the answer itself says how many entries were not searched
-    long: bool = False  # it may read the whole index
+    long: bool = True  # it may grow with the data, so it runs in a thread. False if it uses the event loop's state
     subject: str = ""  # if a ledger and its index can answer it: its module in `node/api/calls/`
     feed: bool = False  # `node/requests/feed/` answers it in several steps; its handler is only the first
     action: bool = False  # the node itself answers it. A stopped node can carry out only some actions
@@ -42,39 +42,39 @@ TABLE: Final = {
     "marks": RequestSpec(subject="records", answers=False),
     "erasure": RequestSpec(subject="erasures"),
     "void": RequestSpec(subject="erasures"),
-    "returning": RequestSpec("rows", subject="erasures", whole=True, long=True, answers=False),
+    "returning": RequestSpec("rows", subject="erasures", whole=True, answers=False),
     "gone": RequestSpec(subject="erasures", index=False, answers=False),
-    "find": RequestSpec("hits", subject="search", counts=True, long=True),
-    "match_table": RequestSpec("rows", subject="match_table", long=True),
-    "states": RequestSpec("rows", subject="states", long=True),
-    "sealed_records": RequestSpec("rows", subject="states", long=True),
-    "changes": RequestSpec("rows", subject="changes", counts=True, long=True, feed=True),
-    "wanted": RequestSpec("targets", subject="changes", counts=True, long=True, feed=True),
+    "find": RequestSpec("hits", subject="search", counts=True),
+    "match_table": RequestSpec("rows", subject="match_table"),
+    "states": RequestSpec("rows", subject="states"),
+    "sealed_records": RequestSpec("rows", subject="states"),
+    "changes": RequestSpec("rows", subject="changes", counts=True, feed=True),
+    "wanted": RequestSpec("targets", subject="changes", counts=True, feed=True),
     "watch": RequestSpec(stream=True, rows_of="find"),
-    "stats": RequestSpec(subject="seizures", counts=True, long=True),
+    "stats": RequestSpec(subject="seizures", counts=True),
     "same": RequestSpec("rows", subject="seizures", answers=False),
-    "seizure_facts": RequestSpec(subject="seizures", answers=False, long=True),
+    "seizure_facts": RequestSpec(subject="seizures", answers=False),
     "seizure_briefs": RequestSpec(subject="seizures", answers=False),
-    "seizure_questions": RequestSpec(subject="seizures", long=True),
+    "seizure_questions": RequestSpec(subject="seizures"),
     "conflicts": RequestSpec("[]", subject="upkeep"),
     "review": RequestSpec("rows", subject="upkeep"),
-    "news": RequestSpec("rows", subject="news", long=True),
-    "requests": RequestSpec("rows", subject="teamwork", long=True),
-    "alerts": RequestSpec("rows", subject="teamwork", long=True),
+    "news": RequestSpec("rows", subject="news"),
+    "requests": RequestSpec("rows", subject="teamwork"),
+    "alerts": RequestSpec("rows", subject="teamwork"),
     "procedures": RequestSpec("rows", subject="teamwork"),
-    "custody": RequestSpec("rows", subject="teamwork", long=True),
-    "operations": RequestSpec("rows", subject="teamwork", long=True),
+    "custody": RequestSpec("rows", subject="teamwork"),
+    "operations": RequestSpec("rows", subject="teamwork"),
     "records": RequestSpec("rows", subject="teamwork"),
-    "waiting": RequestSpec("rows", subject="teamwork", long=True),
+    "waiting": RequestSpec("rows", subject="teamwork"),
     "progress": RequestSpec(subject="teamwork"),
     "moves": RequestSpec("[]", subject="teamwork", answers=False),
     "desks": RequestSpec(subject="hits", index=False, answers=False),
     "hits": RequestSpec(action=True),
     "consultations": RequestSpec(subject="readings"),
-    "knowledge": RequestSpec("records", subject="inquiries", long=True),
-    "removed": RequestSpec("rows", subject="inquiries", long=True),
-    "consult": RequestSpec(subject="readings", answers=False),
-    "signed": RequestSpec(subject="readings", index=False, answers=False),
+    "knowledge": RequestSpec("records", subject="inquiries"),
+    "removed": RequestSpec("rows", subject="inquiries"),
+    "consult": RequestSpec(subject="readings", answers=False, long=False),
+    "signed": RequestSpec(subject="readings", index=False, answers=False, long=False),
     "log": RequestSpec("entries", subject="logs", stream=True, index=False),
     "arrivals": RequestSpec(stream=True, index=False),
     "forks": RequestSpec(subject="logs", index=False),
@@ -91,9 +91,9 @@ TABLE: Final = {
     "agencies": RequestSpec(subject="members", index=False, answers=False),
     "teams": RequestSpec(subject="members", index=False),
     "units": RequestSpec(subject="members", index=False),
-    "cannot": RequestSpec(subject="members", index=False, answers=False),
+    "cannot": RequestSpec(subject="members", index=False, answers=False, long=False),
     "visit": RequestSpec(action=True, operating=True),
-    "prepare": RequestSpec(subject="writing", index=False, answers=False),
+    "prepare": RequestSpec(subject="writing", index=False, answers=False, long=False),
     "submit": RequestSpec(action=True),
     "sent": RequestSpec(action=True),
     "import": RequestSpec(action=True, operating=True),
@@ -113,7 +113,7 @@ TABLE: Final = {
     "unlink": RequestSpec(action=True, operating=True),
     "reindex": RequestSpec(action=True, operating=True),
 }
-UNKNOWN: Final = RequestSpec(index=False)  # any other request, which the node refuses
+UNKNOWN: Final = RequestSpec(index=False, long=False)  # any other request, which the node refuses
 REQUESTS: Final = {op: row for op, row in TABLE.items() if row.subject}  # those that a ledger and its index answer
 RUNNING: Final = {op: row.rows_of for op, row in TABLE.items() if not row.subject}  # all others
 # With a purpose, these are logged even if nothing matches.

@@ -59,7 +59,7 @@ def request(
     """Send one request to the daemon's socket at `path` and return the answer. Raises BusyError after `wait_s`."""
     for answer in _exchange(path, fields, wait_s=wait_s):
         if "ok" in answer:
-            (coverage or Coverage()).add(answer.get("behind"), answer.get("coming"))
+            (coverage or Coverage()).add(answer.get("behind"), answer.get("coming"), answer.get("held_back"))
             return answer["ok"]
     raise BusyError("the node closed the connection without an answer; see its log")
 

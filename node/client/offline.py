@@ -15,11 +15,9 @@ from keys.errors import HomeError, IndexBehindError, IndexDamagedError, StorageE
 from keys.keyfile import COSTS, load_key_file, read_cost, read_owner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from keys.translatable import translatable
-from ledger.entries.disk_quota import DiskQuota
 from ledger.entries.ledger import CommitResult, Ledger, load
 from ledger.entries.recount import remeasure_logs
 from ledger.search.index import IndexWriter
-from ledger.search.sqlite.projection import Projection
 from ledger.search.sqlite.sqlite_index import Search
 from ledger.storage import Storage
 from node.api.arguments import Request
@@ -31,6 +29,7 @@ from node.home.blocked_agencies import set_unlinked
 from node.home.last_seen import absent_nodes, load_heard
 from node.home.lost_store import is_awaited, is_gone
 from node.home.peer_versions import load_hellos, programs
+from node.home.quota import BoundedIndex, open_quota, save_held
 from node.home.restart import mark_unreadable
 from node.home.scrub import drop_sealed_files, erased_files, scrub
 from node.home.store_repair import repair_store
@@ -99,6 +98,8 @@ class StoppedNode:
         """Apply a commit, and remove the texts that it erased from the whole home."""
         self.ledger.apply(result)
         scrub(self._home, self.ledger)
+        if self.ledger.room is not None:
+            save_held(self._home, self.ledger.room)
         if result.erased:
             self._projection.start_again()
         if sealed := [text for text in result.erased if text.space is not None]:
@@ -113,7 +114,7 @@ class StoppedNode:
         """Return the answer to one request, and add to `coverage` what it does not cover."""
         answer = dispatch_now(self, {**request, "user": account_name(os.getuid())})
         if isinstance(answer, Partial):
-            (coverage or Coverage()).add(answer.beside())
+            (coverage or Coverage()).add(answer.notes().get("behind"), held_back=answer.held_back)
             return answer.value
         return answer
 
@@ -314,7 +315,7 @@ def up_to_date(home: Home, ledger: Ledger) -> Search:
 
     Two processes may update an index at once: whichever is first adds the entries.
     """
-    projection = Projection(home.search_path)
+    projection = BoundedIndex(home)
     _update_index(projection, ledger)
     return projection
 
@@ -369,10 +370,12 @@ def _open_store(home: Home, journal: Readings | None, *, readonly: bool) -> Stop
             remeasure_logs(storage)
         ledger = load(storage)
         ledger.awaited = is_awaited(home)
-        if not readonly:
-            ledger.room = DiskQuota(storage)
         check_network(ledger, home)
-        return StoppedNode(storage, ledger, Projection(home.search_path), home, journal)
+        projection = BoundedIndex(home)
+        node = StoppedNode(storage, ledger, projection, home, journal)
+        if not readonly:
+            ledger.room = open_quota(home, storage, projection, node.desk.me)
     except BaseException:
         storage.close()
         raise
+    return node

@@ -10,6 +10,7 @@ from node.api.calls.status import ClockStatus
 from node.daemon.driver import Driver
 from node.engine.events import FaultsChanged, Submitted
 from node.home.health import why_cannot_sign
+from node.home.quota import save_held
 from node.home.write_check import why_unwritable
 from node.requests.views.clocks import clock_view
 from node.system.clock import wall_ms
@@ -24,9 +25,11 @@ async def watch_health(driver: Driver) -> None:
     saved_s, arrival = trio.current_time(), driver.ledger.arrival()
     hellos: object = None
     while True:
-        if driver.ledger.room is not None and driver.ledger.room.full:
-            with suppress(HamkorError):  # `status` reports a commit that fails
-                await driver.ask(lambda request: Submitted(request, ()))  # only a commit measures the free space again
+        if (quota := driver.ledger.room) is not None:
+            if quota.held:
+                with suppress(HamkorError):  # `status` reports a commit that fails
+                    await driver.ask(lambda request: Submitted(request, ()))  # only a commit measures the space again
+            save_held(driver.home, quota)
         driver.feed(FaultsChanged(own_troubles(driver)))
         previous_hellos, hellos = hellos, {key: peer.runs for key, peer in driver.engine.peers.items()}
         if hellos != previous_hellos:

@@ -34,7 +34,6 @@ import trio
 from keys.entropy import Entropy, system_entropy
 from keys.errors import HomeError, HomeInUseError, StoreDamagedError
 from keys.signing import SigningKey
-from ledger.entries.disk_quota import DiskQuota
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import Projection
 from ledger.storage.lmdb_store import LmdbStorage
@@ -52,6 +51,7 @@ from node.daemon.support.supervisor import report_failure
 from node.home import Home
 from node.home.layout import is_alive
 from node.home.lost_store import forget_index, load_or_renew
+from node.home.quota import open_quota
 from node.home.restart import mark_unreadable
 from node.home.scrub import scrub
 from node.home.store_repair import repair_store
@@ -87,7 +87,6 @@ async def run(
         name_peers_in_log(ledger)
         if ledger.awaited:
             log.warning("the store was recreated", extra={"waits_for": "a linked node that has what was in it"})
-        ledger.room = DiskQuota(storage)
         if ledger.network_id != home.charter().network_id:
             raise HomeError(
                 "the store in {path} and its charter belong to different networks; restore the correct one",
@@ -96,6 +95,7 @@ async def run(
         rmtree(home.incoming_path, ignore_errors=True)  # left by a command that was killed
         scrub(home, ledger)  # wipe what the last run could not
         projection = Projection(home.search_path)
+        ledger.room = open_quota(home, storage, projection, signer.public)
         driver = Driver(home, ledger, projection, signer, Random(entropy(16)), clock_is_right=clock_is_right)
         driver.own.met = take_met_note(home) and not ledger.awaited  # a stick came while the node was stopped
         gc.collect()
@@ -217,7 +217,7 @@ def _services(driver: Driver, transport: Transport) -> dict[str, Callable[[], Aw
         "earlier sealed files": partial(driver.sealed_copies.note_opened, driver.indexing),
         "copies of sealed files": driver.sealed_copies.copies.ask,
         "keys for newcomers": partial(share_missing_keys, driver.indexing, driver.projection, driver.own),
-        "desk": DeskService(driver.ledger, driver.indexing, driver.own, driver.arrived, driver.coming).run,
+        "desk": DeskService(driver.ledger, driver.indexing, driver.own, driver.arrived, driver.lacks_entries).run,
     }
 
 

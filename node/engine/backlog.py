@@ -158,7 +158,7 @@ class Backlog:
         if holding.log is not None:
             return self._sync.count_lacking(holding.log, holding.size)
         room = self._ledger.room
-        return 0 if room is not None and room.full else holding.size - self._ledger.entries
+        return 0 if room is not None and room.held else holding.size - self._ledger.entries
 
     def _is_believed(self, expected: _Expected, mono_ns: int) -> bool:
         """Return whether the source is still a node, and has not been linked for long without sending the entries."""

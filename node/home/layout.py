@@ -9,6 +9,7 @@ searches.json   saved searches; heard.json: when other nodes were last heard
 hellos.json     what other nodes last said of their programs and troubles; may be deleted
 usage.json      what the links have carried this month; may be deleted
 missing.json    entries that other nodes are known to have and this one lacks; may be deleted
+held.json       the logs that are held back for lack of space; may be deleted
 outbox.json     how much of what was written here other nodes have confirmed
 stick-words     what other nodes last said on sticks that they hold; may be deleted
 told            officers who were told, at this machine, that every agency reads what is not sealed

@@ -1,5 +1,6 @@
-"""Warnings that an answer may be incomplete, because the search index lags or entries are still on their way."""
+"""Warnings that an answer may be incomplete, because the search index lags or the node lacks entries."""
 
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from node.text.i18n import _, translate
@@ -12,6 +13,10 @@ if TYPE_CHECKING:
 
 def coverage_warning(coverage: "Coverage") -> Notice | None:
     """Return the warning that not everything was searched, or None if everything was."""
+    if coverage.held_back:
+        agencies = ", ".join(sorted({log["agency"] for log in coverage.held_back}))
+        text = _("incomplete search: this node is short of space, and holds back entries from {agencies}")
+        return replace(_with_cause(text.format(agencies=agencies), coverage.behind), command="hamkor status")
     if coverage.coming is None:
         return None if coverage.behind is None else _lag_notice(coverage.behind)
     from node.text.transfers import describe_download  # imported late: every command loads this file

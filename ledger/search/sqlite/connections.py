@@ -81,6 +81,14 @@ class IndexFile:
             yield db
             db.execute("COMMIT")
 
+    def empty_log(self) -> None:
+        """Copy the write-ahead log into the file and free its space, unless a long search is reading it."""
+        with self.connection() as db:
+            wait_ms = db.execute("PRAGMA busy_timeout").fetchone()[0]
+            db.execute("PRAGMA busy_timeout = 100")
+            db.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchone()
+            db.execute(f"PRAGMA busy_timeout = {wait_ms}")
+
     def _give_back(self, file: "_File", db: sqlite3.Connection) -> None:
         """Keep a borrowed connection for the next call, or close it if it cannot be used again."""
         if (

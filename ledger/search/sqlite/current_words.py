@@ -9,9 +9,10 @@ import sqlite3
 from typing import Final
 
 from ledger.entries.ledger import Ledger
-from ledger.records.document import LINK, TAG, Document
+from ledger.records.document import FILE, LINK, TAG, WITHDRAWN, Document
 from ledger.records.withdrawals import find_withdrawn
 from ledger.search.operations import step_operations
+from ledger.search.sqlite.additions import with_additions
 from ledger.search.sqlite.index_rows import record_words
 from protocol.codec import Value
 
@@ -33,7 +34,11 @@ IS_STEP_CURRENT: Final = (
 
 
 def write_current_words(db: sqlite3.Connection, doc: int, type_name: str, document: Document, step: int) -> None:
-    """Index a record's present fields, tags and links. `step` is the arrival of the step that has changed them."""
+    """Index a record's present fields and tags. `step` is the arrival of the step that has changed them.
+
+    Of its links, only those of its creation are included. The others are found by the words of their steps.
+    """
+    document = with_additions(db, doc, document, TAG)
     members: dict[str, Value] = {"tags": [*document.members(TAG)], "links": [*document.members(LINK)]}
     words = record_words(type_name, {**document.fields(), **members})
     db.execute("INSERT OR REPLACE INTO current_words (rowid, text, coarse) VALUES (?, ?, ?)", (doc, *words))
@@ -46,9 +51,9 @@ def delete_current_words(db: sqlite3.Connection, doc: int) -> None:
         db.execute("DELETE FROM current_words WHERE rowid = ?", (doc,))
 
 
-def rewrite_withdrawn(db: sqlite3.Connection, ledger: Ledger, document: Document) -> None:
+def rewrite_withdrawn(db: sqlite3.Connection, ledger: Ledger, doc: int, document: Document) -> None:
     """List a record's withdrawn comments and files again."""
-    record = document.record
+    record, document = document.record, with_additions(db, doc, document, FILE, WITHDRAWN)
     sql = "SELECT id FROM steps WHERE record = ? AND type IN ('comment', 'attach')"
     steps = step_operations(ledger, [step_id for (step_id,) in db.execute(sql, (record,))])
     db.execute("DELETE FROM withdrawn WHERE record = ?", (record,))

@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.search.operations import created, entry_at
+from ledger.search.sqlite.additions import read_document
 from protocol.entry import Entry, EntryId
 
 _SELECT: Final = (
@@ -25,9 +26,16 @@ class Doc(NamedTuple):
     type: str
     state: bytes | None
     counts: int
+    db: sqlite3.Connection | None = None  # from which it was read
 
     def document(self, ledger: Ledger) -> Document:
-        """Return the record's current state. Raises FormatError."""
+        """Return the record's current state. The connection must still be borrowed. Raises FormatError."""
+        if self.db is None or self.state is None:
+            return self.without_additions(ledger)
+        return read_document(self.db, self.arrival, self.state) or created(ledger, self.entry)
+
+    def without_additions(self, ledger: Ledger) -> Document:
+        """Return the record's state without its rows in the table `additions`. Raises FormatError."""
         return Document.from_bytes(self.state) if self.state else created(ledger, self.entry)
 
 
@@ -41,7 +49,7 @@ def doc_of(db: sqlite3.Connection, ledger: Ledger, record: bytes) -> Doc | None:
     if entry is None:
         return None
     row = db.execute(f"{_SELECT} AND seq = ? AND record = ?", (entry.key, entry.seq, entry.id)).fetchone()
-    return None if row is None else Doc(entry, *row[1:])
+    return None if row is None else Doc._make((entry, *row[1:], db))
 
 
 def docs_of_entries(db: sqlite3.Connection, entries: Collection[Entry]) -> list[Doc]:
@@ -51,7 +59,7 @@ def docs_of_entries(db: sqlite3.Connection, entries: Collection[Entry]) -> list[
     for entry in entries:
         seqs_by_key[entry.key].append(entry.seq)
     return [
-        Doc(by_id[record], *row)
+        Doc._make((by_id[record], *row, db))
         for key, seqs in seqs_by_key.items()
         for record, *row in db.execute(f"{_SELECT} AND seq IN ({', '.join('?' * len(seqs))})", (key, *seqs))
         if record in by_id  # another branch of a forked log may be at the same position

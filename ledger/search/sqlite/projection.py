@@ -67,6 +67,8 @@ from ledger.records.workflow import WORKFLOWS, outline
 from ledger.search.language.folding import fold
 from ledger.search.operations import operation, step_operations, undisputed
 from ledger.search.reviews import review_ms
+from ledger.search.sqlite.additions import SCHEMA as ADDITIONS_SCHEMA
+from ledger.search.sqlite.additions import apply_step, has_additions
 from ledger.search.sqlite.authors import SCHEMA as AUTHORS_SCHEMA
 from ledger.search.sqlite.authors import author_number, find_misplaced, number_rows, renumber_steps
 from ledger.search.sqlite.comparison import SCHEMA as COMPARISON_SCHEMA
@@ -87,7 +89,6 @@ from ledger.search.sqlite.index_rows import (
     add_field_rows,
     batch_of,
     doc_row,
-    link_rows,
     marked_ms,
     seizure_plates,
     status_of,
@@ -359,6 +360,7 @@ class Projection(Search):
     def _make_tables(self, db: sqlite3.Connection) -> None:
         db.execute("PRAGMA journal_mode = WAL").fetchone()
         tables = _SCHEMA + AUTHORS_SCHEMA + COMPARISON_SCHEMA + CURRENT_WORDS_SCHEMA + WORK_SCHEMA + SEIZURE_SCHEMA
+        tables += ADDITIONS_SCHEMA
         db.executescript(f"BEGIN IMMEDIATE; {tables} PRAGMA user_version = {SCHEMA_VERSION}; COMMIT;")
         self._postings = None
 
@@ -460,6 +462,7 @@ class _StepApplier:
         self._documents: dict[bytes, tuple[int, str, Document]] = {}  # arrival, type, state
         self._sightings: dict[bytes, Sightings] = {}  # for the cached documents to which a step came late
         self._withdrawing: set[bytes] = set()  # the records whose withdrawn comments and files may have changed
+        self._changed: set[bytes] = set()  # the cached documents of which more than the additions has changed
         self._sizes: dict[PublicKey, int] = {}
         self._rewritten: dict[
             bytes, int
@@ -546,10 +549,12 @@ class _StepApplier:
             op = step.op or self._read_operation(step.id)
             document = self._load_document(step.record) if op is not None else None
             if op is not None and document is not None:
-                document.apply(op, self._find_referring_steps(step), self._recall(document, op, step.arrival))
+                later, sightings = self._find_referring_steps(step), self._recall(document, op, step.arrival)
+                if apply_step(self._db, self._documents[step.record][0], document, op, later, sightings):
+                    self._changed.add(step.record)
                 if op.step in REWRITING_STEPS and not document.state_of(op):
                     self._rewritten[step.record] = step.arrival
-                if self._may_withdraw(step.record, op, document):
+                if self._may_withdraw(step.record, op):
                     self._withdrawing.add(step.record)
             if len(self._documents) >= _DOCUMENTS_MAX:
                 self._store_all()
@@ -563,10 +568,10 @@ class _StepApplier:
             self._sightings[record] = document.recall(filter(None, map(self._read_operation, earlier_ids)))
         return self._sightings.get(record)
 
-    def _may_withdraw(self, record: bytes, op: Operation, document: Document) -> bool:
+    def _may_withdraw(self, record: bytes, op: Operation) -> bool:
         """Return whether a step may change which of its record's comments and files are withdrawn."""
         if op.step == "comment":  # it may arrive after its withdrawal
-            return WITHDRAWN + op.id.hex() in document.slots
+            return has_additions(self._db, self._documents[record][0], WITHDRAWN + op.id.hex())
         if op.step != "attach" or op.fields.get("detach") or record in self._sightings:
             return op.step in ("withdraw", "attach")
         sql = "SELECT 1 FROM withdrawn WHERE record = ? UNION ALL SELECT 1 FROM named WHERE id = ?"
@@ -575,16 +580,21 @@ class _StepApplier:
     def _store_all(self) -> None:
         """Write all cached documents to the index, and empty the cache."""
         for record in self._withdrawing:
-            rewrite_withdrawn(self._db, self._ledger, self._documents[record][2])
+            rewrite_withdrawn(self._db, self._ledger, self._documents[record][0], self._documents[record][2])
         self._withdrawing.clear()
         self._sightings.clear()
         for arrival, type_name, document in self._documents.values():
-            list_steps = partial(self._list_step_ids, document.record)
-            document.merge(partial(self._read_operation_on, document.record), list_steps)
-            _store(self._db, self._ledger, arrival, type_name, document, self._voices)
+            if document.record in self._changed:
+                list_steps = partial(self._list_step_ids, document.record)
+                document.merge(partial(self._read_operation_on, document.record), list_steps)
+                _store(self._db, self._ledger, arrival, type_name, document, self._voices)
+            else:
+                sql = "UPDATE docs SET proposals = ?, state = ? WHERE arrival = ?"
+                self._db.execute(sql, (document.proposal_count, document.to_bytes(), arrival))
             if (step := self._rewritten.pop(document.record, None)) is not None:
                 write_current_words(self._db, arrival, type_name, document, step)
         self._documents.clear()
+        self._changed.clear()
 
     def _read_operation(self, entry_id: EntryId) -> Operation | None:
         """Return an entry as an operation, or None if it is missing, disputed or malformed."""
@@ -621,7 +631,9 @@ class _StepApplier:
             doc = doc_of(self._db, self._ledger, record)
             if doc is None or not doc.counts:
                 return None
-            cached = self._documents[record] = (doc.arrival, doc.type, doc.document(self._ledger))
+            cached = self._documents[record] = (doc.arrival, doc.type, doc.without_additions(self._ledger))
+            if doc.state is None:
+                self._changed.add(record)
         return cached[2]
 
 
@@ -641,7 +653,7 @@ def _store(
     flags = {
         "retracted": document.retracted is not None,
         "conflict": conflicts > 0,
-        "proposed": bool(document.proposals),
+        "proposed": document.proposal_count > 0,
         "overfull": bool(document.left_out),
     }
     extra_status = [word for word, applies in flags.items() if applies]
@@ -654,7 +666,7 @@ def _store(
             due_ms,
             int(document.retracted is not None),
             conflicts,
-            len(document.proposals),
+            document.proposal_count,
             document.to_bytes(),
             marked_ms(document_mark(document), document.time_ms),
             review_ms(document, ledger.charter.founded_ms),
@@ -663,7 +675,7 @@ def _store(
         ),
     )
     _delete_derived_rows(db, arrival, document.record)
-    batch = Batch(items=[(arrival, *item_row) for item_row in items], links=link_rows(document))
+    batch = Batch(items=[(arrival, *item_row) for item_row in items])
     if place is not None:
         batch.spots.append((arrival, place[0], place[0], place[1], place[1]))
     add_field_rows(batch, arrival, document.record, type_name, fields)
@@ -706,7 +718,6 @@ def _delete_restored_rows(db: sqlite3.Connection, batch: Batch) -> None:
 def _delete_derived_rows(db: sqlite3.Connection, arrival: int, record: bytes) -> None:
     """Delete a record's rows in all tables that follow its current fields, except `docs` and those of words."""
     db.execute("DELETE FROM items WHERE doc = ?", (arrival,))
-    db.execute("DELETE FROM links WHERE source = ?", (record,))
     db.execute("DELETE FROM spots WHERE doc = ?", (arrival,))
     db.execute("DELETE FROM terms WHERE doc = ?", (arrival,))
     db.execute("DELETE FROM expiries WHERE doc = ?", (arrival,))

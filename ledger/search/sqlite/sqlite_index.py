@@ -33,6 +33,7 @@ from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from ledger.search.reviews import MONTH_MS, Term, Terms
 from ledger.search.same_event import group_events, read_links
+from ledger.search.sqlite.additions import read_document
 from ledger.search.sqlite.board_tables import BoardTables
 from ledger.search.sqlite.conditions import Condition
 from ledger.search.sqlite.docs_table import doc_of, docs_of_entries, state_of, workflow_steps_of
@@ -97,7 +98,7 @@ class Search(BoardTables):
         """Return the type and state of the record of each of up to 500 entries, unless `documents` would skip it."""
         with self.connection() as db:
             docs = docs_of_entries(db, entries)
-        return {doc.entry.id: (doc.type, doc.document(ledger)) for doc in docs if doc.counts}
+            return {doc.entry.id: (doc.type, doc.document(ledger)) for doc in docs if doc.counts}
 
     def documents(self, ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[str, Entry, Document]]:
         """Yield (type, creating entry, state) for those of the records that are here, undisputed and readable."""
@@ -113,14 +114,14 @@ class Search(BoardTables):
         Cost: one lookup of each record's first indexed step.
         """
         sql = (
-            "SELECT d.state FROM steps s JOIN docs d ON d.arrival = s.doc"
+            "SELECT d.arrival, d.state FROM steps s JOIN docs d ON d.arrival = s.doc"
             " WHERE s.record = ? AND d.counts AND d.state IS NOT NULL LIMIT 1"
         )
         with self.connection() as db:
             for record in records:
                 row = db.execute(sql, (record,)).fetchone()
-                if row is not None:
-                    yield record, Document.from_bytes(row[0])
+                if row is not None and (document := read_document(db, *row)) is not None:
+                    yield record, document
 
     def listed(
         self,

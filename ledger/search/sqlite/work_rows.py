@@ -25,6 +25,7 @@ from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
 from ledger.records.workflow import area, compute_alert_progress, compute_request_progress
 from ledger.search.alert_chain import earlier_alerts
+from ledger.search.sqlite.additions import chain_prefix, with_additions
 from protocol.codec import Value
 from protocol.limits import NEVER_MS
 
@@ -199,7 +200,7 @@ def rewrite_work_rows(
         )
         rows.add_work(record, author, receivers)
         if type_name == "alert":
-            rows.add_successor(arrival, document)
+            rows.add_successor(arrival, with_additions(db, arrival, document, chain_prefix(document)))
     rows.insert(db)
 
 

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Annotated, Literal, NotRequired, TypedDict, final
 
 from node.api.arguments import LIMIT_MAX, AnyText, RowLimit
-from node.api.calls.rows import Author, Fields, FieldVersion, IncomingEntries, LinkRow, SilentNode
+from node.api.calls.rows import Author, Fields, FieldVersion, HeldLog, IncomingEntries, LinkRow, SilentNode
 from node.api.request import NodeRequest
 from protocol.codec import Value
 
@@ -38,6 +38,7 @@ class _FeedAnswer(TypedDict):
     not_heard: list[SilentNode]
     not_searched: NotRequired[int]  # entries that the index lacks
     coming: NotRequired[IncomingEntries]
+    held_back: NotRequired[list[HeldLog]]
 
 
 class Page(_FeedAnswer):

@@ -185,6 +185,7 @@ class OpenProposal(TypedDict):
     set: Fields
     agency: str
     # For each list or map that has changed since, its packed `MergedField` with the proposal; None if there is none.
+    # Only the proposal that the request can accept has this key.
     merged: NotRequired[dict[str, FieldValue]]
 
 
@@ -238,6 +239,7 @@ class RecordRequest(NodeRequest[RecordAnswer | UnopenedRecord | None]):
 
     op = "record"
     prefix: RequiredText
+    merge_proposal: bool = True  # prepare to accept the proposal that `prefix` names, or the named record's only one
 
 
 class MarksRequest(NodeRequest[list[str]]):

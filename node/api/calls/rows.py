@@ -205,6 +205,12 @@ class SealedCoverage(TypedDict, total=False):
     must_run: bool  # the node's key has a passphrase, so only the running node opens them
 
 
+class HeldLog(Author):
+    """The owner of a log of which this node takes no more entries, for lack of space."""
+
+    stored_bytes: int  # what the log takes here
+
+
 class IncomingEntries(TypedDict):
     """The progress of a long download from other nodes."""
 

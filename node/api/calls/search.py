@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import NotRequired, TypedDict, final
 
 from node.api.arguments import MatchLimit, RequiredText, Truthy
-from node.api.calls.rows import EntryView, FieldVersion, IncomingEntries, LinkRow, SealedCoverage, SilentNode
+from node.api.calls.rows import EntryView, FieldVersion, HeldLog, IncomingEntries, LinkRow, SealedCoverage, SilentNode
 from node.api.request import NodeRequest, StreamRequest
 
 
@@ -51,6 +51,7 @@ class FindAnswer(SealedCoverage):
     closed: int  # records left out because their review is overdue
     not_searched: NotRequired[int]  # entries that the index lacks
     coming: NotRequired[IncomingEntries]
+    held_back: NotRequired[list[HeldLog]]
     sealed_cursor: NotRequired[int]  # only within the node, for "watch"
     searched: NotRequired[int]  # marked records that were searched; the node logs and removes this key
 

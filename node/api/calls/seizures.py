@@ -5,7 +5,7 @@ from typing import Annotated, Any, NotRequired, TypedDict
 
 from keys.errors import UsageError
 from node.api.arguments import RequiredText, Truthy
-from node.api.calls.rows import Author, Fields, IncomingEntries, Maskable, SealedCoverage, SilentNode
+from node.api.calls.rows import Author, Fields, HeldLog, IncomingEntries, Maskable, SealedCoverage, SilentNode
 from node.api.request import NodeRequest
 from protocol.codec import Value
 
@@ -54,6 +54,7 @@ class StatsAnswer(SealedCoverage):
     not_heard: list[SilentNode]
     not_searched: NotRequired[int]  # entries that the index lacks
     coming: NotRequired[IncomingEntries]
+    held_back: NotRequired[list[HeldLog]]
     # Only with `twins`:
     alike: NotRequired[list[list[str]]]  # pairs of short ids that look like one seizure
     compared: NotRequired[int]  # 0; an earlier release compared only so many of the reports

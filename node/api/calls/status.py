@@ -5,7 +5,7 @@ from typing import Final, NotRequired, TypedDict
 from node.api.arguments import Truthy
 from node.api.calls.checkpoints import CheckpointStatus
 from node.api.calls.members import TeamRow
-from node.api.calls.rows import Author, IncomingEntries, SentenceParts, SilentNode
+from node.api.calls.rows import Author, HeldLog, IncomingEntries, SentenceParts, SilentNode
 from node.api.calls.sealed import CrossedListChange
 from node.api.calls.writing import ClockDoubt, SentAnswer
 from node.api.request import NodeRequest
@@ -120,6 +120,8 @@ class LedgerStatus(TypedDict):
     capped_logs: list[CappedLogRow]
     long_logs: list[str]  # names of this agency's keys that would lose entries if their logs were capped
     void_records: NotRequired[VoidRecords | None]
+    held_back: NotRequired[list[HeldLog]]  # the largest first
+    crowded: NotRequired[list[str]]  # the agencies of those logs
 
 
 class StatusAnswer(LedgerStatus):
@@ -139,7 +141,6 @@ class StatusAnswer(LedgerStatus):
     # Only from a running node:
     failure: NotRequired[str | None]  # why it stores nothing
     failed_services: NotRequired[list[SentenceParts]]  # why parts of it had to restart lately
-    crowded: NotRequired[list[str]]  # the agencies for whose entries the disk has no room
     projected: NotRequired[int]  # arrivals that the index has
     offline: NotRequired[bool]
     unlinked: NotRequired[list[str]]  # the agencies with which it does not link

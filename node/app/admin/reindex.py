@@ -13,6 +13,7 @@ from node.app.reading.store import open_reader
 from node.client import open_node
 from node.home import Home
 from node.home.layout import is_alive
+from node.home.quota import BoundedIndex
 from node.home.write_check import why_unwritable
 
 
@@ -38,7 +39,7 @@ def _reindex_running(home: Home) -> tuple[int, dict[str, int]]:
 def _reindex_stopped(home: Home) -> tuple[int, dict[str, int]]:
     """Rebuild a stopped node's index. Return the number of entries, and the records by type ("" for malformed ones)."""
     marker = home.path / "reindexing"  # exists while the index is being rebuilt
-    projection = Projection(home.search_path)
+    projection = BoundedIndex(home)
     if not marker.exists():
         owned_file(marker)
         projection.start_again()

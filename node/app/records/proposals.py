@@ -23,7 +23,7 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
     In a list or map, only the proposal's own change is applied, so that later corrections stay.
     If `decline` is not None, decline it for that reason.
     """
-    target = target_of(session, id_, content=True)
+    target = target_of(session, id_, content=True, merge_proposal=decline is None)
     candidates = [op for op in target.proposals if op == target.named or not target.names_step]
     if not candidates and target.names_step:
         raise UsageError("{id} is not an open proposal", id=id_)

@@ -294,6 +294,7 @@ def target_of(
     sealed: str = "",
     content: bool = False,
     steps: Container[str] | None = None,
+    merge_proposal: bool = False,
 ) -> Target:
     """Return the record whose id, or the id of one of whose steps, begins with `prefix`. Raises HamkorError.
 
@@ -301,8 +302,9 @@ def target_of(
     `sealed` is the message with which to refuse a sealed record. If it is empty, the record is decrypted.
     `content` asks for the record's fields. For a marked record, that is logged as a reading.
     `steps` are the types of steps whose ids are allowed. By default all are, which suits a command that only adds.
+    `merge_proposal` asks for what is needed to accept a proposal.
     """
-    request = RecordRequest(prefix=parse_id_prefix(prefix))
+    request = RecordRequest(prefix=parse_id_prefix(prefix), merge_proposal=merge_proposal)
     with session.node() as node:
         if content:
             answer = request.answer_from(ask_to_write(session, node, request.op, **request.fields()))

@@ -1,6 +1,7 @@
 """Answers the requests on the control socket while the node runs, from the ledger or through the driver."""
 
 import logging
+from collections import defaultdict
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from functools import partial
@@ -40,7 +41,7 @@ from node.api.calls.sealed import SealedStateAnswer, SealedStateRequest, UnreadF
 from node.api.calls.search import WatchRequest
 from node.api.calls.status import DisagreeingNode, StatusAnswer, StatusRequest
 from node.api.calls.writing import SentAnswer, SentRequest, SubmitAnswer, SubmitRequest
-from node.api.incomplete import Partial, depends_on_coming, with_coming
+from node.api.incomplete import Partial, depends_on_coming, with_lacking
 from node.api.request import Handler
 from node.api.submit import import_answer, submit_answer, submitted_run
 from node.api.table import RequestSpec
@@ -60,6 +61,7 @@ from node.requests.handlers.table import load_all_handlers
 from node.requests.handlers.table_imports import look_up_notes, note_imports
 from node.requests.handlers.witness_note import sign_witness_note
 from node.requests.sealed.merge import joined_status
+from node.requests.status.handler import IndexFacts, read_index_facts
 from node.text.i18n import noted
 from protocol.codec import Value
 
@@ -67,7 +69,7 @@ log = logging.getLogger("hamkor")
 _INDEX_WAIT_S: Final = 120.0  # for a request that needs the whole index
 _WRITER_WAIT_S: Final = 20.0  # for somebody who adds to a record that was written just now
 _ARRIVALS_S: Final = 0.1  # between two counts, however many entries arrive
-_SLOW_REQUESTS_MAX: Final = 4  # at once, so that a commit always finds a free thread
+_SLOW_REQUESTS_MAX: Final = 4  # of one kind at once; requests of other kinds do not wait for them
 _STREAMS_MAX: Final = 48  # of the 64 clients that may be connected, so that the others still get through
 _GLANCE_S: Final = 0.3  # how long a program that polls waits for the index
 _SETTLE_S: Final = 5.0  # how long a person's command waits for it: the indexer starts a moment after the node
@@ -84,7 +86,7 @@ class LiveRequests:
         self._driver = driver
         self._ledger = driver.ledger
         self._projection = driver.projection
-        self._slow_requests = trio.CapacityLimiter(_SLOW_REQUESTS_MAX)
+        self._slow_requests = defaultdict[str, trio.CapacityLimiter](partial(trio.CapacityLimiter, _SLOW_REQUESTS_MAX))
         self._stream_count = 0
         load_all_handlers()
         self.desk = RequestRouter(
@@ -117,11 +119,13 @@ class LiveRequests:
             view = view["answer"]  # it was held back for the signature; `looked_at` ignores anything but a record
         if op in ("show", "signed") and isinstance(view, dict) and "masked" not in view:
             self._driver.own.looked_at(view)
-        return answer if incoming is None else with_coming(op, answer, incoming)
+        return with_lacking(op, answer, coming=incoming)
 
-    def status(self, counts: dict[str, int] | None, unreadable: str = "") -> StatusAnswer:
+    def status(
+        self, counts: dict[str, int] | None, unreadable: str = "", index_facts: IndexFacts | None = None
+    ) -> StatusAnswer:
         """Return the node's facts without waiting for the index. For the arguments see `running_status`."""
-        return running_status(self._driver, self.desk, counts, unreadable)
+        return running_status(self._driver, self.desk, counts, unreadable, index_facts)
 
     def disagreements(self) -> list[DisagreeingNode]:
         """Return the nodes that still differ from this one after a full exchange."""
@@ -173,11 +177,17 @@ class LiveRequests:
 
     async def look_up(self, request: Request, row: RequestSpec) -> Value:
         """Call the request's handler, in a thread if it may be slow."""
-        if row.long:
-            return await trio.to_thread.run_sync(self.desk.look_up, request, limiter=self._slow_requests)
-        if request.get("op") == "consultations" and self._driver.indexing.missing():
-            await self._driver.indexing.caught_up()  # a line of the journal has become an entry meanwhile
-        return self.desk.look_up(request)
+        if not row.long:
+            return self.desk.look_up(request)
+        op, me = str(request["op"]), self._driver.signer.public
+        while True:
+            if op == "consultations" and self._driver.indexing.missing():
+                await self._driver.indexing.caught_up()
+            own_log = self._ledger.log(me)
+            answer = await trio.to_thread.run_sync(self.desk.look_up, request, limiter=self._slow_requests[op])
+            # A line of the journal that has become an entry meanwhile may have been missed in both places.
+            if op != "consultations" or self._ledger.log(me) == own_log:
+                return answer
 
     async def read_sealed(self, question: Request) -> dict[str, Value] | None:
         """Ask the indexer, which holds the opened entries, and wait a little while it is still opening them."""
@@ -238,8 +248,9 @@ class LiveRequests:
             if indexing.missing() < _STATUS_LAG_MAX:
                 await indexing.caught_up(_SETTLE_S if request.settle else _GLANCE_S)
             counts = await trio.to_thread.run_sync(self._projection.counts)
+            index_facts = await trio.to_thread.run_sync(read_index_facts, self.desk)
             sent = self.on_sent(SentRequest()) if request.with_sent else None
-            status = self.status(counts)
+            status = self.status(counts, index_facts=index_facts)
             if sent is not None:
                 status["sent"] = sent
             return await self._add_sealed_status(status, deadline)

@@ -14,7 +14,7 @@ from node.daemon.driver import Driver
 from node.daemon.health_watch import own_clock
 from node.engine.link_choice import is_metered
 from node.home.last_seen import cut_off_ms
-from node.requests.status.handler import failed_parts, ledger_status
+from node.requests.status.handler import IndexFacts, failed_parts, ledger_status
 from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
 from node.system.clock import now, wall_ms
@@ -25,21 +25,26 @@ from protocol.version import UNKNOWN, Version, troubles_of
 _LOGS_MAX: Final = 20  # that are listed of those in which two nodes differ
 
 
-def running_status(driver: Driver, sources: Sources, counts: dict[str, int] | None, unreadable: str) -> StatusAnswer:
+def running_status(
+    driver: Driver,
+    sources: Sources,
+    counts: dict[str, int] | None,
+    unreadable: str,
+    index_facts: IndexFacts | None = None,
+) -> StatusAnswer:
     """Return the facts of a running node.
 
-    `counts` is the result of `Index.counts`, if the caller has it. `unreadable` says why the index cannot be read.
+    `counts` and `index_facts` are as for `ledger_status`. `unreadable` says why the index cannot be read.
     """
-    index_trouble, quota = driver.indexing.trouble() or unreadable, driver.ledger.room
+    index_trouble = driver.indexing.trouble() or unreadable
     service_failures = dict.fromkeys(driver.services.failures().values())
     return {
-        **ledger_status(sources, counts, indexed=not unreadable),
+        **ledger_status(sources, counts, indexed=not unreadable, index_facts=index_facts),
         "running": True,
         "peers": len(driver.engine.peers),
         "far": len(driver.reach.far()),
         "failure": str(driver.engine.failure or driver.ledger.damage) or None,
         "failed_services": [cast("SentenceParts", serialize_message(reason)) for reason in service_failures],
-        "crowded": sorted(quota.full) if quota is not None else [],
         "unwell": [
             *failed_parts(sources, driver.home, index_trouble, driver.own.failure, driver.dialler.wrong),
             *_failed_proxy(driver),

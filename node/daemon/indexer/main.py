@@ -23,10 +23,10 @@ from keys.errors import DamagedError, FormatError, HamkorError, IndexDamagedErro
 from keys.locked_memory import close_to_others
 from ledger.entries.follower import Follower
 from ledger.search.index import IndexWriter
-from ledger.search.sqlite.projection import Projection
 from node.daemon.indexer.sealed_handler import SealedQuestionHandler
 from node.home import open_home
 from node.home.health import has_passphrase
+from node.home.quota import BoundedIndex
 from node.system.clock import wall_ms
 from node.text.i18n import noted
 
@@ -50,7 +50,7 @@ def main(path: Path, *, steps_back: bool = True, asked: int | None = None) -> in
         home = open_home(path)
         if has_passphrase(home):
             close_to_others()  # a core dump would put decrypted records on a disk
-        projection = Projection(home.search_path)
+        projection = BoundedIndex(home)
         with closing(home.open_store(readonly=True)) as storage:
             follower = Follower(storage)
             sealed = None if asked is None else SealedQuestionHandler(asked, projection, follower)

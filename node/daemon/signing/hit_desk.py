@@ -36,7 +36,7 @@ class _DueDrafts(NamedTuple):
 class DeskService:
     """The daemon task that signs the hit desk's drafts.
 
-    `arrived` is signalled when the ledger grows. `coming` returns None unless entries are known to be on their way.
+    `arrived` is signalled when the ledger grows. `coming` returns whether entries are known to be missing.
     """
 
     def __init__(
@@ -72,7 +72,7 @@ class DeskService:
         """
         arrival = self._ledger.arrival()
         missing = await self._indexing.caught_up() if self._is_desk else self._indexing.missing()
-        match await self._indexing.ask({"op": "desk", "is_behind": self._coming() is not None}):
+        match await self._indexing.ask({"op": "desk", "is_behind": bool(self._coming())}):
             case {"drafts": list() as drafts, "again_ms": int() as again_ms}:
                 self._is_desk = True
                 due_drafts = [] if missing else [(str(kind), space, body) for kind, space, body in drafts]

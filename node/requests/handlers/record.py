@@ -12,7 +12,7 @@ from ledger.records.field_values import names
 from ledger.records.handling import document_mark, handling_level
 from ledger.records.view import short_id
 from ledger.search.marked_records import record_marks
-from ledger.search.merges import proposal_merges
+from ledger.search.merges import pack_proposal_merges
 from ledger.search.operations import operation, step_operations
 from node.requests.views.alert_chain import chain_members, validity, validity_of
 from node.requests.views.boards import amendment_ids
@@ -31,7 +31,6 @@ if TYPE_CHECKING:
     from node.api.calls.erasures import ErasureAnswer, ErasureRequest
     from node.api.calls.rows import EntryView
     from node.requests.views.sources import Sources
-    from protocol.codec import Value
     from protocol.entry import Entry
 
 
@@ -110,7 +109,6 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         )
     creation, document = stored
     type_name = parse_record(creation.body or b"").type
-    merges = proposal_merges(sources.ledger, sources.index, document)
     answer: records.RecordAnswer = {
         **validity(sources.ledger, sources.index, type_name, document, sources.clock()),
         "record": record_id,
@@ -127,8 +125,12 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
             for name, versions in document.conflicts().items()
         },
         "merged": {name: merged.pack() for name, merged in document.merged.items()},
-        "proposals": {op.hex(): _open_proposal(changes, merges[op]) for op, changes in document.proposals.items()},
+        "proposals": {op.hex(): _open_proposal(changes) for op, changes in document.proposals.items()},
     }
+    proposal = next(iter(document.proposals)) if entry.id == record_id and len(document.proposals) == 1 else entry.id
+    if request.merge_proposal and proposal in document.proposals:
+        merges = pack_proposal_merges(sources.ledger, sources.index, document, proposal)
+        answer["proposals"][proposal.hex()]["merged"] = merges
     if type_name in CONTENT_FIELDS:
         answer["amendments"] = _amendments_of(sources, type_name, document)
     answer["saw"] = _list_last_steps(sources, document)
@@ -156,11 +158,11 @@ def _amendments_of(sources: Sources, type_name: str, document: Document) -> list
     return amendment_ids(type_name, document, steps)
 
 
-def _open_proposal(changes: Sequence[SlotValue], merged: dict[str, Value]) -> records.OpenProposal:
+def _open_proposal(changes: Sequence[SlotValue]) -> records.OpenProposal:
     """Return the fields that a proposal would set, and its agency. The value of each change is [slot, new value]."""
     pairs = [change.value for change in changes if isinstance(change.value, list)]
     fields = {str(pair[0]).removeprefix(FIELD): pair[1] for pair in pairs if str(pair[0]).startswith(FIELD)}
-    return {"set": fields, "agency": changes[0].agency, "merged": merged}
+    return {"set": fields, "agency": changes[0].agency}
 
 
 def history(sources: Sources, request: records.HistoryRequest) -> records.HistoryAnswer | records.UnopenedRecord | None:

@@ -20,6 +20,7 @@ from node.text.i18n import _, noted
 from node.text.labels import type_label
 from node.text.notices import Notice, notice_of
 from node.text.teams import team_rows
+from node.text.transfers import megabytes
 from protocol import list_limits
 from protocol.version import UNKNOWN
 
@@ -108,9 +109,18 @@ def _short_ids(ids: list[str]) -> str:
 
 
 def _explain_full_disk(answer: StatusAnswer) -> _Lines:
-    text = _("the disk is nearly full: entries that {agencies} writes on other nodes are not accepted")
-    advice = _("free some space, or raise store_mib_max; if one key writes too much, revoke it (hamkor revoke)")
+    text = _("this node is short of space, and holds back entries from {agencies}")
+    advice = _(
+        "free some disk space, or raise store_mib_max in hamkor.toml and restart; they then arrive by themselves"
+    )
     yield _("SPACE"), Notice(text.format(agencies=", ".join(answer["crowded"])), advice)
+    logs = cut_list(answer.get("held_back", []), list_limits.STATUS_ROWS, "--json")
+    for log in logs.rows:
+        text = _("held back: {name} ({agency}), key {key:.12}, which takes {size} MB here")
+        is_own = answer["node"] is not None and answer["node"]["agency"] == log["agency"]
+        advice = _("if it writes too much, revoke it (hamkor revoke)") if is_own else ""
+        yield _("SPACE"), Notice(text.format(size=megabytes(log["stored_bytes"], 1), **log), advice)
+    yield from ((_("SPACE"), notice) for notice in logs.notices())
 
 
 def _explain_failed_parts(answer: StatusAnswer) -> _Lines:

@@ -2,31 +2,55 @@
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from typing import cast
+from typing import NamedTuple, cast
 
 from keys.signing import PublicKey
 from ledger.entries.capped_logs import find_capped_logs
 from ledger.entries.what_if import not_for_all
-from node.api.calls.status import CappedLogRow, FailedPart, LedgerStatus, StatusAnswer
+from node.api.calls.checkpoints import CheckpointStatus
+from node.api.calls.status import CappedLogRow, FailedPart, LedgerStatus, StatusAnswer, VoidRecords
 from node.home import Home
 from node.home.health import list_failed_parts, why_cannot_sign
 from node.home.write_check import why_unwritable
 from node.requests.status.void_records import find_void_records
 from node.requests.views.clocks import clock_view
-from node.requests.views.rows import author_row
+from node.requests.views.rows import author_row, held_log_rows
 from node.requests.views.sources import Sources
 from node.requests.views.teams import teams_view
 from node.system.clock import wall_ms
 from protocol.limits import ROOT_ENTRIES_MAX
 
 
-def ledger_status(sources: Sources, counts: Mapping[str, int] | None = None, *, indexed: bool = True) -> LedgerStatus:
+class IndexFacts(NamedTuple):
+    """The facts whose cost grows with the records. The defaults are for an index that cannot be read."""
+
+    checkpoints: CheckpointStatus | None = None
+    conflicts: int = 0
+    review_due: int = 0
+    void_records: VoidRecords | None = None
+
+
+def read_index_facts(sources: Sources) -> IndexFacts:
+    """Return the facts that a running node computes in a thread."""
+    conflicts = len(sources.index.listed(unsettled=True))
+    return IndexFacts(sources.checkpoints.status(), conflicts, sources.reviews.count(), find_void_records(sources))
+
+
+def ledger_status(
+    sources: Sources,
+    counts: Mapping[str, int] | None = None,
+    *,
+    indexed: bool = True,
+    index_facts: IndexFacts | None = None,
+) -> LedgerStatus:
     """Return the facts that follow from a ledger and its index alone.
 
-    `counts` is the result of `Index.counts`, if the caller has it. `indexed` says whether the index can be read.
+    `counts` and `index_facts` are the results of `Index.counts` and `read_index_facts`, if the caller has them.
+    `indexed` says whether the index can be read.
     """
     ledger, me = sources.ledger, sources.me
     record_counts = dict(counts or (sources.index.counts() if indexed else {}))
+    index_facts = index_facts or (read_index_facts(sources) if indexed else IndexFacts())
     malformed = record_counts.pop("", 0)
     return {
         "network": ledger.charter.network,
@@ -43,16 +67,18 @@ def ledger_status(sources: Sources, counts: Mapping[str, int] | None = None, *, 
         "store_bytes": ledger.storage.size_bytes(),
         "programs": dict(sorted(Counter(version.program for version in sources.programs().values()).items())),
         "teams": teams_view(ledger)["teams"],
-        "checkpoints": sources.checkpoints.status() if indexed else None,
-        "conflicts": len(sources.index.listed(unsettled=True)) if indexed else 0,
-        "review_due": sources.reviews.count() if indexed else 0,
+        "checkpoints": index_facts.checkpoints,
+        "conflicts": index_facts.conflicts,
+        "review_due": index_facts.review_due,
         "forks": len(ledger.forks()),
         "open_forks": _open_forks(sources),
         "acts_unknown": [act_id.hex() for act_id in ledger.authority.unknown],
         "acts_not_for_all": [act.id.hex() for act in not_for_all(ledger)],
         "capped_logs": _capped_log_rows(sources),
         "long_logs": _long_logs(sources),
-        "void_records": find_void_records(sources) if indexed else None,
+        "void_records": index_facts.void_records,
+        "held_back": (held_logs := held_log_rows(ledger)),
+        "crowded": sorted({log["agency"] for log in held_logs}),
     }
 
 

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from node.api.calls.element_conflicts import PartlyMergedField
     from node.api.calls.members import KeyStanding
     from node.api.calls.records import FileRow, HistoryRow
-    from node.api.calls.rows import Author, EntryView, Fields, FieldVersion, LinkRow, ProposedChange
+    from node.api.calls.rows import Author, EntryView, Fields, FieldVersion, HeldLog, LinkRow, ProposedChange
     from node.api.calls.writing import ClockDoubt
     from protocol.codec import Value
     from protocol.entry import Entry
@@ -106,3 +106,9 @@ def doubt_row(doubt: None) -> None: ...
 def doubt_row(doubt: ClockWarning | None) -> ClockDoubt | None:
     """Return a reason to distrust a clock as it appears in answers."""
     return None if doubt is None else {"why": doubt.why, "known_ms": doubt.known_ms, "wrong": doubt.wrong}
+
+
+def held_log_rows(ledger: Ledger) -> list[HeldLog]:
+    """Return the logs that are held back for lack of space, the largest first."""
+    runs = sorted(ledger.room.held.values() if ledger.room is not None else (), key=lambda run: -run.stored_bytes)
+    return [{**author_row(ledger.authority, run.key), "stored_bytes": run.stored_bytes} for run in runs]

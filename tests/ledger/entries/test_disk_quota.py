@@ -2,14 +2,14 @@
 
 import os
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import closing
 from pathlib import Path
 
 import pytest
 
 from keys.signing import SigningKey
-from ledger.entries.disk_quota import RESERVE_BYTES, DiskQuota
+from ledger.entries.disk_quota import INDEX_BYTES_PER_BYTE, RESERVE_BYTES, DiskQuota
 from ledger.entries.ledger import create
 from ledger.storage.lmdb_store import open_lmdb
 from protocol.body import encode_record
@@ -45,17 +45,18 @@ class Disk:
 class Flooded:
     """A ledger on a small disk, officers of two agencies, and how much is taken in of what they write."""
 
-    def __init__(self) -> None:
+    def __init__(self, index_cursor: Callable[[], int] | None = None) -> None:
         self.world = World("flooded")
         root = self.world.key
         self.flood, self.mate = (self.world.certify(root("mia"), "officer", "mia", n) for n in (1, 2))
         self.other = self.world.certify(root("scc"), "officer", "scc")
         self.disk = Disk(self.world, 8 * MIB)
-        self.world.ledger.room = self.room = DiskQuota(self.disk)
+        self.own = self.world.certify(root("sss"), "officer", "sss")
+        self.world.ledger.room = self.room = DiskQuota(self.disk, root("sss").public, index_cursor)
 
-    def write(self, signer: SigningKey, *, here: bool = False) -> str:
+    def write(self, signer: SigningKey, *, here: bool = False, size: int = SIZE) -> str:
         """ "" where it is taken in, else why not."""
-        body = encode_record("document", {"text": "x" * SIZE})
+        body = encode_record("document", {"text": "x" * size})
         place = self.world.place(signer.public)
         run, _ = sign_run(signer, self.world.ledger.network_id, place, [("record", body, ())], self.world.now_ms)
         return self.admit(run, here=here)
@@ -67,11 +68,11 @@ class Flooded:
         assert outcome.refused is None
         return outcome.set_aside[0].reason if outcome.set_aside else ""
 
-    def fill(self, signer: SigningKey, *, here: bool = False) -> int:
+    def fill(self, signer: SigningKey, *, here: bool = False, size: int = SIZE) -> int:
         """How many bytes are taken in."""
         count = 0
-        while not (why := self.write(signer, here=here)):
-            count += SIZE
+        while not (why := self.write(signer, here=here, size=size)):
+            count += size
         assert why == "room"
         return count
 
@@ -85,8 +86,49 @@ def test_an_agency_that_floods_leaves_half(flooded: Flooded) -> None:
     first = flooded.fill(flooded.flood)
     assert 3 * MIB < first < 4 * MIB
     assert flooded.room.full == {"mia"}
-    assert flooded.write(flooded.mate) == "room", "more keys of one agency have no more room"
+    assert set(flooded.room.held) == {flooded.flood.public}, "the key is held back before its agency"
+    assert 0 < flooded.fill(flooded.mate) < first // 2
+    third = flooded.world.certify(flooded.world.key("mia"), "officer", "mia", 3)
+    assert flooded.write(third) == "room", "more keys of one agency have no more room"
+
+
+def test_another_agency_goes_on_after_a_flood(flooded: Flooded) -> None:
+    first = flooded.fill(flooded.flood)
     assert flooded.fill(flooded.other) > first // 3, "another agency has half of what is left"
+
+
+def test_no_number_of_floods_takes_the_room_for_alerts_and_for_the_own_agency(flooded: Flooded) -> None:
+    world = flooded.world
+    for number in range(3, 13):
+        for agency in ("mia", "scc"):
+            flooder = world.certify(world.key(agency), "officer", agency, number)
+            flooded.fill(flooder)
+            flooded.fill(flooder, size=10_000)
+    assert flooded.write(flooded.mate, size=500) == flooded.write(flooded.other, size=500) == ""
+    assert flooded.fill(flooded.own) >= SIZE
+
+
+def test_a_long_log_is_not_silenced_by_the_flood_of_another_key(flooded: Flooded) -> None:
+    for _ in range(15):
+        assert flooded.write(flooded.other) == ""
+    flooded.fill(flooded.flood)
+    assert flooded.write(flooded.other, size=500) == flooded.write(flooded.other, here=True) == ""
+
+
+def test_room_is_kept_for_what_the_index_has_yet_to_take() -> None:
+    cursor = [0]
+    flooded = Flooded(lambda: cursor[0])
+    before = flooded.fill(flooded.flood)
+    assert before * (1 + INDEX_BYTES_PER_BYTE) < 5 * MIB
+    cursor[0] = flooded.world.ledger.arrival()  # and the index has needed none of it
+    assert flooded.fill(flooded.flood) > 0
+
+
+def test_a_log_whose_rest_is_void_is_no_longer_held_back(flooded: Flooded) -> None:
+    flooded.fill(flooded.flood)
+    flooded.world.revoke(flooded.world.key("mia"), flooded.flood.public, None)
+    flooded.write(flooded.other)
+    assert not flooded.room.held
 
 
 def test_there_is_room_for_a_revocation_and_for_who_writes_here(flooded: Flooded) -> None:
@@ -100,6 +142,7 @@ def test_there_is_room_for_a_revocation_and_for_who_writes_here(flooded: Flooded
 
 def test_colleagues_go_on_once_the_key_that_floods_has_ended(flooded: Flooded) -> None:
     flooded.fill(flooded.flood)
+    flooded.fill(flooded.mate)
     assert flooded.write(flooded.mate) == "room"
     flooded.world.revoke(flooded.world.key("mia"), flooded.flood.public, None)
     assert flooded.write(flooded.mate) == ""

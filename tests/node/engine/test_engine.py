@@ -294,16 +294,32 @@ def test_peer_of_another_version_is_told_so_and_dropped_at_once() -> None:
 
 
 class Small:
-    """A disk on which what is there is all that there is room for."""
+    """A disk on which only the reserve for acts is free."""
 
     def size_bytes(self) -> int:
         return 1 << 20
 
     def free_bytes(self) -> int:
-        return 1 << 20
+        return 1 << 17
 
     def log_bytes(self) -> dict[int, int]:
         return dict.fromkeys(range(1, 99), 1 << 20)
+
+
+def test_a_log_that_was_held_back_is_fetched_as_soon_as_there_is_space() -> None:
+    wire, disk = Wire(), Small()
+    wire.ledgers[0].room = DiskQuota(disk)
+    wire.link()
+    wire.pump()
+    wire.feed(1, Submitted(0, (records(wire.ledgers[1], OFFICERS[0], 3),)))
+    wire.pump()
+    wire.wait(1_000)
+    assert set(wire.ledgers[0].room.held) == {OFFICERS[0].public}
+    disk.free_bytes = lambda: 1 << 40  # type: ignore[method-assign]
+    wire.feed(0, Submitted(1, ()))
+    wire.pump()
+    wire.wait(1_000)
+    assert wire.ledgers[0].heads.get(OFFICERS[0].public).size == 3
 
 
 def test_a_crowded_node_goes_on_with_others_and_disagrees_with_nobody() -> None:

@@ -8,6 +8,7 @@
 | `double_reports`  | view, report and other report    | that the other counts in its place, or may be the same event  |
 | `stale_seizures`  | changed seizure                  | under which time its old rows are; empty between transactions |
 | `stale_reports`   | report whose group may differ    | its id; empty between transactions                            |
+| `new_pairs`       | new `same_event` link            | its two ends; empty between transactions                      |
 
 Marked reports are absent for a reader who has no purpose, so such a reader may get other groups. Both views are kept.
 
@@ -76,10 +77,12 @@ CREATE TABLE double_reports (
   view INTEGER NOT NULL, at_ms INTEGER NOT NULL, doc INTEGER NOT NULL, other BLOB NOT NULL, record BLOB NOT NULL,
   kind INTEGER NOT NULL, PRIMARY KEY (view, at_ms, doc, other)
 ) STRICT, WITHOUT ROWID;
-CREATE INDEX double_reports_record ON double_reports (record);
+CREATE INDEX double_reports_record ON double_reports (record, kind);
 CREATE TABLE stale_seizures (doc INTEGER PRIMARY KEY, at_ms INTEGER NOT NULL) STRICT;
 CREATE TABLE stale_reports (record BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
-CREATE TRIGGER seizure_changed AFTER UPDATE ON docs WHEN old.type = 'seizure' BEGIN
+CREATE TABLE new_pairs (low BLOB NOT NULL, high BLOB NOT NULL, PRIMARY KEY (low, high)) STRICT, WITHOUT ROWID;
+CREATE TRIGGER seizure_changed AFTER UPDATE OF author, at_ms, region, counting, retracted, counts, marked_ms, plates
+ON docs WHEN old.type = 'seizure' BEGIN
   INSERT INTO stale_seizures VALUES (old.arrival, old.at_ms) ON CONFLICT DO NOTHING;
   INSERT INTO stale_reports SELECT record FROM linked_reports WHERE record = old.record ON CONFLICT DO NOTHING;
 END;
@@ -87,8 +90,9 @@ CREATE TRIGGER seizure_deleted AFTER DELETE ON docs WHEN old.type = 'seizure' BE
   INSERT INTO stale_seizures VALUES (old.arrival, old.at_ms) ON CONFLICT DO NOTHING;
   INSERT INTO stale_reports SELECT record FROM linked_reports WHERE record = old.record ON CONFLICT DO NOTHING;
 END;
-CREATE TRIGGER reports_linked AFTER INSERT ON links WHEN new.relation = '{SAME_EVENT}' BEGIN
-  INSERT INTO stale_reports VALUES (new.source), (new.target) ON CONFLICT DO NOTHING;
+CREATE TRIGGER reports_linked AFTER INSERT ON links
+WHEN new.relation = '{SAME_EVENT}' AND new.source != new.target BEGIN
+  INSERT INTO new_pairs VALUES (min(new.source, new.target), max(new.source, new.target)) ON CONFLICT DO NOTHING;
 END;
 CREATE TRIGGER reports_unlinked AFTER DELETE ON links WHEN old.relation = '{SAME_EVENT}' BEGIN
   INSERT INTO stale_reports VALUES (old.source), (old.target) ON CONFLICT DO NOTHING;
@@ -154,6 +158,8 @@ def update_seizure_tables(db: sqlite3.Connection, ledger: Ledger, first_new: int
             " WHERE arrival >= ? ON CONFLICT DO NOTHING",
             (first_new,),
         )
+    for pair in db.execute("DELETE FROM new_pairs RETURNING low, high").fetchall():
+        _add_pair(db, ledger, pair)
     if stale_reports := [record for (record,) in db.execute("SELECT record FROM stale_reports")]:
         _regroup(db, ledger, stale_reports)
         db.execute("DELETE FROM stale_reports")
@@ -163,6 +169,24 @@ def update_seizure_tables(db: sqlite3.Connection, ledger: Ledger, first_new: int
         db.execute(f"INSERT INTO seized {_ROWS} AND d.arrival IN (SELECT doc FROM stale_seizures)")  # noqa: S608
         db.execute("DELETE FROM stale_seizures")
     db.execute(f"INSERT INTO seized {_ROWS} AND d.arrival >= ?", (first_new,))
+
+
+def _add_pair(db: sqlite3.Connection, ledger: Ledger, pair: tuple[bytes, bytes]) -> None:
+    """Follow a new link. Only one that makes two reports certainly the same needs their groups to be read."""
+    sql = "SELECT agency FROM links WHERE source = ? AND relation = ? AND target = ?"
+    agencies = {agency for ends in (pair, pair[::-1]) for (agency,) in db.execute(sql, (ends[0], SAME_EVENT, ends[1]))}
+    reports = _read_reports(db, ledger, set(), linked=set(pair)) if agencies else {}
+    if len(reports) < len(pair):
+        return
+    if all(report.standing.agency in agencies for report in reports.values()):
+        db.execute("INSERT INTO stale_reports VALUES (?), (?) ON CONFLICT DO NOTHING", pair)
+        return
+    sql = f"SELECT coalesce(min(other), ?1) FROM double_reports WHERE record = ?1 AND kind < {POSSIBLE} AND +view = ?2"  # noqa: S608
+    is_marked = any(report.is_marked for report in reports.values())
+    for view in (FULL_VIEW,) if is_marked else (FULL_VIEW, UNMARKED_VIEW):
+        if len({db.execute(sql, (record, view)).fetchone() for record in pair}) > 1:  # they are not in one group
+            rows = _list_doubles(view, {pair: agencies}, reports)
+            db.executemany("INSERT OR IGNORE INTO double_reports VALUES (?, ?, ?, ?, ?, ?)", rows)
 
 
 def _regroup(db: sqlite3.Connection, ledger: Ledger, stale_reports: list[bytes]) -> None:

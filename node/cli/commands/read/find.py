@@ -99,7 +99,7 @@ def find(
             say_lines(row["id"] for row in rows)
         _print_caveats(outcome, is_for_person=is_text and sys.stdout.isatty())
         warn_if_stale(session)
-    if outcome.answer.get("coming"):
+    if outcome.answer.get("coming") or outcome.answer.get("held_back"):
         return STATUS
     return 0 if outcome.matches or (partly and outcome.partial_matches) else 1
 
