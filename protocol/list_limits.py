@@ -86,6 +86,7 @@ CHART_FIRST_MATCHES = 20  # of one search, until the analyst asks for more
 CHART_MATCHES = 200
 CHART_STARTS = 12  # subjects of a case from which its chart begins
 CHART_FOLLOWED = 100  # each costs one search
+CHART_DRAWN = 36  # points; the others are counted beside their neighbours, until the analyst asks for all
 CHART_POINTS = 150
 CHART_TIES = 500
 CHART_RECORDS = 400

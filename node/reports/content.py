@@ -1,4 +1,4 @@
-"""The content of a report on seizures. `node/app/records/report.py` gathers it; two modules here render it."""
+"""The content of a report on seizures. `node/app/analysis/report.py` gathers it; two modules here render it."""
 
 from typing import TypedDict
 
@@ -23,6 +23,14 @@ class MonthTotals(ReportTotals):
 
 class AgencyTotals(ReportTotals):
     agency: str
+
+
+class EarlierTotals(TypedDict):
+    """The period that a report is compared with."""
+
+    since_ms: int
+    until_ms: int
+    tables: dict[str, list[ReportTotals]]  # by "substance", "agency" and "unit"
 
 
 class ReportRecord(TypedDict):
@@ -103,6 +111,8 @@ class ReportContent(TypedDict):
     substances: list[SubstanceTotals]
     months: list[MonthTotals]
     agencies: list[AgencyTotals]
+    units: list[ReportTotals]
+    earlier: EarlierTotals | None  # None if the period has no beginning
     credited: list[CreditedRow]  # the part of an agency's figures that another has reported
     double: DoubleCounts
     conflicts: list[ReportConflict]

@@ -15,14 +15,20 @@ from node.reports.seizures import map_figure, month_figure, partial_months, reco
 from node.text.double_counting import credited_lines, uncounted_notes
 from node.text.i18n import _, language
 from node.text.labels import type_label, unit_text
+from node.text.mass_column import mass_column
 from protocol import list_limits
 from protocol.zone import local
 
 _ON_FIRST_SHEET: Final = 2  # this many records need no annex
+_LINES_ABOVE_MAP: Final = 13  # below longer tables, the map would push the signature off the first sheet
 _STYLE: Final = """
-.pair { display: flex; justify-content: space-between; } .pair section { width: 48%; } .pair th.n { width: auto; }
+.pair { display: flex; justify-content: space-between; } .pair > div { width: 48.5%; } .pair th.n { width: auto; }
 h2 { margin: 1rem 0 .3rem; } p.period { font-size: 1.15rem; margin: 0; } svg.map { margin: .8rem auto 0; }
-.pair td.n { white-space: pre; } .sign { margin-top: 1.2rem; break-inside: avoid; } .sign p { margin: 1.1rem 0 0; }
+.pair :is(td, th) { padding: .15rem .3rem; overflow-wrap: break-word; } .pair td.n { white-space: pre; }
+@media screen and (max-width: 40rem) {
+  .pair { display: block; } .pair > div { width: auto; } .pair table { font-size: .7rem; }
+}
+ .sign { margin-top: 1.2rem; break-inside: avoid; } .sign p { margin: 1.1rem 0 0; }
 @media print { svg.map { width: 138mm; height: 91mm; } }
 """
 
@@ -36,17 +42,46 @@ def render_paper(report: ReportContent, whole_address: str = "") -> str:
     parts = [f'<h1>{escaped(title)}</h1>\n<p class="period">{escaped(period)}</p>']
     if report["selection"]:
         parts.append(f'<p class="made">{escaped(_("Only: {selection}").format(selection=report["selection"]))}</p>')
-    parts += [warning_not_searched(report, _), _figures_html(report), records if is_short else ""]
+    if comparison := _describe_comparison(report):
+        parts.append(f'<p class="made">{escaped(comparison)}</p>')
+    region_map = map_figure(report, _) if report["agencies"] else ""
+    is_map_first = is_short or _count_lines(report) <= _LINES_ABOVE_MAP
+    parts += [warning_not_searched(report, _), _figures_html(report), region_map * is_map_first, records * is_short]
     parts += [f'<p class="note">{escaped(" ".join(_notes(report)))}</p>', _signature(report)]
     if not is_short:
         partial = partial_months(report["since_ms"], report["until_ms"], report["made_ms"])
         months = (
             section(_("Seizures by month"), month_figure(report["months"], _, partial)) if report["months"][1:] else ""
         )
-        parts.append(f'<section class="rows"><h1>{escaped(_("Annex"))}</h1>\n{months}\n{records}</section>')
+        annex = "\n".join(("" if is_map_first else region_map, months, records))
+        parts.append(f'<section class="rows"><h1>{escaped(_("Annex"))}</h1>\n{annex}</section>')
     sealed = _("SEALED, only for: {readers}").format(readers=report["readers"]) if report["sealed"] else ""
     mark = " · ".join(filter(None, (sealed, marked_words(report["marked"], sealed=False, translate=_))))
     return whole_page(f"{title}. {period}", language(), parts, mark, report["network"], style=_STYLE)
+
+
+def _describe_comparison(report: ReportContent) -> str:
+    """Return the sentence that names the period before, or "" if there is none."""
+    if (earlier := report["earlier"]) is None:
+        return ""
+    period = period_text(earlier["since_ms"], earlier["until_ms"], report["made_ms"])
+    return _("The period before, for comparison: {period}").format(period=period[:1].lower() + period[1:])
+
+
+def _describe_earlier_totals(agencies: Sequence[ReportTotals]) -> str:
+    totals = "; ".join([f"{_('seizures')} – {_count_of(agencies)}", *_amount_texts(agencies)])
+    return _("before: {amount}").format(amount=totals)
+
+
+def _count_lines(report: ReportContent) -> int:
+    """Return about how many lines the longer column of tables has."""
+    before = report["earlier"]["tables"] if report["earlier"] else {}
+
+    def count(rows: Sequence[ReportTotals], by: str) -> int:
+        return sum({row["key"]: 1 + len(row["other"]) for row in (*before.get(by, ()), *rows)}.values()) + 2
+
+    drug_lines = min(count(report["substances"], "substance"), list_limits.SHEET_ROWS + 4)
+    return max(drug_lines + count(report["agencies"], "agency"), count(report["units"], "unit"))
 
 
 def _preview_note(report: ReportContent, whole_address: str) -> str:
@@ -69,6 +104,8 @@ def paper_lines(report: ReportContent) -> list[str]:
     ]
     if rest := report["substances"][list_limits.SHEET_ROWS :]:
         lines.append("  " + _("and {count} more").format(count=len(rest)))
+    if earlier := report["earlier"]:
+        lines += [_describe_comparison(report), f"  {_describe_earlier_totals(earlier['tables']['agency'])}"]
     return [*lines, *_notes(report)]
 
 
@@ -103,38 +140,80 @@ def _figures_html(report: ReportContent) -> str:
     agencies = report["agencies"]
     if warning := no_match_warning(report):
         return f'<div class="warning" role="note"><strong>{escaped(warning)}</strong></div>'
+    earlier = report["earlier"]
+    before = earlier["tables"] if earlier else {}
     if not agencies:
-        return f"<p>{escaped(_('No seizure is on record.'))}</p>"
-    figures = (
-        (sum(row["count"] for row in agencies), _("seizures")),
-        (", ".join(_amount_texts(agencies)), _("seized")),
-    )
+        comparison = f"<p>{escaped(_describe_earlier_totals(before['agency']))}</p>" if earlier else ""
+        return f"<p>{escaped(_('No seizure is on record.'))}</p>{comparison}"
+    figures = [(_("seizures"), str(_count_of(agencies))), (_("seized"), ", ".join(_amount_texts(agencies)))]
+    changes = _describe_changes(agencies, before["agency"]) if earlier else ("", "")
     items = "".join(
-        f"<li>{escaped(name.capitalize())}<strong>{escaped(figure)}</strong></li>" for figure, name in figures
+        f"<li>{escaped(name.capitalize())}<strong>{escaped(figure)}</strong>{escaped(change)}</li>"
+        for (name, figure), change in zip(figures, changes, strict=True)
     )
-    tables = section(_("Substances"), _totals_table(report["substances"])) + section(
-        _("Agencies"), _totals_table(agencies)
+    left = section(
+        _("Substances"), _totals_table(report["substances"], before.get("substance"), list_limits.SHEET_ROWS)
     )
-    return f'<ul class="figures">{items}</ul>\n<div class="pair">{tables}</div>\n{map_figure(report, _)}'
+    left += section(_("Agencies"), _totals_table(agencies, before.get("agency")))
+    right = section(_("By team"), _totals_table(report["units"], before.get("unit"))) if report["units"] else ""
+    return f'<ul class="figures">{items}</ul>\n<div class="pair"><div>{left}</div><div>{right}</div></div>'
 
 
-def _totals_table(rows: Sequence[ReportTotals]) -> str:
-    """Return a table with the count and amount of each row. Rows beyond the limit are added up in the last one."""
-    named_rows = rows if len(rows) <= list_limits.SHEET_ROWS else rows[: list_limits.SHEET_ROWS - 1]
-    cells: list[tuple[object, ...]] = [
-        (escaped(row["name"]), row["count"], escaped("\n".join(_amount_texts([row])))) for row in named_rows
+def _describe_changes(now: Sequence[ReportTotals], before: Sequence[ReportTotals]) -> tuple[str, str]:
+    """Return the number of seizures and the amounts of the period before, each with the change since."""
+
+    def describe(text: str, figure: Decimal | int, earlier: Decimal | int) -> str:
+        change = f"{round(100 * (Decimal(figure) - earlier) / earlier):+}% · " if earlier else ""
+        return change + _("before: {amount}").format(amount=text)
+
+    count, amounts = _count_of(before), ", ".join(_amount_texts(before)) or "0"
+    return describe(str(count), _count_of(now), count), describe(amounts, _mass_of(now), _mass_of(before))
+
+
+def _totals_table(rows: Sequence[ReportTotals], before: Sequence[ReportTotals] | None, rows_max: int = 0) -> str:
+    """Return a table with the count and amount of each row, and its amount `before` if there is a comparison.
+
+    Rows beyond `rows_max` are added up in the last one.
+    """
+    names = {row["key"]: row["name"] for row in (*rows, *(before or ()))}
+    groups = [(name, {key}) for key, name in names.items()]
+    if 0 < rows_max < len(groups):
+        rest = [*names][rows_max - 1 :]
+        groups[rows_max - 1 :] = [(_("and {count} more").format(count=len(rest)), {*rest})]
+    periods = [rows] if before is None else [rows, before]
+    lines = [[[row for row in period if row["key"] in keys] for period in periods] for _name, keys in groups]
+    format_mass = mass_column(_mass_of(cell) for line in lines for cell in line)
+
+    def describe(cell: Sequence[ReportTotals]) -> str:
+        masses = [format_mass(_mass_of(cell))] if _mass_of(cell) else []
+        return escaped("\n".join([*masses, *_other_texts(cell)]) or "–")
+
+    cells = [  # the last row has no count if it adds up several: one seizure may have several of those substances
+        (escaped(name), _count_of(line[0]) if len(keys) == 1 else "", *map(describe, line))
+        for (name, keys), line in zip(groups, lines, strict=True)
     ]
-    if rest := rows[len(named_rows) :]:  # no count: one seizure may have several of these substances
-        cells.append(
-            (escaped(_("and {count} more").format(count=len(rest))), "", escaped("\n".join(_amount_texts(rest))))
-        )
-    return table(("", _("seizures"), _("amount")), cells, ("", "n", "n"))
+    head = ("", _("seizures"), _("amount"), _("before"))[: 2 + len(periods)]
+    return table(head, cells, ("", *["n"] * (len(head) - 1)))
+
+
+def _count_of(rows: Sequence[ReportTotals]) -> int:
+    return sum(row["count"] for row in rows)
+
+
+def _mass_of(rows: Sequence[ReportTotals]) -> Decimal:
+    return sum((Decimal(row["mass_g"]) for row in rows), Decimal(0))
 
 
 def _amount_texts(rows: Sequence[ReportTotals]) -> list[str]:
     """Return the exact total mass of some rows as text, followed by their total in each other unit."""
-    grams = sum((Decimal(row["mass_g"]) for row in rows), Decimal(0))
-    sums = {"kg": grams / 1000} if grams >= 1000 else {"g": grams}
+    grams = _mass_of(rows)
+    amount, unit = (grams / 1000, "kg") if grams >= 1000 else (grams, "g")
+    return [*([f"{_number_text(amount)}\u00a0{unit_text(unit)}"] if grams else []), *_other_texts(rows)]
+
+
+def _other_texts(rows: Sequence[ReportTotals]) -> list[str]:
+    """Return the total of some rows in each unit that is no mass."""
+    sums: dict[str, Decimal] = {}
     for unit, amount in (pair for row in rows for pair in row["other"].items()):
         sums[unit] = sums.get(unit, Decimal(0)) + Decimal(amount)
     return [

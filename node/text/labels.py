@@ -132,6 +132,7 @@ _RELATIONS: Final[Mapping[str, str]] = {
     "same_event": noted("same event"),
     "part_of": noted("part of"),
     "includes": noted("includes"),
+    "name_only": noted("name only"),
     "mentions": noted("mentions"),
     "related": noted("related"),
 }

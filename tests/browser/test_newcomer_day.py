@@ -29,11 +29,14 @@ def test_first_record_reaches_the_agency(tmp_path: Path, tmp_path_factory: pytes
         newcomer.inspect("start-name")
         for name, text in (
             ("name", "D. Yusupova"),
-            ("unit", "imt-7"),
+            ("unit", "IMT 7"),
             (":passphrase", PASSPHRASE),
-            (":again", PASSPHRASE),
+            (":again", PASSPHRASE[:-1]),
         ):
             newcomer.fill(f"[name='{name}']", text)
+        newcomer.do("press", "Enter")
+        newcomer.see("[role=alert]", "differ")
+        newcomer.do("type", PASSPHRASE[-1])
         newcomer.press_on("Enter")
         newcomer.see("#waiting", "this computer, imt-7")
         newcomer.inspect("start-waiting")

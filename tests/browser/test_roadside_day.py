@@ -38,6 +38,10 @@ def test_plate_shows_its_alert_and_its_owner(officer: Officer) -> None:
     officer.inspect("plate")
     officer.follow(".alarm button")
     officer.see(".alarm", "Acknowledged by 1 of 1")
+    officer.follow("#facts button", "Saidov Rustam")
+    officer.see(".alarm", "The driver may be armed.")
+    officer.inspect("driver")
+    officer.follow(".alarm button", PLATE)
 
 
 def test_seizure_survives_a_look_up_a_reload_and_the_lock(units: Units, officer: Officer, tmp_path: Path) -> None:
@@ -82,7 +86,9 @@ def test_exhibit_starts_from_the_seizure_and_is_listed_there(officer: Officer) -
 
 def test_new_alert_rings_and_shows_its_text_over_a_form(units: Units, officer: Officer) -> None:
     officer.follow("#new-alert")
-    officer.click("[name=to][value=oct]")
+    officer.click("#all-units")
+    officer.fill("[name=valid_until]", "ertaga")
+    officer.see(".reading", "23:59")
     officer.fill("[name=instruction]", "A second car fled")
     officer.go("location.reload()")  # a browser lets a screen ring more readily once it was clicked on
     units.write("karimov", "alert", "send", "--to=imt-4", "Close the road to Denov.")

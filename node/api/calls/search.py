@@ -66,6 +66,7 @@ class FindRequest(NodeRequest[FindAnswer]):
     total: bool = False  # also count the matches beyond the limit
     total_max: int | None = None  # ignored; an earlier release stopped that count here
     of_records: Sequence[bytes] = ()  # if any are given: search for any of these ids instead of the query's words
+    any_words: Sequence[str] = ()  # likewise: search for the words of any of these queries
     partly: bool = False  # fill the list with records that match only some of the words
     links: bool = False  # include each record's links
     # If any are named, a row may be brief, which costs half as much: it has only these fields, the whole id as "short",

@@ -8,10 +8,13 @@ from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.records.workflow import area
+from ledger.search.language.gazetteer import region_name, substance_name
 from ledger.search.language.periods import month_start
 from node.api.calls.match_table import MatchTableRequest
 from node.api.calls.seizures import StatsRequest, StatsRow
 from node.api.calls.states import StateRow
+from node.api.calls.teamwork import OperationRow, OperationsRequest
 from node.api.request import send
 from node.app.analysis.periods import Period
 from node.app.cases.linked import load_linked
@@ -19,7 +22,9 @@ from node.app.core.session import Session
 from node.app.records.stats import StatsResult, count_seizures, fetch_stats
 from node.client import Node
 from node.text.double_counting import credited_lines
+from node.text.i18n import _, language
 from protocol import list_limits
+from protocol.zone import local
 
 _COMPARED_BY: Final = ("substance", "agency", "unit")
 _YEAR_MONTHS: Final = 12
@@ -32,6 +37,11 @@ class SeizedAmounts:
     count: int = 0
     mass_g: Decimal = Decimal()
     other: Mapping[str, Decimal] = field(default_factory=dict)  # by unit
+
+    def numbers(self, units: Iterable[str]) -> list[int | Decimal]:
+        """Return the count, the grams, and the amount in each of these other units."""
+        amounts = (self.mass_g, *(self.other.get(unit, Decimal()) for unit in units))
+        return [self.count, *(amount.normalize() for amount in amounts)]
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,21 +63,31 @@ class PeriodFigures:
     days: Period  # the chosen period up to today
     compared_days: Period
     total: ComparedRow
-    tables: Mapping[str, Sequence[ComparedRow]]  # by "substance", "unit" and "agency"; the largest mass first
+    tables: Mapping[str, Sequence[ComparedRow]]  # by "substance", "unit", "agency" and "region"; largest first
     regions: StatsResult  # it also says what the figures leave out or may count twice
     credit_notes: Sequence[str]  # what one agency has reported in another's name
     months: Sequence[MonthBar]  # the twelve that end with the period
     largest: Sequence[StateRow]
+
+    @property
+    def comparison(self) -> str:
+        """The sentence that names both periods."""
+        return _("{first} to {last}, compared with {first_before} to {last_before}").format(
+            first=self.days.first,
+            last=self.days.last,
+            first_before=self.compared_days.first,
+            last_before=self.compared_days.last,
+        )
 
 
 def load_figures(session: Session, node: Node, period: Period, today: date) -> PeriodFigures:
     """Return the figures of a period that has begun. Each request reads only the days that it shows."""
     days, compared_days = period.up_to(today), period.compared_days(today)
     regions = count_seizures(session, node, days.query, by="region", also_by=_COMPARED_BY)
-    request = StatsRequest(words=compared_days.query, by=_COMPARED_BY[0], also_by=_COMPARED_BY[1:], **session.purpose())
+    request = StatsRequest(words=compared_days.query, by="region", also_by=_COMPARED_BY, **session.purpose())
     earlier = fetch_stats(node, request)
-    rows_before = {request.by: earlier["rows"], **earlier["tables"]}
-    tables = {by: _compare(regions.answer["tables"][by], rows_before[by]) for by in _COMPARED_BY}
+    tables = {by: _compare(regions.answer["tables"][by], earlier["tables"][by]) for by in _COMPARED_BY}
+    tables["region"] = _compare(regions.answer["rows"], earlier["rows"])
     credit_notes = [*credited_lines(regions.answer.get("credited", ()))]
     try:
         largest = _load_largest(session, node, days)
@@ -77,6 +97,37 @@ def load_figures(session: Session, node: Node, period: Period, today: date) -> P
     total = ComparedRow("", _add_up([row.now for row in agencies]), _add_up([row.before for row in agencies]))
     months = _load_months(session, node, days, today)
     return PeriodFigures(days, compared_days, total, tables, regions, credit_notes, months, largest)
+
+
+def load_operations(session: Session, node: Node, period: Period, today: date) -> list[OperationRow]:
+    """Return the operations of a period that is over, and otherwise those that have not ended."""
+    is_over = period.last < today
+    rows = send(node, OperationsRequest(all=is_over, **session.purpose()))["rows"]
+
+    def is_in_period(row: OperationRow) -> bool:
+        plan = area({"window": row["window"], "area": row["area"]})
+        return (
+            plan is not None and local(plan.from_ms).date() <= period.last and local(plan.to_ms).date() >= period.first
+        )
+
+    return [row for row in rows if not is_over or is_in_period(row)]
+
+
+def describe_restrictions(session: Session, node: Node, figures: PeriodFigures) -> list[str]:
+    """Return a warning if sealed or marked records have gone into the figures, for a file that leaves the node."""
+    first = min(figures.compared_days.first, figures.months[0].days.first)
+    words = Period("dates", first, figures.days.last).query
+    shown = send(node, StatsRequest(words=words, by="month", **session.purpose()))
+    plain = send(node, StatsRequest(words=words, by="month", plain=True))
+    text = _("These figures include sealed or marked records. Give the file only to those who may read them.")
+    return [] if shown["rows"] == plain["rows"] else [text]
+
+
+def name_of(by: str, key: str, agency_titles: Mapping[str, str]) -> str:
+    """Return the reader's name for a drug, region, unit or agency."""
+    if name := {"region": region_name, "substance": substance_name}.get(by):
+        return name(key, language()) or "?"
+    return (agency_titles.get(key, key) if by == "agency" else key) or "?"
 
 
 def change_percent(now: Decimal | int, before: Decimal | int) -> int | None:

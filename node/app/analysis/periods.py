@@ -1,11 +1,13 @@
 """Calendar months, quarters and years, and the days that each is compared with."""
 
 from dataclasses import dataclass
-from datetime import date, timedelta
+from datetime import date, time, timedelta
 from typing import Final, Self
 
 from keys.errors import UsageError
 from ledger.search.language.periods import MONTHS_IN, find_calendar_period, month_start
+from ledger.search.query import parse_query, split_query
+from protocol.zone import local
 
 _YEARS: Final = range(1990, 2100)
 _DAY: Final = timedelta(days=1)
@@ -23,6 +25,12 @@ class Period:
     def around(cls, kind: str, day: date) -> Self:
         """Return the calendar month, quarter or year that contains a day."""
         return cls(kind, *find_calendar_period(day, kind))
+
+    @classmethod
+    def between(cls, first: date, last: date) -> Self:
+        """Return the days from `first` to `last`, as a calendar period if they are exactly one."""
+        kinds = (kind for kind in MONTHS_IN if find_calendar_period(first, kind) == (first, last))
+        return cls(next(kinds, "dates"), first, last)
 
     @property
     def query(self) -> str:
@@ -63,4 +71,29 @@ def choose_period(kind: str, first: date, last: date, today: date) -> Period:
         raise UsageError(
             "since {since} is later than until {until}, so nothing can match", since=str(first), until=str(last)
         )
-    return Period("dates", first, last)
+    return Period.between(first, last)
+
+
+def words_for_period_before(words: str, now_ms: int) -> str:
+    """Return the same query for the time that its period is compared with; "" if the period has no beginning.
+
+    Whole days are compared as on the screen of figures, and any other period with as many hours before it.
+    """
+    query, now = parse_query(words, now_ms), local(now_ms)
+    if query.since_ms is None or query.since_ms > now_ms or local(query.since_ms).year not in _YEARS:
+        return ""
+    begin, end = local(query.since_ms), now if query.until_ms is None else local(query.until_ms)
+    if begin.time() != time() or (query.until_ms is not None and end.time() != time()):
+        first, last = begin - (min(end, now) - begin), begin - timedelta(seconds=1)
+        period = f"since:{first:%Y-%m-%dT%H:%M:%S} until:{last:%Y-%m-%dT%H:%M:%S}"
+    elif query.until_ms is None:
+        running = (Period.around(kind, now.date()) for kind in MONTHS_IN)
+        days = next((days for days in running if days.first == begin.date()), Period("dates", begin.date(), now.date()))
+        period = days.compared_days(now.date()).query
+    else:
+        period = Period.between(begin.date(), end.date() - _DAY).compared_days(now.date()).query
+    terms, filters = split_query(words)
+    parts = [f'"{term}"' if is_phrase else term for term, is_phrase in terms]
+    return " ".join(
+        [*parts, *(f'{name}:"{value}"' for name, value in filters if name not in ("since", "until")), period]
+    )

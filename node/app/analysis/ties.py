@@ -33,6 +33,7 @@ class ChartChoice:
     """What an analyst has put on a chart and taken off it. None of it is ever signed."""
 
     followed: tuple[Subject, ...] = ()  # all their records are loaded
+    start_count: int = 0  # so many of them were there from the start; the others were expanded
     query: str = ""  # so are the records that match this
     records: tuple[str, ...] = ()  # and these
     hidden: frozenset[Subject] = frozenset()
@@ -42,6 +43,7 @@ class ChartChoice:
     selected: Subject | None = None
     path_from: Subject | None = None  # the path leads from here to the selected point
     is_brief: bool = True  # only an excerpt of each search is loaded
+    is_folded: bool = True  # only as many points are drawn as can be read
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,12 +64,28 @@ class TieChart:
     complete: set[Subject] = field(default_factory=set)  # the points of which all records are loaded
     joined: dict[Subject, Subject] = field(default_factory=dict)  # a name alone -> the one person whom it may mean
     alerts: set[str] = field(default_factory=set)  # the ids of those in force that the searches found
+    chosen: set[str] = field(default_factory=set)  # the ids of the records that the query or the analyst has named
     is_full: bool = False  # some records were left out
     excerpt: CutList[str] | None = None  # the ids of the loaded matches, if the choice is brief and more match
 
     def point_of(self, subject: Subject | None) -> Subject | None:
         point = self.joined.get(subject, subject) if subject else None
         return point if point in self.points else None
+
+    def find_certain(self, choice: ChartChoice) -> set[str]:
+        """Return the ids of the records that the start leads to without passing through a name alone."""
+        certain, size = set(self.chosen), -1
+        starts = {self.point_of(subject) for subject in choice.followed[: choice.start_count]}
+        firm_ids = {
+            point: {id_ for id_, is_firm in records.items() if is_firm or point.kind != "Person"}
+            for point, records in self.points.items()
+        }
+        while len(certain) > size:
+            size = len(certain)
+            for point, ids in firm_ids.items():
+                if point in starts or not certain.isdisjoint(ids):
+                    certain |= ids
+        return certain
 
     def list_ties(self, choice: ChartChoice) -> list[ChartTie]:
         """Return the ties between the points that are not hidden, with the records of the chosen period."""
@@ -106,14 +124,16 @@ def load_chart(session: Session, node: Node, choice: ChartChoice) -> TieChart:
 def _load_records(session: Session, node: Node, choice: ChartChoice) -> TieChart:
     loader = _ChartLoader(choice.followed[:1])
     loader.add(load_linked(session, node, choice.records))
+    chosen = {*choice.records}
     searches: list[tuple[Subject | None, str]] = [(None, choice.query)] if choice.query else []
-    searches += [(subject, _query_for(subject)) for subject in choice.followed[: list_limits.CHART_FOLLOWED]]
+    searches += [(subject, subject.safe_query) for subject in choice.followed[: list_limits.CHART_FOLLOWED]]
     complete: list[Subject] = []
     used_ids: set[str] = set()
     all_ids: set[str] = set()
     for subject, words in searches:
         matches, matching_ids = _find_matches(session, node, words, subject, is_brief=choice.is_brief)
         loader.add([match for match in matches if is_current_match(match)], subject)
+        chosen |= {match["id"] for match in matches if subject is None}
         loader.alerts |= {match["id"] for match in matches if is_alert_in_force(match)}
         used_ids |= {match["id"] for match in matches}
         all_ids |= matching_ids
@@ -125,6 +145,7 @@ def _load_records(session: Session, node: Node, choice: ChartChoice) -> TieChart
             break
     loader.is_full |= len(choice.followed) > list_limits.CHART_FOLLOWED
     chart = loader.build(complete)
+    chart.chosen = chosen
     if choice.is_brief and all_ids - used_ids:
         chart.excerpt = CutList(sorted(used_ids), len(all_ids))
     return chart
@@ -163,10 +184,35 @@ def shortest_path(ties: Iterable[ChartTie], start: Subject, end: Subject) -> lis
     return paths.get(end, [])
 
 
-def _query_for(subject: Subject) -> str:
-    """Return the query for a subject's records. A name or an odd number must not be read as a filter."""
-    is_number = subject.kind != "Person" and subject.key in (*plates(subject.key), *phones(subject.key))
-    return subject.query if is_number else subject.name.translate(str.maketrans(':"@', "   "))
+def select_drawn(
+    chart: TieChart, ties: Sequence[ChartTie], points: Sequence[Subject], kept: Iterable[Subject]
+) -> list[Subject]:
+    """Return as many of the points as a chart can show and stay readable, in their order.
+
+    The `kept` ones and those with an alert are always among them, each with its way to the first. The others grow from
+    there: first its own neighbours, then those that join the rest because several records name them, nearest first.
+    """
+    if len(points) <= list_limits.CHART_DRAWN:
+        return [*points]
+    neighbours: dict[Subject, set[Subject]] = {point: set() for point in points}
+    for first, second in (tie.ends for tie in ties):
+        neighbours[first].add(second)
+        neighbours[second].add(first)
+    wanted = [point for point in kept if point in neighbours]
+    wanted += [point for point in points if chart.alerts & chart.points[point].keys()]
+    steps = {
+        way: count for point in wanted for count, way in enumerate(shortest_path(ties, wanted[0], point) or [point])
+    }
+
+    def rank(point: Subject) -> tuple[bool, bool, int, int]:
+        distances = [steps[other] + 1 for other in neighbours[point] if other in steps]
+        distance = min(distances, default=0)
+        return not distances, distance > 1 and len(chart.points[point]) < 2, distance, -len(neighbours[point])
+
+    while len(steps) < list_limits.CHART_DRAWN:
+        best = min((point for point in points if point not in steps), key=rank)
+        steps[best] = rank(best)[2]
+    return [point for point in points if point in steps]
 
 
 class _ChartLoader:

@@ -3,7 +3,7 @@
 The terminal, the page and the printed file all show this. Nothing of it is stored.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -16,16 +16,16 @@ from node.api.row_duties import holder, units_owing
 from node.api.row_state import is_withdrawn
 from node.app.cases.exhibits import find_exhibits_of, load_exhibits
 from node.app.cases.linked import load_linked
-from node.app.cases.membership import member_ids
+from node.app.cases.membership import ids_added_by_name, member_ids
 from node.app.core.session import Session
 from node.app.records.drug_totals import add_up_drugs
 from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
-from node.app.teamwork.exhibits import move_doubts
+from node.app.teamwork.exhibits import last_condition, move_doubts
 from node.client import Node
 from node.text.changes import describe_condition_changes, describe_handover_differences
 from node.text.i18n import _
-from node.text.labels import amount_text, describe_item, step_label, value_text
+from node.text.labels import describe_item, step_label, value_text
 from node.text.record_state import sender_name
 from node.text.summaries import row_text
 
@@ -46,11 +46,16 @@ class CaseFile:
     records: Sequence[StateRow]  # its members whose text is here
     events: Sequence[RecordEvent]  # the oldest first
     seized: Sequence[str]  # the total of each drug
+    by_name_ids: Collection[str]  # the members that may be about a namesake
+    seized_by_name: Sequence[str]  # the part of `seized` that only they state
     associates: Sequence[Associate]
     exhibits: Sequence[ExhibitRow]
     open_questions: Sequence[RfiRow]
     tasks: Sequence[CaseTask]  # those that other units wait on come first
     gaps: Sequence[str]  # sentences on the members that are not shown
+
+    def caveat_of(self, event: RecordEvent) -> str:
+        return _("name only") if event.row["id"] in self.by_name_ids else ""
 
 
 def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
@@ -82,7 +87,8 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         event for row in exhibits if row["id"] in full_views for event in _handover_events(row, full_views[row["id"]])
     ]
     open_questions = [*filter(units_owing, questions)]
-    counted = _count_once(seizures)
+    counted, by_name_ids = _count_once(seizures), ids_added_by_name(case)
+    certain_ids = {row.get("counted_as", row["id"]) for row in seizures if row["id"] not in by_name_ids}
     tasks = [
         *_message_tasks(open_questions, standing),
         *(task for row in exhibits for task in _exhibit_tasks(row, full_views.get(row["id"]))),
@@ -93,6 +99,10 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         records=records,
         events=sorted(events, key=lambda event: (event.at_ms, event.row["id"])),
         seized=_describe_totals(counted),
+        by_name_ids=by_name_ids,
+        seized_by_name=_describe_totals(
+            [row for row in counted if row.get("counted_as", row["id"]) not in certain_ids]
+        ),
         associates=count_associates(standing),
         exhibits=exhibits,
         open_questions=open_questions,
@@ -110,10 +120,8 @@ def describe_keeping(row: ExhibitRow) -> str:
     """Say who holds an exhibit, and its seal and mass when it was last taken over or else registered."""
     if row.get("masked"):
         return ""
-    latest = next((move["take"] for move in reversed(row["moves"]) if move["take"] is not None), row)
-    seal = _("seal {seal}").format(seal=latest.get("seal_no")) if latest.get("seal_no") else ""
-    mass = amount_text(str(latest.get("net_mass_g")), "g") if latest.get("net_mass_g") else ""
-    return " · ".join(filter(None, (seal, mass, _("now at {unit}").format(unit=holder(row)))))
+    condition = last_condition(row, row["moves"]).text
+    return " · ".join(filter(None, (condition, _("now at {unit}").format(unit=holder(row)))))
 
 
 def _load_questions(session: Session, node: Node, ids: Sequence[str]) -> list[RfiRow]:

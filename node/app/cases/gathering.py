@@ -2,12 +2,25 @@
 
 from collections.abc import Iterable
 
-from node.app.cases.membership import add_to_case
+from node.app.cases.membership import add_to_case, load_member_ids
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.text.i18n import _
+from node.text.notices import Notice
 
 
-def add_all_to_case(session: Session, record_ids: Iterable[str], case_id: str) -> WriteResult:
-    """Put each record into the case, except the case itself. Raises UsageError."""
-    members = (record_id for record_id in record_ids if record_id != case_id)
-    return WriteResult(tuple(step for record_id in members for step in add_to_case(session, record_id, case_id).ids))
+def add_all_to_case(
+    session: Session, record_ids: Iterable[str], case_id: str, by_name_ids: Iterable[str] = ()
+) -> WriteResult:
+    """Put each record into the case, unless it is there already. Raises UsageError.
+
+    `by_name_ids` are further records, which may be about a namesake. The case will say so.
+    """
+    is_by_name = dict.fromkeys(by_name_ids, True) | dict.fromkeys(record_ids, False)
+    present_ids = {case_id, *load_member_ids(session, case_id)}
+    new_ids = [record_id for record_id in is_by_name if record_id not in present_ids]
+    steps = [step for id_ in new_ids for step in add_to_case(session, id_, case_id, is_by_name=is_by_name[id_]).ids]
+    text = _("Added to the case: {count}. Already in it: {present}.")
+    return WriteResult(tuple(steps)).with_notices(
+        Notice(text.format(count=len(new_ids), present=len(is_by_name) - len(new_ids)))
+    )

@@ -2,6 +2,7 @@
 
 Usually the record is linked to the case as `part_of`. That would tell everybody what a sealed or marked case is about,
 so such a case is linked to the record instead, as `includes`, and the link is as protected as the case.
+A second link in the same direction, `name_only`, says that the record was added because of a name alone.
 """
 
 from collections.abc import Iterable
@@ -9,12 +10,14 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.records.document import LINK
-from node.api.calls.records import ShowAnswer
+from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.search import SearchMatch
 from node.api.calls.states import StateRow
+from node.api.request import send
 from node.app.cases.linked import load_linked
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.reading.reader import open_reading
 from node.app.records.links import write_link
 from node.app.records.write import target_of
 from node.client import Node
@@ -23,6 +26,7 @@ from node.text.notices import Notice
 
 PART_OF: Final = "part_of"
 INCLUDES: Final = "includes"
+NAME_ONLY: Final = "name_only"
 
 
 def member_ids(case: ShowAnswer) -> list[str]:
@@ -31,14 +35,29 @@ def member_ids(case: ShowAnswer) -> list[str]:
     return [*dict.fromkeys([*parts, *(link["to"] for link in case.get("links") or () if link["relation"] == INCLUDES)])]
 
 
+def ids_added_by_name(case: ShowAnswer) -> set[str]:
+    """Return the ids of the records that were added to a case although they may be about a namesake."""
+    ids = {link["from"] for link in case.get("linked_from") or () if link["relation"] == NAME_ONLY}
+    return ids | {link["to"] for link in case.get("links") or () if link["relation"] == NAME_ONLY}
+
+
+def load_member_ids(session: Session, case_id: str) -> list[str]:
+    """Return `member_ids` of a case, as far as they can be read without giving a new purpose."""
+    with open_reading(session) as node:
+        case = send(node, ShowRequest(prefix=case_id, **session.purpose()))
+    return member_ids(case) if case else []
+
+
 def load_cases_of(session: Session, node: Node, records: Iterable[SearchMatch]) -> list[StateRow]:
     """Return the standing cases that these records say they are part of. The records must have their links."""
     ids = {link["to"]: None for record in records for link in record.get("links") or () if link["relation"] == PART_OF}
     return [row for row in load_linked(session, node, ids) if row["type"] == "case" and not row["retracted"]]
 
 
-def add_to_case(session: Session, record_id: str, case_id: str, *, remove: bool = False) -> WriteResult:
-    """Put a record into a case, or with `remove` take it out. Raises UsageError."""
+def add_to_case(
+    session: Session, record_id: str, case_id: str, *, remove: bool = False, is_by_name: bool = False
+) -> WriteResult:
+    """Put a record into a case, or with `remove` take it out. `is_by_name` labels it. Raises UsageError."""
     case, record = target_of(session, case_id, "case"), target_of(session, record_id)
     if case.record == record.record:
         raise UsageError("a record cannot be linked to itself")
@@ -46,10 +65,12 @@ def add_to_case(session: Session, record_id: str, case_id: str, *, remove: bool 
     is_on_case = case.mine is not None or (bool(case.marked) and record.mine is None)
     if remove:  # the case may have been marked since
         is_on_case = f"{LINK}{INCLUDES}:{record_id}" in target_of(session, case_id, content=True).live
-    if is_on_case:
-        written = write_link(session, case_id, record_id, INCLUDES, remove=remove)
-    else:
-        written = write_link(session, record_id, case_id, PART_OF, remove=remove)
+    source, target, relation = (case_id, record_id, INCLUDES) if is_on_case else (record_id, case_id, PART_OF)
+    if is_by_name:  # first, so that an interruption leaves no member without its label
+        write_link(session, source, target, NAME_ONLY, remove=False)
+    written = write_link(session, source, target, relation, remove=remove)
+    if remove and f"{LINK}{NAME_ONLY}:{target}" in target_of(session, source, content=True).live:
+        written += write_link(session, source, target, NAME_ONLY, remove=True)
     text = _("{id} was removed from the case {case}.") if remove else _("{id} is now in the case {case}.")
     return written.with_notices(Notice(text.format(id=record_id[:7], case=case_id[:7])))
 

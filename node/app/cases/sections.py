@@ -31,8 +31,10 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
         CaseLine("", row_text(row), describe_owing_units(row, now_ms), row["short"]) for row in case_file.open_questions
     ]
     totals = [CaseLine("", total) for total in case_file.seized]
+    if amounts := "; ".join(case_file.seized_by_name):
+        totals.append(CaseLine("", _("of this, matched by name only: {amounts}").format(amounts=amounts)))
     lists = [
-        (_("Case history"), [*map(_event_line, case_file.events)]),
+        (_("Case history"), [_event_line(event, case_file.caveat_of(event)) for event in case_file.events]),
         (_("People, vehicles and phones"), [*map(_associate_line, case_file.associates)]),
         (_("Exhibits"), exhibits),
         (_("Open questions"), questions),
@@ -46,10 +48,11 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
     return [section for section in sections if section.lines.total]
 
 
-def _event_line(event: RecordEvent) -> CaseLine:
+def _event_line(event: RecordEvent, caveat: str) -> CaseLine:
     states = [] if event.is_step else [state_word(event.row)]
     title = " ".join(filter(None, (*states, event.title, f"[{_('sealed')}]" if event.row.get("sealed") else "")))
-    return CaseLine(event.day, f"{title}: {event.text}", event.details, event.row["short"])
+    details = " · ".join(filter(None, (event.details, caveat)))
+    return CaseLine(event.day, f"{title}: {event.text}", details, event.row["short"])
 
 
 def _associate_line(associate: Associate) -> CaseLine:

@@ -27,6 +27,7 @@ from node.app.enrolment.new_home import (
 )
 from node.app.enrolment.new_key import create_key, new_key_path, node_place, roles_of
 from node.app.enrolment.visit import Visit, inviting_agency
+from node.app.forms.unit_match import unit_code
 from node.app.network.start import can_start, start_node
 from node.client.sealed_access import fetch_people
 from node.home.layout import SETTINGS, is_closed
@@ -47,6 +48,16 @@ class OpenCode:
     network: str
     authority: Authority
     agency: str  # of the host; "" if that is not known
+
+    @property
+    def agency_titles(self) -> dict[str, str]:
+        return {code: agency.title or code for code, agency in sorted(self.authority.council.members.items())}
+
+    @property
+    def unit_titles(self) -> dict[str, str]:
+        """The titles of the units that the invitation knows, by code; "" for a unit that has none."""
+        served = {standing.unit: "" for standing in self.authority.standings.values() if standing.unit}
+        return dict(sorted((served | {code: unit.title for code, unit in self.authority.units.items()}).items()))
 
 
 @dataclass(frozen=True, slots=True)
@@ -126,13 +137,15 @@ def create_newcomer(session: Session, opened: OpenCode, newcomer: Newcomer) -> P
         agency, unit = node_place(session)
         create_key(session, path, "officer", newcomer.name, agency or opened.agency, unit, roles, kdf=_KDF)
         return card_path(path)
-    agency, unit = newcomer.agency, newcomer.unit.lower()
+    agency, unit = newcomer.agency, unit_code(newcomer.unit, opened.unit_titles)
     with as_usage_error():
         code({"unit": unit}, "unit")
     plan = NodePlan(newcomer.node_name or unit, agency, unit, kdf=_KDF)
     if node_named(opened.authority, agency, plan.name or ""):
         raise UsageError(
-            "{agency} has a node called {name} already. Give this computer another name.", agency=agency, name=plan.name
+            "{agency} has a node called {name} already. Give this computer another name.",
+            agency=opened.agency_titles.get(agency, agency),
+            name=plan.name,
         )
     refuse_home(session, plan=plan)
     with new_home(

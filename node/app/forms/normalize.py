@@ -20,6 +20,7 @@ from ledger.search.language.moments import Tense
 from node.app.core.interaction import Choose, choose
 from node.app.forms.amounts import GRAMS, in_kilograms, kilograms_in, parse_amount, rounded
 from node.app.forms.countries import country_written
+from node.app.forms.end_times import parse_end
 from node.app.forms.parse_values import (
     date_written,
     form_written,
@@ -39,8 +40,9 @@ from protocol.codec import Value
 from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
 from protocol.zone import ZONE, parse_iso
 
+_ENDS: Final = ("valid_until", "deadline", "expires_at", "due_at", "until")
 _TENSES: Final[Mapping[str, Tense]] = {  # where a field's time lies if its day or year is left out; others: the past
-    **dict.fromkeys(("valid_until", "deadline", "expires_at", "due_at", "until", "window.to"), "future"),
+    **dict.fromkeys((*_ENDS, "window.to"), "future"),
     **dict.fromkeys(("next_service", "review_at", "handling.review_at"), "future"),
     **dict.fromkeys(("at", "from", "to", "in_force_from", "window.from", "period.to"), "nearest"),
 }
@@ -412,6 +414,8 @@ class _FitContext:
         if len(text) > _PARSED_CHARS_MAX:
             return text
         if schema.get("format") == "date-time":
+            if self.typed and path in _ENDS and not _FRACTION.match(text):
+                text = parse_end(text, self.now_ms, self.about(path)) or text
             time = local_time(text, self.now_ms, self.about(path), _TENSES.get(path, "past"), typed=self.typed)
             return possible_date(path, time, text, self.now_ms)
         if reference == "phone":

@@ -7,7 +7,7 @@ from node.api.calls.members import UnitsRequest
 from node.api.request import send
 from node.app.core.interaction import Unranked, choose, notify
 from node.app.core.typed_text import text_of
-from node.app.forms.unit_match import AND, match_units, split_phrases
+from node.app.forms.unit_match import AND, match_units, means_every_unit, split_phrases
 from node.app.reading.reader import agency_titles
 from node.client import Node
 from node.text.formatting import fit
@@ -58,10 +58,12 @@ class UnitNames:
         return " ".join(words[:end]), [*words[end:]]
 
     def _match_phrase(self, phrase: str) -> list[str]:
-        """Return the one unit that a phrase means, or the units that it lists by name.
+        """Return the one unit that a phrase means, the units that it lists by name, or all others.
 
         Return [] if it is not certain.
         """
+        if means_every_unit(phrase) and phrase.casefold() not in self.units:
+            return self._other_units
         matches = match_units(phrase, self.units, self.agencies)
         if matches:
             return matches if len(matches) == 1 else []

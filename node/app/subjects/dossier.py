@@ -76,6 +76,12 @@ class Dossier:
     associates: Sequence[Associate]
     namesakes: Sequence[Subject]  # people of this name who have another year of birth, or any if it has none
 
+    @property
+    def certain(self) -> list[SearchMatch]:
+        """Those of `named_in` that cannot be about a namesake."""
+        ids = {event.row["id"] for event in self.events if event.likeness == Likeness.SAME}
+        return [row for row in self.named_in if row["id"] in ids]
+
 
 def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
     """Return the dossier that a search asks for, or None if its words are no plate, phone or recorded person.
@@ -110,7 +116,7 @@ def _build_dossier(words: str, subject: Subject, search_result: SearchResult) ->
     mentions = {match["id"]: [*mentions_in(match["fields"])] for match in matches}  # names are slow to read
     if subject.kind == "Person" and not _is_recorded_name(words, subject, mentions):
         return None
-    judged = [SubjectEvent(match, _judge(subject, match, mentions[match["id"]])) for match in matches]
+    judged = [SubjectEvent(match, judge_match(subject, match, mentions[match["id"]])) for match in matches]
     likeness = {judgement.row["id"]: judgement.likeness for judgement in judged}
     events = [judgement for judgement in judged if judgement.likeness != Likeness.OTHER]
     events.sort(key=lambda judgement: (event_time_ms(judgement.row), judgement.row["id"]), reverse=True)
@@ -148,7 +154,7 @@ def _is_same_name(subject: Subject, other: Subject) -> bool:
     return (subject.kind, subject.key) == (other.kind, other.key)
 
 
-def _judge(subject: Subject, match: SearchMatch, mentions: Sequence[Mention]) -> Likeness:
+def judge_match(subject: Subject, match: SearchMatch, mentions: Sequence[Mention]) -> Likeness:
     """Return how surely a match of the subject's query is about the subject."""
     others = [mention.subject for mention in mentions]
     likeness = max(map(subject.compare, others), default=Likeness.OTHER)

@@ -62,6 +62,12 @@ class Subject:
         return {"Vehicle": f"plate:{self.key}", "Phone": f"phone:{self.key}"}.get(self.kind, self.name)
 
     @property
+    def safe_query(self) -> str:
+        """The query for a subject from a record's field. A name or an odd number must not be read as a filter."""
+        is_number = self.kind != "Person" and self.key in (*plates(self.key), *phones(self.key))
+        return self.query if is_number else self.name.translate(str.maketrans(':"@', "   "))
+
+    @property
     def words(self) -> str:
         """What `read_subject` reads as this subject, even if a plate has an unusual shape."""
         return self.query if self.kind == "Vehicle" and not plates(self.key) else self.text

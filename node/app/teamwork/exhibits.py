@@ -4,8 +4,9 @@ Each side has two actions. The first checks that the officer can do it, before t
 the exhibit. The second takes the result of the first, and signs.
 """
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
+from operator import itemgetter
 
 from keys.errors import UsageError
 from node.api.calls.rows import Fields
@@ -25,7 +26,7 @@ from node.system.clock import wall_ms
 from node.text.changes import caveat_text, describe_condition_changes, describe_handover_differences
 from node.text.formatting import who_of
 from node.text.i18n import _
-from node.text.labels import amount_text
+from node.text.labels import amount_text, format_amount_for_reader
 from node.text.notices import Notice
 from protocol.codec import Value
 
@@ -44,6 +45,12 @@ class ExhibitCondition:
 
     seal_no: str
     mass_g: str
+
+    @property
+    def text(self) -> str:
+        """Such as "seal A111111, 3400 g", without what was not stated."""
+        seal = _("seal {seal}").format(seal=self.seal_no) if self.seal_no else ""
+        return ", ".join(filter(None, (seal, self.mass_g and format_amount_for_reader(self.mass_g, "g"))))
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,10 +78,22 @@ def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
                 "The exhibit was already given to {taker}, who has not taken it yet. It will be marked as given twice."
             )
             notify(Notice(warning.format(taker=move["give"].get("to", "-")), is_alarm=True))
-    takes = [move["take"] for move in moves if move["take"] is not None]
-    latest = takes[-1] if takes else exhibit.values
-    condition = ExhibitCondition(str(latest.get("seal_no") or ""), str(latest.get("net_mass_g") or ""))
-    return HeldExhibit(exhibit, condition, for_dissolved)
+    return HeldExhibit(exhibit, last_condition(exhibit.values, moves, session.officer.unit), for_dissolved)
+
+
+def last_condition(registered: Mapping[str, object], moves: Sequence[CustodyMove], unit: str = "") -> ExhibitCondition:
+    """Return the seal and mass under which the holder took an exhibit, or else those with which it was registered.
+
+    If it was given twice and has several holders, `unit` says which one is meant.
+    """
+    takes = [take for move in moves if (take := move["take"]) is not None and move.get("taker_holds", True)]
+    own_takes = [take for take in takes if unit == (take["author"]["unit"] or take["author"]["agency"])]
+    return condition_in(max(own_takes or takes, key=itemgetter("time_ms")) if takes else registered)
+
+
+def condition_in(fields: Mapping[str, object]) -> ExhibitCondition:
+    """Return the seal and mass that an exhibit's record, or one side of a handover, states."""
+    return ExhibitCondition(str(fields.get("seal_no") or ""), str(fields.get("net_mass_g") or ""))
 
 
 def give_exhibit(

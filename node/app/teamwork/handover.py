@@ -19,6 +19,7 @@ from node.api.row_duties import is_held_by, pending_gives_to, units_owing
 from node.app.core.session import Session
 from node.app.teamwork.alerts import is_in_force
 from node.app.teamwork.inbox import InboxRow, inbox_row, period_start_ms
+from node.app.teamwork.operations import overlapping_first
 from node.app.teamwork.waiting import (
     ScreenLimits,
     brevity_of,
@@ -104,7 +105,7 @@ def load_shift_summary(
         unit=unit,
         alerts=[row for row in waiting["rows"] if "instruction" in row and units_owing(row)],
         questions=[row for row in waiting["rows"] if "question" in row and units_owing(row)],
-        operations=operations["rows"],
+        operations=overlapping_first(operations["rows"]),
         exhibits=[row for row in exhibits if is_held_by(row, unit)],
         to_take=[
             inbox_row(row, gives=gives)

@@ -1,10 +1,10 @@
 """Announce an operation, and describe its overlaps with others."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from keys.errors import UsageError
 from ledger.records.field_values import time_ms
-from node.api.calls.teamwork import OperationsAnswer
+from node.api.calls.teamwork import OperationRow, OperationsAnswer
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.normalize import local_time
@@ -38,3 +38,8 @@ def describe_overlaps(session: Session, answer: OperationsAnswer) -> str:
     if answer["answer"] == "unknown":
         return _("UNKNOWN whether other operations overlap these: not heard from")
     return _("no known operation overlaps another; every node is heard from")
+
+
+def overlapping_first(operations: Iterable[OperationRow]) -> list[OperationRow]:
+    """Return the operations that need a call to another unit, and then the others."""
+    return sorted(operations, key=lambda row: not row["meets"])

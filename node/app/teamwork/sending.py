@@ -12,6 +12,7 @@ from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.results import DECLINED, WriteResult
 from node.app.core.session import Session
 from node.app.core.typed_text import text_to_sign
+from node.app.forms.unit_match import means_every_unit
 from node.app.records.addressees import check_units
 from node.app.records.write import Target
 from node.text.i18n import _
@@ -47,13 +48,16 @@ def message_text(
 
 
 def resolve_units(session: Session, typed_names: Sequence[str]) -> list[str]:
-    """Return the units that a person means, asking them if they named none. A program's names stay as they are."""
-    if not can_ask() or (typed_names and (session.json or session.yes)):
+    """Return the units that a person means, asking them if they named none. A program may also say "all"."""
+    is_for_all = len(typed_names) == 1 and means_every_unit(typed_names[0])
+    if not is_for_all and (not can_ask() or (typed_names and (session.json or session.yes))):
         return [*typed_names]
     from node.app.forms.unit_lookup import UnitNames  # imported late: programs need none of it
 
     with session.node() as node:
         unit_names = UnitNames(node, session.officer.unit)
+    if is_for_all:  # without another unit, the name is refused as any unknown one is
+        return unit_names.match_exactly(typed_names[0]) or [*typed_names]
     return unit_names.meant(", ".join(typed_names))
 
 

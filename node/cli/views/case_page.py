@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from node.api.calls.records import ShowAnswer
 from node.app.cases.case_file import load_case_file
-from node.app.cases.membership import PART_OF
+from node.app.cases.membership import NAME_ONLY, PART_OF
 from node.app.cases.sections import list_sections
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
@@ -16,6 +16,7 @@ from protocol import list_limits
 
 def case_page(session: Session, case: ShowAnswer, now_ms: int, *, all_: bool) -> None:
     rows_max, links = None if all_ else list_limits.CASE_ROWS, case.get("linked_from", [])
+    links = [link for link in links if link["relation"] != NAME_ONLY]  # its history has these labels
     if cut_list(links, rows_max).is_cut:  # its history counts the members, and lists the first
         links = [link for link in links if link["relation"] != PART_OF]
     record_page({**case, "linked_from": links}, now_ms)

@@ -10,8 +10,9 @@ from node.api.calls.news import IMPORTED_ROWS_MIN, LostStepsRow, NewsGroup
 from node.api.calls.rows import EntryView, SummaryRow
 from node.api.calls.search import SearchMatch
 from node.api.calls.seizures import SeizureBrief
-from node.api.calls.teamwork import AlertRow, CustodyStep, ExhibitRow, OperationRow, RfiRow
+from node.api.calls.teamwork import AlertRow, ExhibitRow, OperationRow, RfiRow
 from node.api.row_duties import pending_gives
+from node.app.teamwork.exhibits import condition_in, last_condition
 from node.app.teamwork.inbox import InboxRow, OfficerInbox, clock_of, describe_lost_steps, describe_owing_units
 from node.cli.terminal.output import bold, hanging_lines, red, say, say_lines, terminal_width
 from node.cli.terminal.row_lines import report_text, row_lines, step_lines, warning_lines
@@ -20,7 +21,7 @@ from node.text.changes import caveat_text
 from node.text.cut_list import CutList
 from node.text.formatting import fit, masked_text, moment, when
 from node.text.i18n import _
-from node.text.labels import format_amount_for_reader, step_sentence, type_label
+from node.text.labels import step_sentence, type_label
 from node.text.record_state import cause_word, clock_time, event_and_writing_days, has_ended, sender_name, state_word
 from node.text.summaries import lead_text, operation_text, overlap_sentences
 
@@ -77,21 +78,19 @@ def _may_answer_back(row: InboxRow) -> bool:
     return bool(row["for_us"] if by_asker else row["ours"] or row["mine"])
 
 
-def seal_text(row: InboxRow | ExhibitRow | CustodyStep) -> str:
-    """Return the seal and the mass of an exhibit, or of one side of its handover."""
-    grams = format_amount_for_reader(str(row["net_mass_g"] or "-"))
-    return _("seal {seal}, {grams} g").format(seal=row["seal_no"] or "-", grams=grams)
-
-
-def exhibit_lines(row: InboxRow, now_ms: int) -> list[str]:
-    """Lay out an exhibit and its pending handovers, with the command to take those in "gives"."""
-    pending = pending_gives(cast("ExhibitRow", row))
-    latest = pending[-1] if pending else row  # the receiver must check against the handover, not the registration
-    lines = row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {seal_text(latest)}", now_ms, 2)
+def exhibit_lines(row: InboxRow, now_ms: int, unit: str = "") -> list[str]:
+    """Lay out an exhibit as `unit` holds it, and its pending handovers, with the command to take those in "gives"."""
+    exhibit = cast("ExhibitRow", row)
+    pending, gives = pending_gives(exhibit), row.get("gives")
+    # The receiver must check against the handover.
+    condition = condition_in(gives[-1]) if gives else last_condition(row, exhibit.get("moves") or (), unit)
+    lines = row_lines(row, masked_text(row) or f"{row['exhibit_no']}  {row['object']}  {condition.text}", now_ms, 2)
     for give in pending:
         text = _("{time}: {unit} gave it to {taker}; NOT TAKEN YET")
         time = clock_time(give["time_ms"], now_ms)
         lines += hanging_lines(" " * 6, text.format(time=time, unit=sender_name(give), taker=give.get("to")), 8)
+        if condition_in(give) != condition:
+            lines += hanging_lines(" " * 8, condition_in(give).text, 8)
         if give in row.get("gives", ()):
             lines.append(" " * 6 + bold(f"hamkor evidence take {(row if len(pending) == 1 else give)['short']}"))
     doubts = dict.fromkeys(move.get("doubt", "") for move in row.get("moves") or ())

@@ -52,6 +52,9 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     query = replace(query, counted_seizures=request.counted_seizures)
     if request.of_records:
         query = replace(query, exact=" OR ".join(f'"{record.hex()}"' for record in request.of_records), coarse="")
+    if others := [parse_query(words, sources.clock()) for words in request.any_words]:
+        coarse = " OR ".join(f"({other.coarse or other.exact})" for other in others if other.exact)
+        query = replace(query, exact=" OR ".join(f"({other.exact})" for other in others if other.exact), coarse=coarse)
     cursor = sources.index.cursor()  # read this first, so that an entry that arrives meanwhile is repeated, not missed
     after = request.after if request.after is not None and -1 <= request.after <= SEQ_MAX else -1
     search = partial(sources.searched.find, authors=authors, after=after)

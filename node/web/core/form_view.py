@@ -77,7 +77,8 @@ def refuse_open_line(answers: Answers, questions: Sequence[Question], lines: For
         if question.needed and question.name not in answers.values:
             open_lines.append((0, FormLine("", problem=_("this is required"))))
         for index, line in open_lines:
-            return JSONResponse({"line": [question.name, index], "html": render("reading", line=line, known={})}, 422)
+            html = render("reading", line=line, known={}, is_refused=True)
+            return JSONResponse({"line": [question.name, index], "html": html}, 422)
     return None
 
 

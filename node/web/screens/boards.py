@@ -21,9 +21,10 @@ from node.api.request import send
 from node.api.row_duties import holder, is_held_by, pending_gives, units_owing
 from node.app.core.interaction import notify
 from node.app.reading.gaps import unheard_notices, unread_notices
-from node.app.teamwork.exhibits import can_give, move_warnings, takeable_gives
+from node.app.teamwork.alerts import is_in_force
+from node.app.teamwork.exhibits import can_give, condition_in, last_condition, move_warnings, takeable_gives
 from node.app.teamwork.handover import load_shift_summary, standing_alerts
-from node.app.teamwork.operations import describe_overlaps
+from node.app.teamwork.operations import describe_overlaps, overlapping_first
 from node.app.teamwork.reviews import load_due_records
 from node.app.teamwork.steps import unauthorised_step_warnings
 from node.app.teamwork.waiting import ScreenLimits
@@ -46,11 +47,15 @@ def board(call: PageCall) -> Response:
     open_questions = sorted(
         filter(units_owing, questions["rows"]), key=lambda row: (not row["due_ms"], row["due_ms"] or 0)
     )
+    current_alerts = [row for row in alerts["rows"] if units_owing(row) or is_in_force(row)]
+    listed_alerts = _list_board(call, alerts, sorted(current_alerts, key=lambda row: not units_owing(row)))
+    current_ids = {row["id"] for row in current_alerts}
     return call.screen(
         "board",
         questions=_list_board(call, questions, open_questions),
-        alerts=_list_board(call, alerts, [*filter(units_owing, alerts["rows"])]),
-        operations=_list_board(call, operations, operations["rows"]),
+        alerts=listed_alerts,
+        ended=[row for row in listed_alerts.rows if row["id"] not in current_ids],
+        operations=_list_board(call, operations, overlapping_first(operations["rows"])),
         verdict=describe_overlaps(call.session, operations),
         is_clear=operations["answer"] == "none",
         unauthorised_step_warnings=unauthorised_step_warnings,
@@ -69,6 +74,8 @@ def custody(call: PageCall) -> Response:
         can_give=partial(can_give, call.session),
         takeable=takeable_gives(pending),
         move_warnings=move_warnings,
+        condition_in=condition_in,
+        last_condition=last_condition,
     )
 
 
@@ -97,6 +104,8 @@ def handover(call: PageCall) -> Response:
         standing=standing,
         since=since,
         shown_max=rows_max,
+        condition_in=condition_in,
+        last_condition=last_condition,
     )
 
 

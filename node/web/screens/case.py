@@ -3,10 +3,11 @@
 from collections.abc import Sequence
 from typing import Final
 
-from starlette.responses import HTMLResponse, Response
+from starlette.responses import HTMLResponse, JSONResponse, Response
 
 from keys.errors import UsageError
 from node.api.calls.records import ShowAnswer
+from node.api.calls.rows import EntryView
 from node.app.cases.case_file import load_case_file
 from node.app.cases.choice import choose_case, choose_record
 from node.app.cases.closing import close_case
@@ -17,9 +18,11 @@ from node.app.cases.paper import render_case_file
 from node.app.core.results import WriteResult
 from node.app.reading.gaps import unheard_notices
 from node.app.records.show import load_entry
+from node.app.subjects.events import describe_event
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.web.core.gate import PRINTABLE_POLICY, framed
+from node.web.core.rendering import render
 from node.web.core.request import PageCall, Responder
 from protocol import list_limits
 
@@ -70,17 +73,20 @@ def put_into_case(call: PageCall) -> Response:
     return call.run(sign, lambda: call.back(f"/r/{call.part('id')}"))
 
 
-def add_records_to_case(call: PageCall, ids: Sequence[str], question: str = "") -> Response:
-    """Ask for a case, add these records to it, and lead to it. `question` has a place for their {count}."""
-    case_id = ""
+def add_records_to_case(call: PageCall, ids: Sequence[str], by_name: Sequence[EntryView] = ()) -> Response:
+    """Ask for a case, add these records to it, and lead to it. Of those in `by_name`, the officer first picks some."""
+    if by_name and not call.field(":picked"):
+        events = sorted(map(describe_event, by_name), key=lambda event: -event.at_ms)
+        return JSONResponse({"dialog": render("namesakes", events=events, certain_count=len(ids))})
+    case_id, picked_ids = "", [row["id"] for row in by_name if row["id"] in call.fields(":by-name")]
 
     def sign() -> WriteResult:
         nonlocal case_id
-        if not ids:
+        if not ids and not picked_ids:
             raise UsageError("Select some records first.")
-        text = question or _("Add these records ({count}) to which case?")
-        case_id = choose_case(call.session, text.format(count=len(ids)))
-        return add_all_to_case(call.session, ids, case_id)
+        question = _("Add these records ({count}) to which case?").format(count=len(ids) + len(picked_ids))
+        case_id = choose_case(call.session, question)
+        return add_all_to_case(call.session, ids, case_id, picked_ids)
 
     return call.run(sign, lambda: f"/r/{case_id[:20]}")
 

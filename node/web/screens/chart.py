@@ -1,6 +1,7 @@
 """The chart of people, vehicles and phones. The browser places its points (`static/layout.js`)."""
 
 import re
+from collections import Counter
 from dataclasses import replace
 from textwrap import wrap
 from typing import Final
@@ -8,11 +9,12 @@ from typing import Final
 from starlette.responses import Response
 
 from node.api.calls.search import SearchMatch
-from node.app.analysis.ties import KINDS, ChartChoice, TieChart, load_chart, shortest_path, subject_named
+from node.app.analysis.ties import KINDS, ChartChoice, TieChart, load_chart, select_drawn, shortest_path, subject_named
 from node.app.reading.near_alerts import find_near_alerts
 from node.app.subjects.associates import count_associates
 from node.app.subjects.events import describe_event
 from node.app.subjects.identity import Subject
+from node.text.cut_list import CutList
 from node.text.i18n import _
 from node.text.record_state import state_word
 from node.web.core.request import PageCall, Responder
@@ -31,7 +33,9 @@ def follow(call: PageCall) -> Response:
     records = tuple(call.fields("record"))
     query = "" if records else call.field("query") or " ".join(f'"{place.replace(chr(34), " ")}"' for place in places)
     choice = replace(choice, query=query or choice.query, records=records or choice.records)
-    return call.go(f"/links/{call.shift.charts.add(_with_followed(choice, _read_subjects(call, 'entity')))}")
+    choice = _with_followed(choice, _read_subjects(call, "entity"))
+    choice = choice if call.field("from") else replace(choice, start_count=len(choice.followed))
+    return call.go(f"/links/{call.shift.charts.add(choice)}")
 
 
 def chart(call: PageCall) -> Response:
@@ -42,12 +46,19 @@ def chart(call: PageCall) -> Response:
     if call.part("all"):  # it is remembered, so that later changes and the export apply to the same records
         choice = replace(choice, is_brief=False)
         call.shift.charts.add(choice, call.part("token"))
+    if call.part("points"):
+        choice = replace(choice, is_folded=call.part("points") != "all")
+        call.shift.charts.add(choice, call.part("token"))
     graph = _load(call, choice)
     ties, start = graph.list_ties(choice), graph.point_of(next(iter(choice.followed), None))
     selected, path_from = graph.point_of(choice.selected) or start, graph.point_of(choice.path_from)
     path = shortest_path(ties, path_from, selected) if path_from and selected and path_from != selected else []
     all_ties = graph.list_ties(replace(choice, since="", until="")) if choice.since or choice.until else ties
     points = [point for point in graph.points if point.kind in choice.kinds and point not in choice.hidden]
+    drawn = (
+        select_drawn(graph, all_ties, points, filter(None, (start, selected, *path))) if choice.is_folded else points
+    )
+    numbers = {point: number for number, point in enumerate(drawn)}
     return call.screen(
         "chart",
         renews=False,
@@ -59,9 +70,10 @@ def chart(call: PageCall) -> Response:
         selected=selected if selected in points else None,
         path_from=path_from,
         route=path,
-        points=points,
-        numbers={point: number for number, point in enumerate(points)},
-        all_ties=all_ties,
+        points=CutList(drawn, len(points)),
+        numbers=numbers,
+        all_ties=[tie for tie in all_ties if numbers.keys() >= {*tie.ends}],
+        folded_counts=Counter(end for tie in all_ties if not numbers.keys() >= {*tie.ends} for end in tie.ends),
         ties={tie.ends: tie for tie in ties},
         days=sorted({day for day in graph.days.values() if _DAY.fullmatch(day)}),
         alerted={point for point in points if graph.alerts & graph.points[point].keys()},
@@ -108,7 +120,10 @@ def export(call: PageCall) -> Response:
 
 def add_to_case(call: PageCall) -> Response:
     """Add the records in the visible ties to the case that the officer chooses."""
-    return add_records_to_case(call, _load_visible(call)[1])
+    graph, ids = _load_visible(call)
+    certain = graph.find_certain(call.shift.charts.get(call.part("token")) or ChartChoice())
+    by_name = [graph.records[id_] for id_ in ids if id_ not in certain]
+    return add_records_to_case(call, [id_ for id_ in ids if id_ in certain], by_name)
 
 
 def _load(call: PageCall, choice: ChartChoice) -> TieChart:

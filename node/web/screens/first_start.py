@@ -90,16 +90,15 @@ def check(call: PageCall, enrolment: Enrolment) -> None:
     state, card = send_card(session, enrolment.code, enrolment.card_file), read_card(enrolment.card_file)
     if state == "open":
         return
+    agency = enrolment.code.agency_titles.get(card.agency, card.agency)
     enrolment.code = enrolment.card_file = None
     if state == "refused":
         raise UsageError("The request was refused. Call your agency and ask for a new code.")
     if state != "done":
-        raise UsageError("Only {agency} can certify this key. Call them and ask for a code.", agency=card.agency)
+        raise UsageError("Only {agency} can certify this key. Call them and ask for a code.", agency=agency)
     if card.rank != "node":
         call.workplace.enrolment = Enrolment()
-        call.workplace.greeting = _("{agency} has certified the key of {name}.").format(
-            agency=card.agency, name=card.name
-        )
+        call.workplace.greeting = _("{agency} has certified the key of {name}.").format(agency=agency, name=card.name)
     elif passphrase := enrolment.node_passphrase:
         enrolment.node_passphrase = b""
         start_new_node(session, passphrase)

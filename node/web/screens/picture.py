@@ -10,26 +10,37 @@ from starlette.responses import HTMLResponse, Response
 
 from keys.errors import UsageError
 from ledger.records.workflow import area
-from ledger.search.language.gazetteer import region_name, substance_name
+from ledger.search.language.gazetteer import region_name
 from ledger.search.language.periods import MONTHS_IN
 from node.api.calls.seizures import StatsAnswer
-from node.api.calls.teamwork import OperationsRequest
-from node.api.request import send
-from node.app.analysis.figures import PeriodFigures, SeizedAmounts, change_percent, load_figures, read_amounts
+from node.app.analysis.figure_file import save_figures
+from node.app.analysis.figures import (
+    PeriodFigures,
+    SeizedAmounts,
+    change_percent,
+    describe_restrictions,
+    load_figures,
+    load_operations,
+    name_of,
+    read_amounts,
+)
 from node.app.analysis.periods import Period, choose_period
+from node.app.analysis.report import gather_report
 from node.app.reading.gaps import unheard_notices
 from node.app.reading.reader import agency_titles
-from node.app.records.report import gather_report
 from node.app.subjects.events import describe_event
 from node.reports.map import MAP_REGIONS, region_map
 from node.reports.paper import render_paper
 from node.reports.seizures import map_region, mass_text
 from node.system.clock import wall_ms
+from node.text.formatting import exercise_banner
 from node.text.i18n import _, language
 from node.text.labels import amount_text
+from node.text.mass_column import mass_column
 from node.web.core.gate import PRINTABLE_POLICY, framed
 from node.web.core.request import PageCall, Responder
-from node.web.screens.exports import EXPORTS, save_export
+from node.web.screens.exports import EXPORTS, SAVING, save_export
+from node.web.screens.files import new_saved_path
 from protocol import list_limits
 from protocol.zone import local
 
@@ -52,8 +63,7 @@ def picture(call: PageCall) -> Response:
         return call.go(f"/picture?{_parameters_of(period)}")
     with call.reading() as node:
         shown = load_figures(call.session, node, period, today)
-        titles = agency_titles(node)
-    operations = send(call, OperationsRequest())["rows"]
+        titles, operations = agency_titles(node), load_operations(call.session, node, period, today)
     places = [area({"window": row["window"], "area": row["area"]}) for row in operations]
     pins = {number: (place.longitude, place.latitude) for number, place in enumerate(places, 1) if place}
     stats = shown.regions
@@ -63,7 +73,6 @@ def picture(call: PageCall) -> Response:
         today=today,
         figures=shown,
         counts_bars=call.part("bars") == "count",
-        regions=[(row["key"], read_amounts(row)) for row in stats.answer["rows"]],
         map=_draw_map(shown, pins),
         operations=operations,
         doubts=[notice.text for notice in (*stats.double_count_notices, *stats.gap_notices)],
@@ -72,7 +81,8 @@ def picture(call: PageCall) -> Response:
         month_names=_("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec").split(),
         title=_describe_period(period),
         exports=EXPORTS,
-        name_of=lambda by, key: titles.get(key, key) if by == "agency" else _name_of(by, key),
+        name_of=lambda by, key: name_of(by, key, titles),
+        mass_column=mass_column,
         parameters_of=_parameters_of,
         format_mass=_format_mass,
         format_others=_format_others,
@@ -105,19 +115,30 @@ def preview(call: PageCall) -> Response:
 
 
 def export(call: PageCall) -> Response:
-    """Save the seizures of the period as a file."""
-    period = _read_period(call, local(wall_ms()).date())
-    save_export(call, call.field("format"), f"type:seizure {period.query}")
+    """Save the figures as a table, or the seizures of the period in a format for another program."""
+    today, format_ = local(wall_ms()).date(), call.field("format")
+    period = _read_period(call, today)
+    if format_ in ("xlsx", "csv"):
+        with call.reading() as node:
+            shown, titles = load_figures(call.session, node, period, today), agency_titles(node)
+            warnings = describe_restrictions(call.session, node, shown)
+        banners = [*filter(None, (exercise_banner(call.workplace.exercise), *warnings))]
+        with SAVING:
+            path = new_saved_path("figures", f".{format_}")
+            save_figures(path, shown, titles, banners)
+        call.shift.notices = [(_("Saved as {path}.").format(path=path), False), *((text, True) for text in warnings)]
+    else:
+        save_export(call, format_, f"type:seizure {period.query}")
     return call.go(f"/picture?{_parameters_of(period)}")
 
 
 def figures(answer: StatsAnswer, by: str) -> list[FigureRow]:
     """Return the rows of an answer to "stats". Each amount that has no mass gets a line of its own."""
-    rows = []
+    rows, format_mass = [], mass_column(Decimal(row["mass_g"]) for row in answer["rows"])
     for row in answer["rows"]:
         amounts = read_amounts(row)
-        masses = [_format_mass(amounts.mass_g)] if amounts.mass_g else []
-        rows.append(FigureRow(_name_of(by, row["key"]), "\n".join([*masses, *_format_others(amounts)])))
+        masses = [format_mass(amounts.mass_g)] if amounts.mass_g else []
+        rows.append(FigureRow(name_of(by, row["key"], {}), "\n".join([*masses, *_format_others(amounts)])))
     return rows
 
 
@@ -158,11 +179,6 @@ def _draw_map(shown: PeriodFigures, pins: Mapping[int, tuple[float, float]]) -> 
     rows = {row["key"]: row for row in shown.regions.answer["rows"]}
     regions = {code: map_region(code, rows.get(code), region_name(code, language()), _) for code in MAP_REGIONS}
     return Markup(region_map(regions, _format_mass, _, fills=_FILLS, pins=pins))  # noqa: S704  # it escapes its texts
-
-
-def _name_of(by: str, key: str) -> str:
-    name = {"region": region_name, "substance": substance_name}.get(by)
-    return (name(key, language()) if name else key) or "?"
 
 
 def _format_mass(grams: Decimal) -> str:

@@ -12,10 +12,10 @@ from node.app.reading.freshness import check_freshness
 from node.app.reading.gaps import unheard_notices, unread_notices
 from node.app.subjects.dossier import Dossier, load_dossier
 from node.app.subjects.identity import read_subject
+from node.app.subjects.linked_alerts import find_linked_alerts
 from node.app.submission.next_steps import start_from_dossier
 from node.app.teamwork.steps import available_steps
 from node.text.cut_list import cut_list
-from node.text.i18n import _
 from node.web.core.request import PageCall, Responder
 from node.web.screens.asking import hit_line
 from node.web.screens.case import add_records_to_case
@@ -34,6 +34,7 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         if dossier is None:
             return None
         cases = load_cases_of(call.session, node, dossier.named_in)
+        linked_alerts = find_linked_alerts(call.session, node, dossier)
         link_warning = check_freshness(call.session, node).warning
     search_result = dossier.search
     groups = {name: [one for one in dossier.events if _group_of(one.row["type"]) == name] for name in (*_GROUPS, "")}
@@ -56,6 +57,7 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         group_sizes={name or "other": len(rows) for name, rows in groups.items() if rows},
         associates=cut_list(dossier.associates, None if shows_all else list_limits.PAGE_ASSOCIATES),
         alerts=_load_alert_states(call, dossier),
+        linked_alerts=cut_list(linked_alerts, None if shows_all else list_limits.PAGE_OWED),
         photos=_list_photos(call, dossier),
         unknown=[notice.text for notice in (*search_result.alert_notices, *unknown)],
         link_warning=link_warning,
@@ -73,12 +75,13 @@ def new_about_subject(call: PageCall) -> Response:
 
 
 def add_subject_to_case(call: PageCall) -> Response:
-    """Add the records that name the subject in a field to the case that the officer chooses."""
+    """Add the records that name the subject in a field to a case; those that may be a namesake's, if picked."""
     dossier = _load(call)
-    ids = [row["id"] for row in dossier.named_in if row["type"] != "case"] if dossier else []
-    if not ids:
+    if dossier is None:
         return call.go("/")
-    return add_records_to_case(call, ids, _("Add the records that mention it ({count}) to which case?"))
+    ids = {row["id"]: None for row in dossier.certain if row["type"] != "case"}
+    by_name = [row for row in dossier.named_in if row["type"] != "case" and row["id"] not in ids]
+    return add_records_to_case(call, [*ids], by_name)
 
 
 def _load(call: PageCall) -> Dossier | None:

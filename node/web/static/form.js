@@ -34,7 +34,7 @@ async function read(field, finished) {
 async function finish(field) {
   clearTimeout(readTimer);
   const stops = [...form.querySelectorAll("input, textarea, select, summary, .primary")];
-  const next = stops.slice(stops.indexOf(field) + 1).find(one => one.checkVisibility() && (one.type === "text" || one.name !== field.name));
+  const next = stops.slice(stops.indexOf(field) + 1).find(one => one.checkVisibility() && (one.type === "text" || one.name !== (field.name || "to")));
   const before = next.value;
   next.focus();
   const reading = field.matches(TEXTS) ? await read(field, true) : null;
@@ -67,7 +67,15 @@ function fill(field, text) {
   field.focus();
 }
 
+// The box "All units" ticks the others, and is ticked while they all are.
+const allUnits = form.querySelector("#all-units");
+const otherUnits = [...form.querySelectorAll("[name=to]")].filter(box => box.value !== allUnits?.dataset.except);
+const showAllUnits = () => allUnits && (allUnits.checked = otherUnits.every(box => box.checked));
+showAllUnits();
+
 form.addEventListener("input", ({ target }) => {
+  if (target === allUnits) for (const box of otherUnits) box.checked = allUnits.checked;
+  showAllUnits();
   keepSoon();
   if (!target.matches(TEXTS)) return target.closest(".line") && show(target, "");
   choicesOf(target).value = "";

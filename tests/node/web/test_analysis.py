@@ -191,8 +191,10 @@ def test_chart_folds_records_into_ties_and_finds_a_path(units: Units, window: Wi
     window.send(address, {"since": "", "hide": f"Phone:{phone}"})
     assert ties_of(window.get(address)) == first_ties
     units.write("tosheva", "add", "case", "title=Truck")
-    option = re.search(r">(\w+ Truck)<", window.post(f"{address}/case").json["dialog"])[1]
-    assert "opium 6 g" in window.get(window.send(f"{address}/case", press=[option]))
+    (by_name,) = re.findall('value="([0-9a-f]{64})"', window.post(f"{address}/case").json["dialog"])
+    picked = {":picked": "1", ":by-name": by_name}
+    option = re.search(r">(\w+ Truck)<", window.post(f"{address}/case", picked).json["dialog"])[1]
+    assert "name only: opium 6 g" in window.get(window.send(f"{address}/case", picked, press=[option]))
 
 
 def test_table_is_signed_only_as_it_was_confirmed_and_can_be_undone(units: Units, window: Window) -> None:

@@ -11,7 +11,7 @@ from tests.support.inviting_admin import InvitingAdmin, empty_machine
 from tests.support.page_world import PASSPHRASE, running_units
 
 pytestmark = pytest.mark.live
-FORM = {"name": "D. Yusupova", "agency": "scc", "unit": "imt-7", ":passphrase": PASSPHRASE, ":again": PASSPHRASE}
+FORM = {"name": "D. Yusupova", "agency": "scc", "unit": "IMT 7", ":passphrase": PASSPHRASE, ":again": PASSPHRASE}
 
 
 @pytest.fixture(scope="module")
@@ -27,7 +27,7 @@ def test_mistakes_create_nothing_and_keep_what_was_typed(admin: InvitingAdmin, t
         for code in ("", admin.give_code().rpartition("-")[0]):
             assert window.post("/start/code", {"code": code}).status == 422
         window.send("/start/code", {"code": admin.give_code()})
-        for mistake in ({":again": "x"}, {":passphrase": "", ":again": ""}, {"unit": "имт 7"}, {"agency": "x"}):
+        for mistake in ({":again": "x"}, {":passphrase": "", ":again": ""}, {"unit": "?"}, {"agency": "x"}):
             reply = window.post("/start/key", FORM | mistake)
             assert (reply.status, "D. Yusupova" in reply.text, PASSPHRASE in reply.text) == (422, True, False)
         assert window.post("/start/key", FORM | {"name": ""}).status == 422
@@ -51,7 +51,7 @@ def test_newcomer_is_certified_after_a_refusal_and_a_restart(admin: InvitingAdmi
         assert "The key of D. Yusupova needs its own invitation code" in window.get("/start")
         window.send("/start/code", {"code": admin.give_code()})
         key = admin.certify().key
-        assert "scc has certified the key of D. Yusupova" in window.get(window.send("/start/check"))
+        assert "SCC has certified the key of D. Yusupova" in window.get(window.send("/start/check"))
         window.send("/enter", {"officer": key.hex(), ":passphrase": PASSPHRASE})
         screen = window.get(window.send("/new/case", {"title": "First day"}))
         assert "First day" in screen

@@ -8,12 +8,13 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from datetime import datetime, timedelta
+from decimal import Decimal
 from functools import lru_cache
 from io import BytesIO
 from pathlib import Path
 from shutil import copyfileobj
 from tempfile import TemporaryFile
-from typing import IO, Final
+from typing import IO, Final, NamedTuple
 from zipfile import ZIP64_LIMIT, ZIP_DEFLATED, ZipFile
 
 from keys.errors import UsageError
@@ -36,6 +37,27 @@ _ESCAPED: Final = re.compile(
     r"[&<>\x00-\x08\x0b-\x1f\ufffe\uffff]|_(?=x[0-9a-fA-F]{4}[_\x00-\x08\x0b-\x1f\ufffe\uffff])"
 )
 _ENTITIES: Final = {"&": "&amp;", "<": "&lt;", ">": "&gt;"}
+_NAME_WIDTH_CHARS: Final = 44
+_NUMBER_WIDTH_CHARS: Final = 18
+
+
+class SheetLine(NamedTuple):
+    cells: Sequence[str | int | Decimal]
+    is_heading: bool = False
+
+
+def write_small_workbook(lines: Sequence[SheetLine], out: IO[bytes]) -> None:
+    """Write a sheet for people to read, with names in its first column and bold headings. It is built in memory."""
+    import xlsxwriter  # imported late: few commands write a workbook
+
+    with xlsxwriter.Workbook(out, {"in_memory": True}) as book:
+        sheet, bold = book.add_worksheet("hamkor"), book.add_format({"bold": True})
+        sheet.set_column(0, 0, _NAME_WIDTH_CHARS)
+        sheet.set_column(1, max(len(line.cells) for line in lines), _NUMBER_WIDTH_CHARS)
+        for number, line in enumerate(lines):
+            for column, cell in enumerate(line.cells):
+                write = sheet.write_string if isinstance(cell, str) else sheet.write_number
+                write(number, column, cell, bold if line.is_heading else None)
 
 
 @contextmanager

@@ -8,6 +8,7 @@ from ledger.authority.evaluate import Authority
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
 from node.app.enrolment.new_home import NodePlan, node_named
+from node.app.forms.unit_match import unit_code
 from node.cli.parsing.arguments import add_passphrase
 from node.cli.terminal.output import note, say
 from node.cli.terminal.prompt import line, needed
@@ -148,7 +149,7 @@ def _ask_unit(node_name: str) -> str:
     offered = node_name.lower() if is_code(node_name.lower()) else ""
     question = _("Which unit is this machine for?") + (f" [{offered}]" if offered and can_ask() else "")
     while True:
-        unit = ask_option("unit", question, may_be_empty=True).lower() or offered
+        unit = unit_code(ask_option("unit", question, may_be_empty=True), {}) or offered
         if unit == "-":
             return ""
         if is_code(unit):

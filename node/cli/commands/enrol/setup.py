@@ -9,12 +9,14 @@ from pathlib import Path
 
 from keys.errors import HamkorError, LocalError, UsageError
 from keys.signing import PublicKey
+from ledger.authority.evaluate import Authority
 from node.app.admin.founding import certify_new_node
 from node.app.core.file_input import handed
 from node.app.core.interaction import Likeliest, Unranked, agreed, can_ask, choose
 from node.app.core.session import Session
 from node.app.enrolment.new_home import NodePlan, authority_in, new_home, own_key, refuse_home, take_in
 from node.app.enrolment.visit import Visit, inviting_agency, why_not_certified
+from node.app.forms.unit_lookup import label_with_title
 from node.cli.commands.enrol.new_node import (
     add_node_options,
     agency_names,
@@ -167,7 +169,7 @@ def _create_node(
                 own=certifier.agency,
                 agency=plan.agency,
             )
-    plan.agency = plan.agency or _ask_agency(names, inviting_agency(authority, inviter))
+    plan.agency = plan.agency or _ask_agency(names, authority, inviting_agency(authority, inviter))
     if can_ask():  # a script may still reuse a name; `certify` then says how to revoke the older node
         ask_free_name(authority, plan=plan)
     ask_names(plan=plan)
@@ -184,9 +186,11 @@ def _create_node(
     return home, file
 
 
-def _ask_agency(names: list[str], inviting: str) -> str:
+def _ask_agency(names: list[str], authority: Authority, inviting: str) -> str:
     """Ask which agency the machine belongs to. The default is the inviting one, and another must be confirmed."""
-    offered = Likeliest(names, names.index(inviting)) if inviting in names else Unranked(names)
+    titles = {code: agency.title for code, agency in authority.council.members.items() if agency.title != code}
+    labels = [label_with_title(name, titles) for name in names]
+    offered = Likeliest(labels, names.index(inviting)) if inviting in names else Unranked(labels)
     while True:
         agency = names[choose(_("Which agency does this machine belong to?"), offered)]
         if agency == inviting or inviting not in names:

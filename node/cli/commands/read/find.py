@@ -22,6 +22,7 @@ from node.cli.terminal.output import (
     hanging_lines,
     note,
     print_json,
+    red,
     say,
     say_lines,
     screen_height,
@@ -35,6 +36,7 @@ from node.cli.views.gaps import (
     print_unheard_nodes,
     print_unread_notices,
 )
+from node.client import Node
 from node.text.i18n import _
 from node.text.record_state import is_alert_in_force, state_word
 
@@ -86,6 +88,10 @@ def find(
             with_older_alerts=is_text and sys.stdout.isatty(),
             refuses_unknown=is_text,
         )
+        is_listable = 0 < outcome.answer.get("total", 0) <= MATCHES_MAX
+        linked_alerts = (
+            _load_linked_alerts(session, node, query) if is_listable and is_text and sys.stdout.isatty() else []
+        )
     rows = outcome.answer["hits"]
     if form == "json":
         print_json(
@@ -95,6 +101,9 @@ def find(
         if is_text:
             _print_matches(outcome, query)
             _print_partial_matches(outcome, limit, to_stdout=partly or sys.stdout.isatty())
+            for heading, row in linked_alerts:
+                say_lines(hanging_lines("", heading, 2, red))
+                hit_line(row, "")
         else:
             say_lines(row["id"] for row in rows)
         _print_caveats(outcome, is_for_person=is_text and sys.stdout.isatty())
@@ -102,6 +111,18 @@ def find(
     if outcome.answer.get("coming") or outcome.answer.get("held_back"):
         return STATUS
     return 0 if outcome.matches or (partly and outcome.partial_matches) else 1
+
+
+def _load_linked_alerts(session: Session, node: Node, query: str) -> list[tuple[str, SearchMatch]]:
+    """Return the alerts on what is linked to the plate, phone or person that a query names, each with a heading."""
+    from node.app.subjects.dossier import load_dossier  # imported late: programs need none of it
+    from node.app.subjects.linked_alerts import find_linked_alerts
+
+    dossier = load_dossier(session, node, query)
+    return [
+        (f"{alert.title}: {alert.target.text}" + (f" ({alert.caveat})" if alert.caveat else ""), alert.row)
+        for alert in (find_linked_alerts(session, node, dossier) if dossier else ())
+    ]
 
 
 def _print_matches(outcome: SearchResult, query: str) -> None:

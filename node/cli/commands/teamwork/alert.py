@@ -63,11 +63,11 @@ def declare(parser: Parser) -> None:
         "hamkor alert send --to imt-1 --to imt-3 --target 01B204CA 'Stop and search; fuel tanks.'",
     )
     add_text(sub, "instruction", is_optional=True)
-    sub.add_argument("--to", action=Each, default=[], metavar="UNIT,...")
+    sub.add_argument("--to", action=Each, default=[], metavar="UNIT,...", help=_("units, or all"))
     sub.add_argument("--headline")
     sub.add_argument("--status", choices=("actual", "exercise", "test"))
     sub.add_argument("--target", action="append", default=[], metavar="TEXT", help=_("a plate, phone or name"))
-    sub.add_argument("--until", metavar="TIME", help=_("when the alert expires: a time, or +2d, +8h from now"))
+    sub.add_argument("--until", metavar="TIME", help=_("when the alert expires: tomorrow, 2 days, a date or a time"))
     one_of = sub.add_mutually_exclusive_group()
     one_of.add_argument("--update", metavar="ID", help=_("replace this alert; what you do not give stays as it is"))
     one_of.add_argument("--cancel", metavar="ID", help=_("cancel this alert"))

@@ -9,7 +9,15 @@ from node.api.row_duties import pending_gives
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.teamwork.exhibits import begin_taking, find_held_exhibit, give_exhibit, move_warnings, take_exhibit
+from node.app.teamwork.exhibits import (
+    begin_taking,
+    condition_in,
+    find_held_exhibit,
+    give_exhibit,
+    last_condition,
+    move_warnings,
+    take_exhibit,
+)
 from node.cli.commands.teamwork.boards import ShortList, add_all, is_shortened, option_fields, print_board
 from node.cli.commands.teamwork.exhibit_questions import (
     ask_condition,
@@ -22,7 +30,6 @@ from node.cli.parsing.adapter import Adapter
 from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_signing, add_why, command, subcommands
 from node.cli.terminal.output import note, say_lines, say_row, terminal_width
 from node.cli.terminal.row_lines import warning_lines
-from node.cli.views.news_lines import seal_text
 from node.text.formatting import fit, masked_text, when, who_of
 from node.text.i18n import _
 from protocol import list_limits
@@ -146,7 +153,10 @@ def _print_exhibits(board: CustodyAnswer) -> None:
         if exhibit.get("masked"):
             say_row(f"{exhibit['short']}  {masked_text(exhibit)}")
             continue
-        start, condition = f"{exhibit['short']}  {exhibit['exhibit_no']}  ", seal_text(exhibit)
+        start, condition = (
+            f"{exhibit['short']}  {exhibit['exhibit_no']}  ",
+            last_condition(exhibit, exhibit["moves"]).text,
+        )
         width = max(12, terminal_width() - len(start) - len(condition) - 2)
         say_row(f"{start}{fit(str(exhibit['object']), width)}  {condition}")
         for move in exhibit["moves"]:
@@ -159,5 +169,6 @@ def _print_move(move: CustodyMove) -> None:
     for side, verb in ((give, _("given")), (take, _("taken"))):
         if side is not None:
             to = f" → {side['to']}" if "to" in side else ""
-            say_row(f"    {side['short']}  {when(side['time_ms'])}  {verb}{to}  {who_of(side)}  {seal_text(side)}")
+            condition = condition_in(side).text
+            say_row(f"    {side['short']}  {when(side['time_ms'])}  {verb}{to}  {who_of(side)}  {condition}")
     say_lines(warning_lines(move_warnings(move), 8))

@@ -21,7 +21,7 @@ from node.app.teamwork.handover import ShiftSummary, load_shift_summary, standin
 from node.app.teamwork.inbox import InboxRow, describe_owing_units, inbox_row
 from node.app.teamwork.waiting import ScreenLimits
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
-from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say, screen_height
+from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say, say_lines, screen_height
 from node.cli.views.gaps import print_masked_notice, print_unheard_nodes
 from node.cli.views.news_lines import (
     exhibit_lines,
@@ -85,13 +85,16 @@ def handover(session: Session, *, since: str) -> int:
         note(sentence)
     print_masked_notice([*summary.alerts, *standing.rows, *summary.questions, *summary.exhibits, *summary.changed])
     if not fits:
-        counts = _(
-            "open alerts: {alerts}, open questions: {questions}, exhibits: {exhibits}; scroll up to see them all"
+        counts = (
+            (_("open alerts"), len(summary.open_alerts) + summary.unlisted_alerts),
+            (_("open questions"), summary.question_count),
+            (_("exhibits to take"), len(summary.to_take)),
+            (_("alerts acknowledged and still in force"), standing.total),
+            (_("exhibits held"), summary.held_count),
         )
-        alert_count = standing.total + len(summary.open_alerts) + summary.unlisted_alerts
-        exhibit_count = summary.held_count + len(summary.to_take)
         say(heading)
-        say(counts.format(alerts=alert_count, questions=summary.question_count, exhibits=exhibit_count))
+        text = ", ".join(f"{title}: {count}" for title, count in counts if count)
+        say_lines(hanging_lines("", "; ".join(filter(None, (text, _("scroll up to see them all")))), 0))
     if sys.stdout.isatty():
         say(_("Go through this list with the next shift."))
     print_unheard_nodes(status.get("not_heard"))
@@ -132,15 +135,15 @@ def _build_sections(
         for number, row in enumerate(summary.exhibits)
         if rows_max is None or number < rows_max or pending_gives(row)
     ]
-    exhibits = [exhibit_lines(inbox_row(row), now_ms) for row in shown_exhibits]
+    exhibits = [exhibit_lines(inbox_row(row), now_ms, summary.unit) for row in shown_exhibits]
     exhibits = with_remainder(CutList(exhibits, summary.held_count, "hamkor evidence list --all"))
     return [
         (_("open alerts"), alerts),
-        *([(_("alerts acknowledged and still in force"), in_force)] if in_force else []),
         *([(_("cancellations not acknowledged"), cancellations)] if cancellations else []),
         (_("open questions"), questions),
         *([(_("exhibits to take"), to_take)] if to_take else []),
         (_("operations now"), [operation_lines(row, now_ms, 2) for row in summary.operations]),
+        *([(_("alerts acknowledged and still in force"), in_force)] if in_force else []),
         (_("exhibits held"), exhibits),
         (_("what changed since {time}").format(time=when(summary.since_ms)), changes),
     ]

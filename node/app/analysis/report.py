@@ -17,12 +17,15 @@ from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
 from node.api.calls.seizures import CreditedRow, StatsAnswer, StatsRequest, StatsRow
 from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.request import Purpose, send
+from node.app.analysis.figures import name_of
+from node.app.analysis.periods import words_for_period_before
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
 from node.app.reading.reader import agency_titles, open_reading
 from node.app.records.stats import fetch_stats
 from node.client import Node
-from node.reports.content import ReportConflict, ReportContent, ReportRecord, ReportRfi, ReportTotals
+from node.reports.content import EarlierTotals, ReportConflict, ReportContent, ReportRecord, ReportRfi, ReportTotals
 from node.system.clock import wall_ms
 from node.text.cut_list import CutList
 from node.text.formatting import fit, masked_text
@@ -77,7 +80,7 @@ def gather_report(
         search = find(f"type:seizure {words}" if is_narrowed else words or "since:1970")
         is_preview = preview_rows is not None and len(search["hits"]) > preview_rows
         stats = fetch_stats(
-            node, StatsRequest(words=words, by=COUNTED_BY[0], also_by=COUNTED_BY[1:], twins=True, **scope)
+            node, StatsRequest(words=words, by=COUNTED_BY[0], also_by=(*COUNTED_BY[1:], "unit"), twins=True, **scope)
         )
         conflicts, rfis = _fetch_open_matters(node, scope) if full else ([], [])
         repeated_ids = set(stats.get("repeated", ()))  # an older node sends none of the keys that `twins` adds
@@ -94,6 +97,12 @@ def gather_report(
         # The paper names the drugs of these second reports, so their marks apply to it, too.
         second_reports = tuple(row["report"] for row in stats.get("uncounted", ()))
         quoted = [*listed.rows] + [match for match in matches if match["id"].startswith(second_reports)]
+        earlier, earlier_words = None, "" if full else words_for_period_before(words, wall_ms())
+        if earlier_words:
+            earlier = _load_earlier(node, scope, earlier_words, titles)
+            if sealed or session.why:  # the marks and readers of its records apply to the paper, too
+                request = FindRequest(words=f"type:seizure {earlier_words}", **scope)
+                quoted += _counted_matches(find_all(node, request)["hits"], set())
         readers = {match["id"]: _readers_text(node, match["id"], titles) for match in quoted if match.get("sealed")}
     doubtful_pairs = [*stats["possibly"], *stats.get("alike", ())]
     doubtful_ids = tuple(short for pair in doubtful_pairs for short in pair)
@@ -127,6 +136,8 @@ def gather_report(
             {**row, "agency": row["key"], "name": titles.get(row["key"], row["key"])}
             for row in stats["tables"]["agency"]
         ],
+        "units": [{**row, "name": name_of("unit", row["key"], titles)} for row in stats["tables"]["unit"]],
+        "earlier": earlier,
         "double": {
             "same": len(repeated_ids),
             "possibly": len(doubtful_pairs),
@@ -145,6 +156,18 @@ def gather_report(
         "with_sealed": sealed,
         "sealed": any(row.get("sealed") for row in disclosed) or (sealed and _is_cut(search)),
         "readers": _common_readers(set(readers.values()), is_cut=bool(cut)),
+    }
+
+
+def _load_earlier(node: Node, scope: _Scope, words: str, titles: Mapping[str, str]) -> EarlierTotals:
+    stats = fetch_stats(node, StatsRequest(words=words, by="substance", also_by=("agency", "unit"), **scope))
+    query, tables = parse_query(words, wall_ms()), {"substance": stats["rows"], **stats["tables"]}
+    return {
+        "since_ms": query.since_ms or 0,
+        "until_ms": query.until_ms or 0,
+        "tables": {
+            by: [{**row, "name": name_of(by, row["key"], titles)} for row in rows] for by, rows in tables.items()
+        },
     }
 
 

@@ -1,0 +1,89 @@
+"""Reads the end of an alert, or a deadline, as people say it: "ertaga", "2 kun", «на сутки», «до пятницы», 31.12.2026.
+
+A day without an hour lasts to its last minute. A length of time counts from now.
+"""
+
+import re
+from datetime import timedelta
+from typing import Final
+
+from ledger.search.language.folding import fold
+from ledger.search.language.periods import find_calendar_period, month_start
+from node.app.core.interaction import Choose
+from node.app.forms.parse_values import time_written
+from protocol.zone import local
+
+_UNITS: Final = {
+    fold(word): unit
+    for unit, words in {
+        "minute": "min minute minutes мин минута минуту минуты минут daqiqa",
+        "hour": "h hour hours ч час часа часов soat",
+        "day": "d day days д дн день дня дней сут сутки суток kun sutka",
+        "week": "week weeks неделя неделю недели недель hafta",
+        "month": "month months мес месяц месяца месяцев oy",
+        "year": "year years год года лет yil",
+    }.items()
+    for word in words.split()
+}
+_COUNTS: Final = {
+    fold(word): count
+    for count, words in enumerate(
+        (
+            "a an one один одна одну одни bir",
+            "two два две двое ikki",
+            "three три трое uch",
+            "four четыре четверо to‘rt",
+            "five пять пятеро besh",
+            "six шесть olti",
+            "seven семь yetti",
+            "eight восемь sakkiz",
+            "nine девять to‘qqiz",
+            "ten десять o‘n",
+        ),
+        1,
+    )
+    for word in words.split()
+}
+_LEADING_WORDS: Final = re.compile(r"^(?:until|till|through|for|in|do|po|na|cherez|v techeniy?e)(?: the)? ")
+_ENDINGS: Final = re.compile(r" ?(?:gacha|davomida|muddatga|ichida)$")
+_LENGTH: Final = re.compile(r"\+?(?:(?P<digits>[1-9][0-9]{0,2}) ?|(?P<word>[a-z]+) )?(?P<unit>[a-z]+?)(?:ga)?\.?")
+_PERIOD_END: Final = re.compile(r"(?:end of (?:the )?|kon[ct]?sa )([a-z]+)|([a-z]+) oxiri")
+_PLAIN_FORMS: Final = {  # of the days that «до» and "-gacha" change
+    fold(declined): day
+    for declined, day in {
+        "понедельника": "monday", "вторника": "tuesday", "среды": "wednesday", "четверга": "thursday",
+        "пятницы": "friday", "субботы": "saturday", "воскресенья": "sunday", "erta": "tomorrow", "indin": "indinga",
+    }.items()
+}  # fmt: skip
+_MONTHS: Final = {"month": 1, "year": 12}
+
+
+def parse_end(text: str, now_ms: int, choose: Choose) -> str | None:
+    """Return the RFC 3339 time at which something ends, or None if the text is no time."""
+    words = _ENDINGS.sub("", _LEADING_WORDS.sub("", " ".join(fold(text).split())))
+    end = time_written(text, choose, now_ms, "future") or _read_length(words, now_ms) or _read_period(words, now_ms)
+    end = end or time_written(_PLAIN_FORMS.get(words, words), choose, now_ms, "future")
+    return end if end is None or "T" in end else f"{end}T23:59:00{local(now_ms).isoformat()[-6:]}"
+
+
+def _read_length(words: str, now_ms: int) -> str | None:
+    """Return the time that is as far from now as "2 kunga" or «двое суток» says."""
+    match, now = _LENGTH.fullmatch(words), local(now_ms)
+    if match is None or (unit := _UNITS.get(match["unit"])) is None:
+        return None
+    count = _COUNTS.get(match["word"]) if match["word"] else int(match["digits"] or 1)
+    if count is None:
+        return None
+    if unit not in _MONTHS:
+        return (now + timedelta(**{f"{unit}s": count})).isoformat()
+    last = find_calendar_period(month_start(now.date(), count * _MONTHS[unit]), "month")[1]
+    return now.replace(last.year, last.month, min(now.day, last.day)).isoformat()
+
+
+def _read_period(words: str, now_ms: int) -> str | None:
+    """Return the last day of the period that «конца недели» or "oy oxiri" names."""
+    match = _PERIOD_END.fullmatch(words)
+    unit = _UNITS.get(match[1] or match[2]) if match else None
+    if unit is None or unit in ("minute", "hour"):
+        return None
+    return find_calendar_period(local(now_ms).date(), unit)[1].isoformat()
