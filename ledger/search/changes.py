@@ -8,6 +8,8 @@ Nothing is stored for a reader, and nothing is written when a record changes. A 
 4. The past changes: a text is erased, entries become void, or an agency sets another review term. A position has a
    fingerprint of all that. If it no longer fits, the reader must start again.
 
+A reader who is far behind, or whose index is, gets the alerts out of turn. They are listed again in their turn.
+
 A record may be listed although it has not changed, but never the other way round.
 """
 
@@ -23,7 +25,7 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import FIELD, LINK, Document, changes
 from ledger.records.handling import document_mark
 from ledger.records.view import author_view
-from ledger.search.index import Index, IndexProgress, Touched
+from ledger.search.index import SHORT_BACKLOG, Index, IndexProgress, Touched
 from ledger.search.likeness import SAME_EVENT
 from ledger.search.operations import created, step_operations
 from protocol.entry import Entry, EntryId
@@ -43,6 +45,7 @@ class Position(NamedTuple):
     sweeping_ms: int  # the time up to which records are being listed; `swept_ms` if none are
     sweeping_from: int  # the first arrival that is not listed yet for that span
     fingerprint: int
+    alerts: int = 0  # if greater than `steps`: the first arrival that its rows of alerts may not reflect
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,6 +55,11 @@ class Selection:
     types: Sequence[str] = ()  # empty for all
     marked: bool = False  # the reader has a purpose. Otherwise the list must not depend on what marked records say
     unexpired: bool = False  # the first reading may leave out records that have expired
+
+    @property
+    def is_wanted_list(self) -> bool:
+        """Whether only the alerts in force are wanted. Such a reader loses nothing by starting again."""
+        return self.unexpired and [*self.types] == ["alert"]
 
 
 class ChangePage(NamedTuple):
@@ -77,13 +85,17 @@ class ChangeFinder:
         Cost: O(entries since the position that are read for this page, and authors).
 
         Raises:
-            IndexBehindError: the index has not come as far as the reader, so it would give older states.
+            IndexBehindError: not even the alerts have come as far as the reader, so their states would be older.
         """
-        progress = self._index.progress(self._ledger)
+        progress = self.progress()
         if position is None:
             position = self._with_fingerprint(Position(0, progress.cursor, progress.late, now_ms, now_ms, 0, 0))
         if not self.is_valid(position, progress):
             return None
+        alerts, position = self._read_alerts(position, progress, most)
+        if len(alerts) == most or _must_wait(position, progress):
+            return ChangePage([], _ids_of(alerts), position, is_full=True)
+        most -= len(alerts)
         older, position = self._sweep(position, now_ms, most)
         if position.records < position.steps:
             unseen, position = self._read_first_time(position, now_ms, most - len(older))
@@ -93,15 +105,31 @@ class ChangeFinder:
             arrived, position = self._read_arrivals(position, progress, most - len(older) - len(touched))
             touched += arrived
         is_full = position.records < progress.cursor or position.late < progress.late or position.sweeping_from > 0
-        return ChangePage(_ids_of(older), _ids_of(touched), self._with_fingerprint(position), is_full)
+        return ChangePage(_ids_of(older), _ids_of([*alerts, *touched]), self._with_fingerprint(position), is_full)
+
+    def progress(self) -> IndexProgress:
+        """Return how far the index has followed the ledger, for the records that are selected."""
+        progress = self._index.progress(self._ledger)
+        return progress._replace(cursor=progress.skimmed, stale=0) if self._selection.is_wanted_list else progress
 
     def is_valid(self, position: Position, progress: IndexProgress) -> bool:
-        """Return whether a reader at this position can go on. Raises IndexBehindError if that is not known yet."""
-        if position.steps > self._ledger.arrival():
+        """Return whether a reader at this position can go on, if only with alerts until the index has caught up.
+
+        Raises IndexBehindError if that is not known yet.
+        """
+        if (due := max(position.steps, position.alerts)) > self._ledger.arrival():
             return False
-        if position.steps > progress.cursor or not progress.is_settled:
+        if not progress.has_alerts(due):
             raise IndexBehindError("the search index is catching up; try again in a while")
-        return position == self._with_fingerprint(position)
+        return _must_wait(position, progress) or position == self._with_fingerprint(position)
+
+    def _read_alerts(self, position: Position, progress: IndexProgress, most: int) -> tuple[list[Touched], Position]:
+        """Return the alerts that new entries create or change, if their turn is far off."""
+        is_near = progress.skimmed == progress.cursor <= position.records + SHORT_BACKLOG and not progress.stale
+        if is_near or self._selection.is_wanted_list or "alert" not in (self._selection.types or ["alert"]):
+            return [], position
+        rows = self._index.touched(max(position.alerts, position.steps), progress.skimmed, ["alert"], most)
+        return rows, position._replace(alerts=rows[-1].arrival + 1 if len(rows) == most else progress.skimmed)
 
     def _sweep(self, position: Position, now_ms: int, most: int) -> tuple[list[Touched], Position]:
         """Return the records whose state time has changed. The clock may also have been set back."""
@@ -154,12 +182,23 @@ class ChangeFinder:
             (sorted(selection.types), selection.marked, selection.unexpired),
             [_identify_beginning(ledger, stop) for stop in (position.records, position.steps)],
             ledger.emptied(),
-            index.cuts_before(ledger, position.steps),
-            [(agency, author_view(ledger.authority, key)) for key, agency in index.writers_before(position.steps)],
-            index.units_before(position.steps),
+            *self._describe_writers(position.steps),
             sorted(index.terms().said.items()),
         ]
         return position._replace(fingerprint=int.from_bytes(sha256(repr(facts).encode()).digest()[:8], "big"))
+
+    def _describe_writers(self, stop: int) -> list[object]:
+        """Return what decides whether the entries before arrival `stop` count, and whose they are."""
+        ledger, index = self._ledger, self._index
+        if self._selection.is_wanted_list and index.cursor() < stop:  # the index is still learning who has written
+            return [sorted(ledger.cuts.items()), len(ledger.all_acts), ledger.postings.fingerprint]
+        writers = [(agency, author_view(ledger.authority, key)) for key, agency in index.writers_before(stop)]
+        return [index.cuts_before(ledger, stop), writers, index.units_before(stop)]
+
+
+def _must_wait(position: Position, progress: IndexProgress) -> bool:
+    """Return whether the index would give older states than the reader has, except for alerts."""
+    return position.steps > progress.cursor or progress.stale > 0
 
 
 def find_dependents(

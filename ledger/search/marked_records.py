@@ -13,7 +13,9 @@ from ledger.search.index import Index
 from protocol.body import parse_record, parse_step
 
 UNKNOWN: Final = "?"  # the mark of a record whose marking cannot be determined now
-_LATE_MAX: Final = 5000  # entries that are scanned when the index is behind: 10 ms
+_LATE_MAX: Final = 50_000  # entries that are scanned when the indexer has not skimmed them yet: 0.1 s
+_MARK_BYTES: Final = b"handling"
+_BATCH_ENTRIES: Final = 1000
 
 
 def record_marks(
@@ -36,12 +38,12 @@ def record_marks(
 def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dict[bytes, str]:
     """Return the marks that these records get from steps that are not indexed yet.
 
-    A step by any author counts here, so for a moment too much may be hidden, but never too little. If the index is far
-    behind, all marks are UNKNOWN. Cost: one index lookup, and 2 us for each entry that is not indexed.
+    A step by any author counts here, so for a moment too much may be hidden, but never too little. If too many entries
+    are not even skimmed, all marks are UNKNOWN. Cost: one index lookup each, and 2 us for each of those entries.
     """
     if not records:
         return {}
-    marks = _read_late_marks(ledger, search)
+    marks = _read_late_marks(ledger, search, records)
     if marks is None:
         return dict.fromkeys(records, UNKNOWN)
     return {bytes(record): marks[record] for record in records if record in marks}
@@ -49,25 +51,19 @@ def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dic
 
 def has_late_marks(ledger: Ledger, search: Index) -> bool:
     """Return whether any record may have a mark that the index does not know yet."""
-    return _read_late_marks(ledger, search) != {}
+    return _read_late_marks(ledger, search, None) != {}
 
 
-def _read_late_marks(ledger: Ledger, search: Index) -> dict[bytes, str] | None:
-    """Return the marks that steps beyond the index set, by record; None if the index is too far behind."""
-    cursor, marks = search.cursor(), dict[bytes, str]()
-    if ledger.arrival() - cursor > _LATE_MAX:
+def _read_late_marks(ledger: Ledger, search: Index, records: Collection[bytes] | None) -> dict[bytes, str] | None:
+    """Return the marks that steps beyond the index set, at least on these records; None if it is too far behind."""
+    progress, due = search.progress(ledger), ledger.arrival()
+    if due - progress.skimmed > _LATE_MAX:
         return None
-    while cursor < ledger.arrival():
-        rows, next_cursor = ledger.kept(cursor, _LATE_MAX)
-        if next_cursor == cursor:
-            break
-        cursor = next_cursor
-        for row in rows:
-            if row.kind == "step" and row.body is not None and b"handling" in row.body:
-                record, mark = _read_step_mark(row)
-                if mark:
-                    marks[record] = mark
-    return marks
+    steps = ledger.kept_at(search.steps_that_may_mark(records)) if progress.cursor < progress.skimmed else []
+    for first in range(progress.skimmed, due, _BATCH_ENTRIES):
+        rows = ledger.kept(first, _BATCH_ENTRIES, _MARK_BYTES)[0]
+        steps += [row for row in rows if row.kind == "step" and _MARK_BYTES in (row.body or b"")]
+    return {record: mark for record, mark in map(_read_step_mark, steps) if mark}
 
 
 def _read_step_mark(row: StoredEntry) -> tuple[bytes, str]:

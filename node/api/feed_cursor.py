@@ -7,7 +7,7 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.search.changes import Position
 
-_POSITION: Final = rf"(?:[0-9a-f]{{1,15}}\.){{{len(Position._fields) - 1}}}[0-9a-f]{{1,16}}"
+_POSITION: Final = r"(?:[0-9a-f]{1,15}\.){6}[0-9a-f]{1,16}(?:\.[0-9a-f]{1,15})?"
 _CURSOR: Final = re.compile(rf"c1-({_POSITION})(?:-({_POSITION}))?")
 
 
@@ -34,7 +34,11 @@ def parse_cursor(text: str) -> Cursor:
 
 
 def format_cursor(cursor: Cursor) -> str:
-    return "-".join(["c1", *(".".join(f"{number:x}" for number in position) for position in cursor if position)])
+    return "-".join(["c1", *(_format_position(position) for position in cursor if position)])
+
+
+def _format_position(position: Position) -> str:
+    return ".".join(f"{number:x}" for number in (position if position.alerts > position.steps else position[:-1]))
 
 
 def _parse_position(text: str | None) -> Position | None:

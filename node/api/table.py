@@ -29,6 +29,7 @@ class RequestSpec(NamedTuple):
     stream: bool = False  # a running node can keep sending items
     rows_of: str | None = None  # the request whose rows that stream sends
     operating: bool = False  # only the account that runs the node may send it
+    patient: bool = False  # it sums up or checks, so it waits for a long backlog too. An alert never depends on it
 
     def streams(self, follow: object) -> bool:
         """Return whether the client stays connected. `follow` is the request's argument of that name."""
@@ -40,18 +41,18 @@ TABLE: Final = {
     "history": RequestSpec("", subject="records"),
     "record": RequestSpec("", subject="records", answers=False),
     "marks": RequestSpec(subject="records", answers=False),
-    "erasure": RequestSpec(subject="erasures"),
-    "void": RequestSpec(subject="erasures"),
+    "erasure": RequestSpec(subject="erasures", patient=True),
+    "void": RequestSpec(subject="erasures", patient=True),
     "returning": RequestSpec("rows", subject="erasures", whole=True, answers=False),
     "gone": RequestSpec(subject="erasures", index=False, answers=False),
     "find": RequestSpec("hits", subject="search", counts=True),
     "match_table": RequestSpec("rows", subject="match_table"),
     "states": RequestSpec("rows", subject="states"),
-    "sealed_records": RequestSpec("rows", subject="states"),
+    "sealed_records": RequestSpec("rows", subject="states", patient=True),
     "changes": RequestSpec("rows", subject="changes", counts=True, feed=True),
     "wanted": RequestSpec("targets", subject="changes", counts=True, feed=True),
     "watch": RequestSpec(stream=True, rows_of="find"),
-    "stats": RequestSpec(subject="seizures", counts=True),
+    "stats": RequestSpec(subject="seizures", counts=True, patient=True),
     "same": RequestSpec("rows", subject="seizures", answers=False),
     "seizure_facts": RequestSpec(subject="seizures", answers=False),
     "seizure_briefs": RequestSpec(subject="seizures", answers=False),
@@ -70,9 +71,9 @@ TABLE: Final = {
     "moves": RequestSpec("[]", subject="teamwork", answers=False),
     "desks": RequestSpec(subject="hits", index=False, answers=False),
     "hits": RequestSpec(action=True),
-    "consultations": RequestSpec(subject="readings"),
-    "knowledge": RequestSpec("records", subject="inquiries"),
-    "removed": RequestSpec("rows", subject="inquiries"),
+    "consultations": RequestSpec(subject="readings", patient=True),
+    "knowledge": RequestSpec("records", subject="inquiries", patient=True),
+    "removed": RequestSpec("rows", subject="inquiries", patient=True),
     "consult": RequestSpec(subject="readings", answers=False, long=False),
     "signed": RequestSpec(subject="readings", index=False, answers=False, long=False),
     "log": RequestSpec("entries", subject="logs", stream=True, index=False),
@@ -82,9 +83,9 @@ TABLE: Final = {
     "sealed": RequestSpec(subject="sealed", index=False, answers=False),
     "unread_for": RequestSpec(action=True),
     "sealed_state": RequestSpec(action=True),
-    "checkpoints": RequestSpec(subject="checkpoints"),
-    "checkpoint": RequestSpec(subject="checkpoints"),
-    "receipts": RequestSpec(subject="checkpoints"),
+    "checkpoints": RequestSpec(subject="checkpoints", patient=True),
+    "checkpoint": RequestSpec(subject="checkpoints", patient=True),
+    "receipts": RequestSpec(subject="checkpoints", patient=True),
     "note": RequestSpec(action=True),
     "attest": RequestSpec(action=True),
     "who": RequestSpec(subject="members", index=False),

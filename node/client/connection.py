@@ -29,6 +29,7 @@ from protocol.ids import EntryId
 
 if TYPE_CHECKING:
     from node.api.calls.readings import ConsultRequest
+    from node.client.offline import ShowSteps
     from node.requests.audit_log.journal import JournalLine
     from protocol.frame import Run
 
@@ -155,6 +156,9 @@ class _Direct:
     def follow(self, op: str, **fields: Value) -> Iterator[Value]:
         raise BusyError("nothing new arrives while the node is stopped", hint=start_hint(self._home.path))
 
+    def show_indexing_with(self, show: "ShowSteps") -> None:
+        self._direct.show_indexing = show
+
     def close(self) -> None:
         if self._readings is not None:
             self._readings.close()
@@ -233,15 +237,18 @@ _open_stores: Final[dict[tuple[int, Path], Node]] = {}  # by thread and home
 
 
 @contextmanager
-def open_node(home: Home, wait_s: float = _ANSWER_WAIT_S, *, coverage: Coverage | None = None) -> Iterator[Node]:
+def open_node(
+    home: Home, wait_s: float = _ANSWER_WAIT_S, *, coverage: Coverage | None = None, show_indexing: "ShowSteps" = list
+) -> Iterator[Node]:
     """Open the node of a home: its daemon if one is running, or else its store. Raises HomeError if there is neither.
 
     `wait_s` limits the time to reach the daemon and get an answer. Pass `coverage` to keep the record of what the
-    answers did not cover beyond this block.
+    answers did not cover beyond this block. A stopped node updates its index first, which `show_indexing` may show.
     """
     node = _connect(home, coverage or Coverage(), wait_s)
     if isinstance(node, _Direct):
         _open_stores[get_ident(), home.path] = node
+        node.show_indexing_with(show_indexing)
     try:
         yield node
     finally:

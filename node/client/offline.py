@@ -6,7 +6,7 @@ A command sends only a few requests, so the code of the actions and of sealed en
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Callable, Iterator, Mapping
 from functools import cache, cached_property
 from typing import TYPE_CHECKING, Final, cast
 
@@ -63,6 +63,7 @@ if TYPE_CHECKING:
     from node.requests.sealed.reader import SealedReader
 
 _BRIEF_LAG_MAX: Final = 5000  # entries; indexing them takes about a second
+ShowSteps = Callable[[Iterator[tuple[int, int]]], object]  # it must take all steps; each is (done, total)
 
 
 class StoppedNode:
@@ -79,6 +80,7 @@ class StoppedNode:
         self._me = me = read_owner(home.key_path).public if home.key_path.exists() else None
         past = home.past
         self._trouble = ""
+        self.show_indexing: ShowSteps = list
         if home.source is not None:
             from node.requests.audit_log.auditor_log import AuditorLog
 
@@ -272,7 +274,7 @@ class StoppedNode:
     def _catch_up(self) -> str:
         """Update the index; returns the reason if that fails, else "". Raises StorageError if it is unreadable."""
         try:
-            _update_index(self._projection, self.ledger)
+            self.show_indexing(_update_index(self._projection, self.ledger))
             while self._projection.compare(self.ledger, wall_ms()):
                 continue
         except IndexDamagedError:
@@ -316,19 +318,26 @@ def up_to_date(home: Home, ledger: Ledger) -> Search:
     Two processes may update an index at once: whichever is first adds the entries.
     """
     projection = BoundedIndex(home)
-    _update_index(projection, ledger)
+    list(_update_index(projection, ledger))
     return projection
 
 
-def _update_index(projection: IndexWriter, ledger: Ledger) -> None:
-    """Bring an index up to date with the ledger. A damaged index is rebuilt, but only once."""
-    try:
-        while projection.catch_up(ledger):
-            continue
-    except IndexDamagedError:
-        projection.start_again()
-        while projection.catch_up(ledger):
-            continue
+def _update_index(projection: IndexWriter, ledger: Ledger) -> Iterator[tuple[int, int]]:
+    """Bring an index up to date with the ledger. A damaged index is rebuilt, but only once.
+
+    After each batch but the last, yield how many entries are indexed, and how many there are.
+    """
+    for is_retry in (False, True):
+        try:
+            while projection.catch_up(ledger):
+                if missing := projection.progress(ledger).missing(total := ledger.arrival()):
+                    yield max(0, total - missing), total
+        except IndexDamagedError:
+            if is_retry:
+                raise
+            projection.start_again()
+        else:
+            return
 
 
 def check_network(ledger: Ledger, home: Home) -> None:

@@ -57,7 +57,10 @@ def changes(
     def ask(cursor: str) -> Page:
         return send(node, ChangesRequest(since=cursor, types=types, limit=limit, **_purpose(why, "changes")))
 
-    return _wait(node, ask, since, wait_s, lambda page: bool(page["rows"]) or page["reset"])
+    page = _wait(node, ask, since, wait_s, lambda page: bool(page["rows"]) or page["reset"])
+    if page["more"] and not page["rows"]:  # the index is catching up, and the caller will ask again at once
+        sleep(_POLL_S)
+    return page
 
 
 @overload

@@ -2,6 +2,7 @@
 
 import json
 import logging
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
@@ -31,14 +32,19 @@ class BoundedIndex(Projection):
         self._size_bytes_max = home.settings.store_bytes_max()
         self._store_bytes = 0
 
-    def catch_up(self, ledger: Ledger, most: int = 5000) -> int:
-        """Index new entries, in smaller batches when space is short. Raises StorageError if not even one fits."""
+    def catch_up(self, ledger: Ledger, most: int = 5000, *, should_pause: Callable[[], bool] = bool) -> int:
+        """Index new entries, in smaller batches when space is short.
+
+        If not even one fits, only the alerts are indexed, and StorageError is raised.
+        """
         self._store_bytes = ledger.storage.size_bytes()
         while True:
             try:
-                return super().catch_up(ledger, most)
+                return super().catch_up(ledger, most, should_pause=should_pause)
             except _NoRoomError:
                 if most == 1:
+                    while self.index_alerts(ledger, short_backlog=0):
+                        continue
                     raise
                 most = max(1, most // 4)
             finally:
@@ -48,8 +54,8 @@ class BoundedIndex(Projection):
         free_bytes = size_bytes_max - self._store_bytes - measure_index(self._path)
         return compute_index_room(self._store_bytes, max(0, free_bytes))
 
-    def _check_free_space(self, size_bytes: int) -> None:
-        super()._check_free_space(size_bytes)
+    def _check_batch_fits(self, size_bytes: int) -> None:
+        super()._check_batch_fits(size_bytes)
         if self._size_bytes_max and _PEAK_BYTES_PER_BYTE * size_bytes > self._compute_room(self._size_bytes_max):
             raise _NoRoomError(
                 "store_mib_max is nearly reached, and the rest is reserved for new entries: the search index {path} is "

@@ -40,10 +40,22 @@ class Backend(Protocol):
         """
 
 
-async def merge_sealed_records(node: Backend, request: Request, plain: Value) -> tuple[Value, int]:
+def count_unsearched(sealed_result: Mapping[str, Value]) -> int:
+    """Return how many sealed entries the answer of `read_sealed` does not cover."""
+    return cast("int", sealed_result["missing"])
+
+
+def count_unopened(sealed_result: Mapping[str, Value]) -> int:
+    """Return how many of those entries may be alerts, or steps on them."""
+    return count_unsearched(sealed_result) - cast("int", sealed_result.get("skimmed", 0))
+
+
+async def merge_sealed_records(
+    node: Backend, request: Request, plain: Value, count: Callable[[Mapping[str, Value]], int] = count_unsearched
+) -> tuple[Value, int]:
     """Merge the records that are sealed for the node into an answer.
 
-    Returns the merged answer, and how many sealed entries were not searched.
+    Returns the merged answer, and how many sealed entries were not searched, as `count` counts them.
     """
     sealed_question, row = question(request, plain), spec_of(request.get("op"))
     if sealed_question is None:
@@ -58,4 +70,4 @@ async def merge_sealed_records(node: Backend, request: Request, plain: Value) ->
     answer = merge_answer(request, plain, sealed_result)
     if sealed_result.get("must_run") and isinstance(answer, dict) and answer.get("sealed_unread"):
         answer["must_run"] = True
-    return answer, cast("int", sealed_result["missing"])
+    return answer, count(sealed_result)

@@ -44,6 +44,10 @@ class WatchedRecords:
         """Return the ids of all the watched records."""
         return set(self._snapshots)
 
+    def alerts_among(self, records: Iterable[bytes]) -> set[bytes]:
+        """Return those of these records that are watched alerts."""
+        return {record for record in records if record in self._snapshots and self._snapshots[record].type == "alert"}
+
     def affected_by(self, records: Iterable[bytes], *, has_sealed_news: bool) -> set[bytes]:
         """Return the watched records that new steps on `records`, or any new sealed entries, may have changed."""
         touched = set(records)

@@ -15,6 +15,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from tests.bench import peers
+from tests.bench.alerts import alerts
 from tests.bench.changes import changes
 from tests.bench.files import files
 from tests.bench.growth import growth
@@ -33,7 +34,7 @@ ROWS: dict[str, Callable[[Bench], None]] = {
     "append": append, "admission": admission, "audit": audit, "sync": sync, "stick": stick, "idle": idle, "many": many,
     "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth, "changes": changes,
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "export": export, "page": page, "hits": hits,
-    "thin": thin, "breaking": breaking, "fleet": fleet, "years": years,
+    "thin": thin, "breaking": breaking, "fleet": fleet, "years": years, "alerts": alerts,
 }  # fmt: skip
 
 

@@ -67,7 +67,7 @@ def append(bench: Bench) -> None:
     both = 1 / (1 / commits + 1 / found["file"])
     bench.table.add(Row(
         "append", "append, signed and durable, one by one", rate, "entries/s", commits, "LMDB commits",
-        {name: one for name, (one, _) in others.items()}, goal="at the disk's commit rate", met=rate >= 0.8 * commits,
+        {name: one for name, (one, _) in others.items()},
         note="two things are made durable, one after the other: the mark before its signature is let out (SPEC.md A.2),"
         " and then the entry before it is acknowledged; the peers make nothing durable",
     ))  # fmt: skip

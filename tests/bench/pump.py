@@ -30,13 +30,11 @@ _SETTLE_S = 1.0  # after the last message of a flood
 # -- one stream of our transport ------------------------------------------------------------------
 
 
-def stream_rate(size_bytes: int, message_bytes: int) -> float:
-    """Bytes per second through our own transport between two processes, in messages of that size, nothing else done."""
-    return stream_cost(size_bytes, message_bytes)[0]
-
-
 def stream_cost(size_bytes: int, message_bytes: int, kept: Path | None = None) -> tuple[float, float]:
-    """That rate, and the seconds of processor time at both ends. kept: a new file, in which the taker keeps it all."""
+    """Bytes per second through our own transport between two processes, and the seconds of processor time at both ends.
+
+    kept: a new file, in which the taker keeps it all.
+    """
     command = [sys.executable, "-m", "tests.bench.pump", "take", *([] if kept is None else [str(kept)])]
     taker = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
     assert taker.stdout is not None

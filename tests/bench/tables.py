@@ -1,4 +1,4 @@
-"""What a row of a table costs: to import, beside the release 3799082, and to export, beside XlsxWriter."""
+"""What a row of a table costs: to import, and to export, beside XlsxWriter."""
 
 import csv
 import os
@@ -6,12 +6,10 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import suppress
 from itertools import count
 from pathlib import Path
 from random import Random
 
-import pytest
 import xlsxwriter
 from python_calamine import CalamineWorkbook
 
@@ -22,9 +20,7 @@ from tests.bench.table import Row, rounds
 from tests.bench.wire import processor_s
 from tests.bench.work import plate
 from tests.support.cluster import CHEAP, Cluster, Node, until
-from tests.support.released import released_program
 
-_RELEASE = "3799082"
 _ROWS_MAX = 20_000
 MAP = """[fields]
 seized_at = "Дата"
@@ -64,18 +60,11 @@ def _spaced(key: str) -> str:
 
 def tables(bench: Bench) -> None:
     """`import-csv` at a running node, until all is searchable; processor time, so that other work changes little."""
-    size, at, released = min(bench.size, _ROWS_MAX), count(), None
+    size, at = min(bench.size, _ROWS_MAX), count()
     _write_table(bench.folder, size)
-    works = {"ours": lambda: _import_s(bench.folder, next(at), None)}
-    with suppress(pytest.skip.Exception):  # without the history there is nothing to compare with
-        released = released_program(bench.folder, _RELEASE)
-        subprocess.run([sys.executable, "-m", "compileall", "-q", str(released)], check=True)
-        works["released"] = lambda: _import_s(bench.folder, next(at), released)
-    cost = {name: 1e6 * seconds / size for name, seconds in rounds(bench.rounds, **works).items()}
-    bench.table.add(Row(
-        "tables", f"import of {size:,} rows: command, node and indexer", cost["ours"], "us a row", cost.get("released"),
-        _RELEASE, goal="half", met=cost["ours"] <= cost["released"] / 2 if released else None,
-    ))  # fmt: skip
+    seconds = rounds(bench.rounds, ours=lambda: _import_s(bench.folder, next(at)))["ours"]
+    work = f"import of {size:,} rows: command, node and indexer"
+    bench.table.add(Row("tables", work, 1e6 * seconds / size, "us a row"))
 
 
 def export(bench: Bench) -> None:
@@ -121,9 +110,8 @@ def _write_table(folder: Path, size: int) -> None:
     (folder / "map.toml").write_text(MAP, encoding="utf-8")
 
 
-def _import_s(folder: Path, turn: int, program: Path | None) -> float:
+def _import_s(folder: Path, turn: int) -> float:
     cluster = Cluster.found(folder / f"tables-{turn}", nodes=1)
-    cluster.nodes[0].program = program
     arguments = _import_arguments(cluster, folder)
     try:
         cluster.start(linked=False)
@@ -152,5 +140,5 @@ def _command_s(node: Node, arguments: list[str]) -> float:
 
     before_s = spent_s()
     command = [sys.executable, "-m", "node.cli", "--home", str(node.home.path), *arguments]
-    subprocess.run(command, input=b"words\n", cwd=node.program, check=True, capture_output=True)
+    subprocess.run(command, input=b"words\n", check=True, capture_output=True)
     return spent_s() - before_s

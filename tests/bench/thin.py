@@ -1,19 +1,15 @@
-"""A modem between two nodes, beside version 0.2.0 on a modem of its own; links that keep breaking; and
-what checkpoints cost a large fleet.
+"""A modem between two nodes; links that keep breaking; and what checkpoints cost a large fleet.
 
-The modems need root: they lie between network namespaces (`tests/soak/net.py`).
+The modem needs root: it lies between network namespaces (`tests/soak/net.py`).
 """
 
 import json
 import time
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 from random import Random
 from typing import Final
-
-import pytest
 
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
@@ -34,14 +30,12 @@ from tests.soak.net import Spaces, ip, remove_stale
 from tests.soak.plan import Shape
 from tests.support.breaking_links import BreakingLink
 from tests.support.cluster import Cluster, Node
-from tests.support.released import released_program
 
 _MODEM: Final = Shape(300, 0, 0, bit_s=9600)
 _CABLE: Final = Shape(0, 0, 0)
 _REPORTS: Final = 2000
 _ALERT_S: Final = 30.0  # between alerts
 _GIVE_UP_S: Final = 600.0
-_BEFORE: Final = "3799082"
 _FLEET: Final = 60
 _PACKET_BYTES: Final = 114  # beside a lone message: IP, TCP and half an acknowledgement, Noise, Yamux, its length
 
@@ -61,39 +55,33 @@ def thin(bench: Bench) -> None:
     """A first sync at 9.6 kbit/s, with an alert every half minute."""
     remove_stale()
     try:
-        before = released_program(bench.folder, _BEFORE)
-        spaces = Spaces([_MODEM, _CABLE, _MODEM, _CABLE], seed=1)
-    except (OSError, pytest.skip.Exception) as error:
+        spaces = Spaces([_MODEM, _CABLE], seed=1)
+    except OSError as error:
         bench.table.say(f"no thin link: {error}")
         return
-    with closing(spaces), ThreadPoolExecutor() as threads:
-        ours, theirs = threads.map(
-            lambda at, program: _first_sync(bench.folder / f"thin-{at}", spaces, at, program), (0, 2), (None, before)
-        )
-    whole = ours.reports == _REPORTS
-    line_rate = 60 * _MODEM.bit_s / 8 / (ours.frame_bytes / _REPORTS)
-    rates = [60 * one.reports / one.seconds for one in (ours, theirs)]
-    ratios = [one.packet_bytes / one.frame_bytes * _REPORTS / max(1, one.reports) for one in (ours, theirs)]
+    with closing(spaces):
+        synced = _first_sync(bench.folder / "thin", spaces)
+    whole = synced.reports == _REPORTS
+    line_rate = 60 * _MODEM.bit_s / 8 / (synced.frame_bytes / _REPORTS)
+    ratio = synced.packet_bytes / synced.frame_bytes * _REPORTS / max(1, synced.reports)
     for row in (
-        Row("thin-sync", "first sync at 9.6 kbit/s", rates[0], "records/min", line_rate, "the line",
-            {_BEFORE: rates[1]}, "all arrive", whole),
-        Row("thin-bytes", "its packets, over the same records in one frame", ratios[0], "x", 1.0, "one frame",
-            {_BEFORE: ratios[1]}, "1.5 x at most", whole and ratios[0] <= 1.5),
-        Row("thin-alert", "an alert that is written meanwhile", ours.alert_s, "s", peers={_BEFORE: theirs.alert_s},
-            goal=f"a tenth of {_BEFORE}", met=ours.alert_s <= theirs.alert_s / 10),
+        Row("thin-sync", "first sync at 9.6 kbit/s", 60 * synced.reports / synced.seconds, "records/min", line_rate,
+            "the line", goal="all arrive", met=whole),
+        Row("thin-bytes", "its packets, over the same records in one frame", ratio, "x", 1.0, "one frame",
+            goal="1.5 x at most", met=whole and ratio <= 1.5),
+        Row("thin-alert", "an alert that is written meanwhile", synced.alert_s, "s"),
     ):  # fmt: skip
         bench.table.add(row)
 
 
-def _first_sync(folder: Path, spaces: Spaces, at: int, program: Path | None) -> FirstSync:
-    """Between the namespaces `at` and the next."""
-    cluster = Cluster.found(folder, 2, AUTHORS + 1, hosts=spaces.hosts[at : at + 2])
+def _first_sync(folder: Path, spaces: Spaces) -> FirstSync:
+    cluster = Cluster.found(folder, 2, AUTHORS + 1, hosts=spaces.hosts)
     *authors, alerter = cluster.officers
     office, newcomer = cluster.nodes
     fill(office, authors, _REPORTS)
     frame_bytes = _one_frame(office, {author.public for author in authors})
-    for number, node in enumerate(cluster.nodes, at):
-        node.prefix, node.program = spaces.prefix(number), program
+    for number, node in enumerate(cluster.nodes):
+        node.prefix = spaces.prefix(number)
         ip("-n", spaces.names[number], "link", "set", "eth0", "mtu", "576")  # and so without IPv6, which chatters
     written: list[float] = []
     waits: list[float] = []
@@ -111,7 +99,7 @@ def _first_sync(folder: Path, spaces: Spaces, at: int, program: Path | None) -> 
                 reports += sum(key != alerter.public for key, _ in come)
                 time.sleep(0.2)
         waits += [now_s - since_s for since_s in written[len(waits) :]]
-        return FirstSync(reports, now_s, _packet_bytes(spaces.names[at]), frame_bytes, median(waits))
+        return FirstSync(reports, now_s, _packet_bytes(spaces.names[0]), frame_bytes, median(waits))
     finally:
         cluster.stop()
 

@@ -223,11 +223,11 @@ def test_projection_cursor_outside_the_transaction_is_found(tmp_path: Path, monk
     assert projected(tmp_path / "honest.db") == ""
     honest = Projection._take
 
-    def careless(self: Projection, db: sqlite3.Connection, ledger: Ledger, most: int) -> int:
+    def careless(self: Projection, db: sqlite3.Connection, ledger: Ledger, most: int, pause: Callable[[], bool]) -> int:
         """The cursor first, by itself; then the rows. What the power leaves in between."""
         _, after = ledger.arrived(self.cursor(), most)
         try:
-            return honest(self, db, ledger, most)
+            return honest(self, db, ledger, most, pause)
         except PowerError:
             db.execute("ROLLBACK")
             db.execute("UPDATE state SET value = ? WHERE name = 'cursor'", (after,))

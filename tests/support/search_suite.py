@@ -99,6 +99,22 @@ class SearchSuite:
         office.follow(index, 1)
         assert answers() == at_once
 
+    def test_indexes_alerts_and_named_records_out_of_turn(self, index: IndexWriter, office: Office) -> None:
+        office.write(office.mia, [("record", encode_record("case", {"title": "filler"}), ())] * 260)
+        alert = office.add(office.mia, "alert", instruction="Denov")
+        office.step(office.mia, office.first, "amend", set={"handling": {"tlp": "AMBER"}})
+        due = office.ledger.arrival()
+        while index.index_alerts(office.ledger):
+            continue
+        progress = index.progress(office.ledger)
+        assert (progress.has_alerts(due), progress.missing(due), found(index, "denov", office)) == (True, due, [alert])
+        assert index.steps_that_may_mark([office.first]) == index.steps_that_may_mark(None) == [due - 1]
+        assert index.steps_that_may_mark([office.case]) == []
+        index.index_record(office.ledger, office.ledger.entries_of([office.case])[0])
+        assert found(index, "denov", office) == [alert, office.case]
+        office.follow(index)
+        assert (found(index, "denov", office), index.steps_that_may_mark(None)) == ([alert, office.case], [])
+
     def test_finds_words_of_records_and_of_steps_on_them(self, index: IndexWriter, office: Office) -> None:
         office.follow(index)
         assert found(index, "Сариосиё", office) == [office.same, office.first]

@@ -21,18 +21,18 @@ CREATE TABLE authors (
 ) STRICT;
 """
 _MISPLACED_SQL: Final = tuple(
-    f"SELECT key, seq, record FROM authors CROSS JOIN {table} ON author = number"  # noqa: S608
+    f"SELECT key, seq, {doc} FROM authors CROSS JOIN {table} ON author = number"  # noqa: S608
     " WHERE key = ? AND (agency, unit) != (?, ?) AND seq >= ? AND seq < ?"
-    for table in ("docs", "steps")
+    for table, doc in (("docs", "arrival"), ("steps", "doc"))
 )
 
 
 class MisplacedRow(NamedTuple):
-    """A record, or a step on `record`, that is indexed under another agency or unit than it was written in."""
+    """A record, or a step on one, that is indexed under another agency or unit than it was written in."""
 
     key: PublicKey
     seq: int
-    record: bytes
+    doc: int | None  # the record's arrival, if it is here
 
 
 def author_number(db: sqlite3.Connection, postings: Postings, key: PublicKey, seq: int) -> int:
@@ -87,7 +87,7 @@ def _find_misplaced_of(db: sqlite3.Connection, postings: Postings, key: PublicKe
 def renumber_steps(db: sqlite3.Connection, postings: Postings, rows: Iterable[MisplacedRow]) -> None:
     """Give the steps among `rows` their right authors. A record gets its own when it is rebuilt."""
     sql = "UPDATE steps SET author = ? WHERE author IN (SELECT number FROM authors WHERE key = ?) AND seq = ?"
-    db.executemany(sql, [(author_number(db, postings, key, seq), key, seq) for key, seq, _record in rows])
+    db.executemany(sql, [(author_number(db, postings, key, seq), key, seq) for key, seq, _doc in rows])
 
 
 def _get_workplace(postings: Postings, certificate: Standing | None) -> tuple[str, str]:

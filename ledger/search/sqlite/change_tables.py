@@ -1,7 +1,7 @@
 """Reads from the index which records have changed. `ledger/search/changes.py` explains the method."""
 
 import sqlite3
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import Final
 
 from ledger.entries.ledger import Ledger
@@ -10,7 +10,7 @@ from ledger.search.reviews import Terms
 from ledger.search.sqlite.checkpoint_tables import CheckpointTables
 from protocol.entry import EntryId
 
-_STATE_STEPS: Final = "'amend', 'accept', 'decline', 'tag', 'link', 'retract', 'review'"
+_STATE_STEPS: Final = "'amend', 'accept', 'decline', 'tag', 'link', 'retract', 'review', 'end'"
 _FIRST_ARRIVAL: Final = "SELECT arrival FROM {table} WHERE author = a.number AND seq >= {seq} ORDER BY seq LIMIT 1"
 
 
@@ -29,7 +29,16 @@ class ChangeTables(CheckpointTables):
             counters = dict(db.execute("SELECT name, value FROM state"))
             cuts = dict(db.execute("SELECT key, size FROM cuts"))
         is_settled = cuts == dict(ledger.cuts) and counters.get("emptied", 0) == ledger.emptied()
-        return IndexProgress(identity, counters["cursor"], counters.get("late", 0), is_settled)
+        cursor, late, skimmed = counters["cursor"], counters.get("late", 0), counters["skimmed"]
+        return IndexProgress(identity, cursor, late, is_settled, skimmed, counters["stale"])
+
+    def steps_that_may_mark(self, records: Iterable[bytes] | None) -> list[int]:
+        """Return the ascending arrivals of the skimmed steps that may mark one of these records, or any record."""
+        sql = "SELECT arrival FROM waiting_steps WHERE may_mark"
+        with self.connection() as db:
+            if records is None:
+                return sorted({arrival for (arrival,) in db.execute(sql)})
+            return sorted({row[0] for record in records for row in db.execute(f"{sql} AND record = ?", (record,))})
 
     def older_records(
         self, first: int, stop: int, types: Collection[str], most: int, *, unexpired_at: tuple[int, bool] | None = None

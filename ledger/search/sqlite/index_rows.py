@@ -95,14 +95,17 @@ class Batch:
 _ParsedEntry: TypeAlias = "tuple[StoredEntry, Record | Step]"  # an entry and its parsed body
 
 
-def batch_of(kept: Sequence[StoredEntry], ledger: Ledger, numbers: Mapping[int, int]) -> Batch:
-    """Return the index rows for these entries. Cost: about 20 us for an entry of 300 bytes.
+def batch_of(
+    kept: Sequence[StoredEntry], ledger: Ledger, numbers: Mapping[int, int], batch: Batch | None = None
+) -> Batch:
+    """Return the index rows for these entries, added to those of `batch`. Cost: about 20 us for one of 300 bytes.
 
     `numbers` maps the arrival of each entry to its author's number in table `authors`.
     """
-    batch = Batch(sealed=_list_sealing_arrivals(kept, ledger))
+    batch = batch or Batch()
+    batch.sealed += list_sealing_arrivals(kept, ledger)
     kept = [_with_rebuilt_end(ledger, row) if _is_bare_step(row) else row for row in kept]
-    batch.bare = [(ref, row.arrival, row.id) for row in filter(_is_bare_step, kept) for ref in row.refs]
+    batch.bare += [(ref, row.arrival, row.id) for row in filter(_is_bare_step, kept) for ref in row.refs]
     for start in range(0, len(kept), _CHUNK_ENTRIES):
         parsed = list(_parse_entries(kept[start : start + _CHUNK_ENTRIES], batch))
         codes = [_index(row, content, ledger, batch, numbers[row.arrival]) for row, content in parsed]
@@ -135,7 +138,7 @@ def record_words(type_name: str, fields: Mapping[str, Value]) -> tuple[str, str]
     return index_words([SearchText(texts, codes, selector_tokens(fields))])[0]
 
 
-def _list_sealing_arrivals(rows: Sequence[StoredEntry], ledger: Ledger) -> list[tuple[int]]:
+def list_sealing_arrivals(rows: Sequence[StoredEntry], ledger: Ledger) -> list[tuple[int]]:
     """Return the arrival numbers of the entries about compartments, except those whose text is erased or closed."""
     sealing_rows = [row for row in rows if row.kind in SEALING]
     if any(row.kind == "sealed" and row.body is None for row in sealing_rows):

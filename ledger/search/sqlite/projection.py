@@ -30,18 +30,19 @@ cannot be read is counted as malformed, and no search finds it.
 | `identity`  | index                | a random number, by which a reader notices that it was built again           |
 | `authors`   | author and unit      | its number in the other tables; see `authors.py`                             |
 
-`index_rows.py` makes an entry's rows. The tables of `comparison.py`, `current_words.py`, `work_rows.py` and
-`seizures/rows.py` are in the same file.
+`index_rows.py` makes an entry's rows. The tables of `backlog.py`, `comparison.py`, `current_words.py`, `work_rows.py`
+and `seizures/rows.py` are in the same file.
 
 A record's state is a function of the set of its entries that count (`ledger/records/document.py`). A step waits for its
 record and for nothing else; one that comes after steps that name it is applied together with those. When an entry stops
 counting, or counts again, or an author turns out to be of another agency, the records it touched are rebuilt from
-the ledger.
+the ledger: alerts at once, and the others before the cursor moves on.
 """
 
+import json
 import os
 import sqlite3
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, suppress
 from functools import partial
 from hashlib import sha256
@@ -67,10 +68,11 @@ from ledger.records.workflow import WORKFLOWS, outline
 from ledger.search.language.folding import fold
 from ledger.search.operations import operation, step_operations, undisputed
 from ledger.search.reviews import review_ms
+from ledger.search.sqlite import backlog
 from ledger.search.sqlite.additions import SCHEMA as ADDITIONS_SCHEMA
 from ledger.search.sqlite.additions import apply_step, has_additions
 from ledger.search.sqlite.authors import SCHEMA as AUTHORS_SCHEMA
-from ledger.search.sqlite.authors import author_number, find_misplaced, number_rows, renumber_steps
+from ledger.search.sqlite.authors import find_misplaced, number_rows, renumber_steps
 from ledger.search.sqlite.comparison import SCHEMA as COMPARISON_SCHEMA
 from ledger.search.sqlite.comparison import CheckpointComparison
 from ledger.search.sqlite.connections import problem
@@ -98,18 +100,24 @@ from ledger.search.sqlite.seizures.rows import update_seizure_tables
 from ledger.search.sqlite.sqlite_index import Search
 from ledger.search.sqlite.work_rows import SCHEMA as WORK_SCHEMA
 from ledger.search.sqlite.work_rows import rewrite_work_rows
-from protocol.body import parse_record
-from protocol.entry import EntryId
+from protocol.body import parse_record, parse_step
+from protocol.entry import Entry, EntryId
 
 SCHEMA_VERSION: Final = 27
 _BATCH_BYTES_MAX: Final = 16 * 1024 * 1024  # of bodies that one call of `catch_up` holds in memory
 _RESERVED_BYTES: Final = 256 * 1024 * 1024  # of the disk, for everything but the index; at most an eighth of it
 _DISK_BYTES_PER_BYTE: Final = 2  # at most, for each byte of a body: once in SQLite's log, and once in its file
 _CHUNK: Final = 256  # entries read at once: at most 64 MiB of bodies
+_SKIM_ENTRIES: Final = 20_000  # in one transaction, unless they have _BATCH_BYTES_MAX
 _DOCUMENTS_MAX: Final = 256  # in memory at once while steps are applied: some are megabytes
 _RECORDS_BY: Final = tuple(  # the records that an author created or wrote a step on, from a seq on
-    f"SELECT record FROM {table} JOIN authors ON number = author WHERE key = ? AND seq >= ?"  # noqa: S608
-    for table in ("docs", "steps")
+    f"SELECT {doc} doc FROM {table} JOIN authors ON number = author WHERE key = ? AND seq >= ?"  # noqa: S608
+    for table, doc in (("docs", "arrival"), ("steps", "doc"))
+)
+_STALE_ALERTS: Final = (  # the index of types lacks the records that do not count
+    "SELECT doc FROM docs INDEXED BY docs_type CROSS JOIN stale_docs ON doc = arrival WHERE counts AND type = 'alert'"
+    " UNION ALL SELECT doc FROM docs INDEXED BY docs_void CROSS JOIN stale_docs ON doc = arrival"
+    " WHERE NOT counts AND type = 'alert'"
 )
 _FIND_ARRIVAL_SQL: Final = {  # finds the arrival number under which an entry is indexed
     "docs": "SELECT arrival FROM docs WHERE author = ? AND seq = ? AND record = ?",
@@ -168,7 +176,7 @@ CREATE VIRTUAL TABLE words USING fts5 (
 INSERT INTO words (words, rank) VALUES ('automerge', 8);
 INSERT INTO words (words, rank) VALUES ('hashsize', 4194304);  -- a batch is one segment, which saves merging
 CREATE TABLE state (name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT;
-INSERT INTO state VALUES ('cursor', 0), ('malformed', 0);
+INSERT INTO state VALUES ('cursor', 0), ('skimmed', 0), ('stale', 0), ('malformed', 0);
 CREATE TABLE identity (number INTEGER NOT NULL) STRICT;
 INSERT INTO identity VALUES (random());
 """
@@ -190,46 +198,98 @@ class Projection(Search):
 
     # -- following the ledger ---------------------------------------------------------------------
 
-    def catch_up(self, ledger: Ledger, most: int = 5000) -> int:
+    def catch_up(self, ledger: Ledger, most: int = 5000, *, should_pause: Callable[[], bool] = bool) -> int:
         """Index up to `most` new entries, fewer if they are large. Return how far the index advanced.
 
         Cost: about 35 us an entry of 300 bytes, a third of it in SQLite; 100 us more for a note of twenty words.
         """
+        with self._connect_for(ledger) as db:
+            if state_of(db, "stale"):
+                rebuilt_count = self._rebuild_stale(db, ledger, most, should_pause)
+                if state_of(db, "stale"):
+                    return rebuilt_count
+                return rebuilt_count + self._take(db, ledger, most, should_pause)
+            return self._take(db, ledger, most, should_pause)
+
+    def index_alerts(self, ledger: Ledger, *, short_backlog: int = _CHUNK) -> bool:
+        """If many entries are waiting, index the alerts among some of them. Return False if there was nothing to do.
+
+        Cost: about 2 us for each other record, 10 us for each other step, and one lookup for each alert in the index.
+        """
+        with self._connect_for(ledger) as db:
+            first, due = state_of(db, "skimmed"), ledger.arrival()
+            if first == due or (due - state_of(db, "cursor") <= short_backlog and not state_of(db, "stale")):
+                return False
+            rows, stop = list[StoredEntry](), first
+            for chunk, stop in _read_chunks(ledger, first, _SKIM_ENTRIES, backlog.ALERT_BYTES):  # noqa: B007  # the last counts
+                rows += chunk
+            with _transaction(db):
+                sql = "UPDATE state SET value = ? WHERE name = 'skimmed' AND value = ?"
+                if db.execute(sql, (stop, first)).rowcount:  # otherwise another process was quicker
+                    self._index_alerts_among(db, ledger, rows)
+            return stop > first
+
+    def index_record(self, ledger: Ledger, entry: Entry) -> None:
+        """Index a record out of turn, or the one that a step is on, with all its steps that have been skimmed."""
+        creation: Entry | None = entry
+        if entry.kind == "step":
+            with suppress(FormatError):
+                creation = ledger.entry(parse_step(entry.body or b"").record)
+        if creation is None or creation.kind != "record":
+            return
+        with self._connect_for(ledger) as db, _transaction(db):
+            if (doc := doc_of(db, ledger, creation.id)) is None:
+                arrivals = ledger.arrivals_of(creation, state_of(db, "cursor"))
+                rows = ledger.kept_at([arrival for arrival in arrivals if arrival < state_of(db, "skimmed")][-1:])
+                self._index_out_of_turn(db, ledger, [row for row in rows if row.id == creation.id])
+            else:
+                self._index_out_of_turn(db, ledger, backlog.take_waiting_steps(db, ledger, [creation.id]))
+                self._rebuild(db, ledger, "SELECT doc FROM stale_docs WHERE doc = ?", (doc.arrival,))
+
+    @contextmanager
+    def _connect_for(self, ledger: Ledger) -> Iterator[sqlite3.Connection]:
+        """Borrow a connection to an index that has followed the ledger's erasures and its authority."""
         emptied = ledger.emptied()
         with self.connection() as db:
-            if state_of(db, "cursor") <= ledger.arrival() and _read_counter(db, "emptied") == emptied:
-                return self._take(db, ledger, most)
-        self.start_again()  # the store was restored from an older copy, or texts were closed or erased
+            fits = _read_counter(db, "emptied") == emptied
+            fits = fits and max(state_of(db, "cursor"), state_of(db, "skimmed")) <= ledger.arrival()
+        if not fits:
+            self.start_again()  # the store was restored from an older copy, or texts were closed or erased
         with self.connection() as db:
-            if emptied:
+            if emptied and not fits:
                 db.execute("INSERT OR REPLACE INTO state VALUES ('emptied', ?)", (emptied,))
-            return self._take(db, ledger, most)
+            self._sync_authority(db, ledger)
+            yield db
 
-    def _take(self, db: sqlite3.Connection, ledger: Ledger, most: int) -> int:
+    def _take(self, db: sqlite3.Connection, ledger: Ledger, most: int, should_pause: Callable[[], bool]) -> int:
         """Index the next batch of entries in one transaction, and any late bodies.
 
         Return how far the index advanced.
         """
-        self._sync_authority(db, ledger)
-        cursor = state_of(db, "cursor")
-        rows, next_cursor = _read_next_batch(ledger, cursor, most)
-        late_count = self._index_late_bodies(db, ledger, cursor)
+        late_count = self._index_late_bodies(db, ledger)
+        cursor = next_cursor = state_of(db, "cursor")
+        batch, done, size_bytes, has_teams = Batch(), backlog.find_indexed(db, cursor, cursor + most), 0, False
+        for chunk, next_cursor in _read_chunks(ledger, cursor, most):  # noqa: B007  # the last counts
+            rows = [row for row in chunk if row.arrival not in done]
+            batch_of(rows, ledger, number_rows(db, ledger, rows), batch)
+            size_bytes += _count_bytes(rows)
+            has_teams = has_teams or any(row.kind == TEAM for row in rows)
+            if should_pause():
+                break
         if next_cursor == cursor:
             return late_count
-        self._check_free_space(sum(len(row.body) for row in rows if row.body is not None))
-        batch = batch_of(rows, ledger, number_rows(db, ledger, rows))
-        db.execute("BEGIN IMMEDIATE")
-        sql = "UPDATE state SET value = ? WHERE name = 'cursor' AND value = ?"
-        if not db.execute(sql, (next_cursor, cursor)).rowcount:
-            db.execute("ROLLBACK")  # another process indexed the same entries meanwhile
-            return next_cursor - cursor
-        _delete_restored_rows(db, batch)
-        _insert(db, batch)
-        db.execute("UPDATE state SET value = value + ? WHERE name = 'malformed'", (batch.malformed,))
-        _StepApplier(db, ledger, self._voices).take_in(batch, cursor)
-        update_seizure_tables(db, ledger, first_new=cursor)
-        db.execute("COMMIT")
-        if any(row.kind == TEAM for row in rows):
+        self._check_batch_fits(size_bytes)
+        with _transaction(db):
+            if state_of(db, "cursor") != cursor or backlog.find_indexed(db, cursor, cursor + most) != done:
+                return next_cursor - cursor  # another process has indexed some of these entries meanwhile
+            db.execute("UPDATE state SET value = max(value, ?) WHERE name IN ('cursor', 'skimmed')", (next_cursor,))
+            db.execute("DELETE FROM waiting_steps WHERE arrival < ?", (next_cursor,))
+            _delete_restored_rows(db, batch)
+            _insert(db, batch)
+            db.execute("UPDATE state SET value = value + ? WHERE name = 'malformed'", (batch.malformed,))
+            _StepApplier(db, ledger, self._voices).take_in(batch, range(cursor, next_cursor), done)
+            update_seizure_tables(db, ledger, range(cursor, next_cursor))
+        if has_teams:
             self._postings = None
             self._sync_authority(db, ledger)
         return next_cursor - cursor
@@ -237,6 +297,10 @@ class Projection(Search):
     def compare(self, ledger: Ledger, now_ms: int) -> bool:
         """Compare some checkpoints with the ledger, and return True if more are left. `comparison.py` has the cost."""
         return self._comparison.compare(ledger, now_ms)
+
+    def _check_batch_fits(self, size_bytes: int) -> None:
+        """Raise StorageError if there is no room for a batch in its turn. An alert out of turn may still fit."""
+        self._check_free_space(size_bytes)
 
     def _check_free_space(self, size_bytes: int) -> None:
         """Raise StorageError if indexing this many more bytes would use the space reserved for writers.
@@ -254,24 +318,34 @@ class Projection(Search):
                 path=self._path,
             )
 
-    def _index_late_bodies(self, db: sqlite3.Connection, ledger: Ledger, cursor: int) -> int:
-        """Index some entries whose bodies arrived late. Return how many were examined.
-
-        `cursor` is the index's arrival cursor. Entries beyond it will be indexed in the normal way.
-        """
+    def _index_late_bodies(self, db: sqlite3.Connection, ledger: Ledger) -> int:
+        """Index some entries whose bodies arrived late, unless their turn is yet to come. Return how many were read."""
         if not ledger.late(_read_counter(db, "late"), 1)[0]:
             return 0
-        db.execute("BEGIN IMMEDIATE")  # another process may be indexing the same entries
-        start = _read_counter(db, "late")
-        late_rows, next_position = ledger.late(start, _CHUNK)
-        exists_sql = "SELECT 1 FROM docs WHERE arrival = ?1 UNION ALL SELECT 1 FROM steps WHERE arrival = ?1"
-        new_rows = [
-            late_row
-            for late_row in late_rows
-            if late_row.arrival < cursor and db.execute(exists_sql, (late_row.arrival,)).fetchone() is None
-        ]
+        with _transaction(db):  # another process may be indexing the same entries
+            start, cursor, skimmed = (_read_counter(db, name) for name in ("late", "cursor", "skimmed"))
+            rows, next_position = ledger.late(start, _CHUNK)
+            self._index_out_of_turn(db, ledger, [row for row in rows if row.arrival < cursor])
+            self._index_alerts_among(db, ledger, [row for row in rows if cursor <= row.arrival < skimmed])
+            db.execute("INSERT OR REPLACE INTO state VALUES ('late', ?)", (next_position,))
+        return next_position - start
+
+    def _index_alerts_among(self, db: sqlite3.Connection, ledger: Ledger, rows: Sequence[StoredEntry]) -> None:
+        """Skim these entries, and index the alerts among them and all steps that wait on alerts."""
+        alerts = backlog.skim(db, ledger, rows)
+        steps = backlog.take_waiting_steps(db, ledger, backlog.list_alerts_with_waiting_steps(db))
+        self._index_out_of_turn(db, ledger, [*alerts, *steps])
+
+    def _index_out_of_turn(self, db: sqlite3.Connection, ledger: Ledger, rows: Sequence[StoredEntry]) -> None:
+        """Index those of these entries that are not indexed, and the steps that wait on the records among them."""
+        steps = backlog.take_waiting_steps(db, ledger, [row.id for row in rows if row.kind == "record"])
+        by_arrival = sorted({row.arrival: row for row in (*rows, *steps)}.items())
+        new_rows = [row for arrival, row in by_arrival if not backlog.find_indexed(db, arrival, arrival)]
+        if not new_rows:
+            return
+        self._check_free_space(_count_bytes(new_rows))
         batch = batch_of(new_rows, ledger, number_rows(db, ledger, new_rows))
-        batch.sealed = []  # these were listed when they arrived, even without their bodies
+        _delete_restored_rows(db, batch)
         _insert(db, batch)
         applier = _StepApplier(db, ledger, self._voices)
         for record in dict.fromkeys(
@@ -280,14 +354,32 @@ class Projection(Search):
             applier.tie(record)
             applier.make_again(record)
         update_seizure_tables(db, ledger)
-        db.execute("INSERT OR REPLACE INTO state VALUES ('late', ?)", (next_position,))
-        db.execute("COMMIT")
-        return next_position - start
+
+    def _rebuild_stale(
+        self, db: sqlite3.Connection, ledger: Ledger, most: int, should_pause: Callable[[], bool]
+    ) -> int:
+        """Rebuild up to `most` stale records in one transaction, and return their number."""
+        count, sql = 0, "SELECT doc FROM stale_docs ORDER BY doc LIMIT ?"
+        with _transaction(db):
+            while count < most and (rebuilt_count := self._rebuild(db, ledger, sql, (min(_CHUNK, most - count),))):
+                count += rebuilt_count
+                if should_pause():
+                    break
+        return count
+
+    def _rebuild(self, db: sqlite3.Connection, ledger: Ledger, selection: str, values: Sequence[object] = ()) -> int:
+        """Rebuild the stale records that an SQL query selects, and return their number."""
+        arrivals = sorted(backlog.take_stale_docs(db, selection, values))
+        for start in range(0, len(arrivals), _CHUNK):
+            _StepApplier(db, ledger, self._voices).make_all_again(arrivals[start : start + _CHUNK])
+        update_seizure_tables(db, ledger)
+        return len(arrivals)
 
     def _sync_authority(self, db: sqlite3.Connection, ledger: Ledger) -> None:
-        """Rebuild the records affected by changed cutoffs, authors' agencies and units, or who speaks for a unit.
+        """Follow changed cutoffs, authors' agencies and units, and who speaks for a unit.
 
-        If the ledger changes meanwhile, the next call notices.
+        The affected alerts are rebuilt, and the other affected records become stale. If the ledger changes meanwhile,
+        the next call notices.
         """
         authority, postings = ledger.authority, ledger.postings
         cuts = {bytes(key): (size, _describe_cutoff(authority, key)) for key, size in ledger.cuts.items()}
@@ -307,26 +399,24 @@ class Projection(Search):
                 changed_logs.append((key, min(ends)))
         self._voices, old_voices_hash = self.voices(ledger), _read_counter(db, "voices")
         voices_hash = _hash_voices(self._voices)
-        workflow_sql = "SELECT record FROM docs WHERE type IN ('rfi', 'alert', 'evidence') AND counts"
-        affected_records = (
-            {bytes(row[0]) for row in db.execute(workflow_sql)} if voices_hash != old_voices_hash else set()
-        )
-        for key, size in changed_logs:
-            for sql in _RECORDS_BY:
-                affected_records |= {bytes(row[0]) for row in db.execute(sql, (key, size))}
-        if changed_logs or misplaced or has_new_postings or voices_hash != old_voices_hash:
-            db.execute("BEGIN IMMEDIATE")
-            db.execute("INSERT OR REPLACE INTO state VALUES ('voices', ?)", (voices_hash,))
-            db.execute("INSERT OR REPLACE INTO state VALUES ('postings', ?)", (postings.fingerprint,))
-            renumber_steps(db, postings, misplaced)
-            affected_records |= {row.record for row in misplaced}
-            db.execute("DELETE FROM cuts")
-            db.executemany("INSERT INTO cuts VALUES (?, ?, ?)", [(key, *cut) for key, cut in cuts.items()])
-            applier = _StepApplier(db, ledger, self._voices)
-            for record in sorted(affected_records):
-                applier.make_again(record)
-            update_seizure_tables(db, ledger)
-            db.execute("COMMIT")
+        selections: list[tuple[str, Sequence[object]]] = [(sql, log) for log in changed_logs for sql in _RECORDS_BY]
+        if misplaced:
+            selections.append(("SELECT value doc FROM json_each(?)", [json.dumps([row.doc for row in misplaced])]))
+        if voices_hash != old_voices_hash:
+            selections.append(
+                ("SELECT arrival doc FROM docs WHERE type IN ('rfi', 'alert', 'evidence') AND counts", ())
+            )
+        if selections or has_new_postings:
+            with _transaction(db):
+                db.execute("INSERT OR REPLACE INTO state VALUES ('voices', ?)", (voices_hash,))
+                db.execute("INSERT OR REPLACE INTO state VALUES ('postings', ?)", (postings.fingerprint,))
+                renumber_steps(db, postings, misplaced)
+                db.execute("DELETE FROM cuts")
+                db.executemany("INSERT INTO cuts VALUES (?, ?, ?)", [(key, *cut) for key, cut in cuts.items()])
+                for selection, values in selections:
+                    backlog.add_stale_docs(db, selection, values)
+                self._rebuild(db, ledger, _STALE_ALERTS)
+                self._index_alerts_among(db, ledger, [])  # an alert may count again
         self._postings = postings
 
     # -- the file ---------------------------------------------------------------------------------
@@ -360,7 +450,7 @@ class Projection(Search):
     def _make_tables(self, db: sqlite3.Connection) -> None:
         db.execute("PRAGMA journal_mode = WAL").fetchone()
         tables = _SCHEMA + AUTHORS_SCHEMA + COMPARISON_SCHEMA + CURRENT_WORDS_SCHEMA + WORK_SCHEMA + SEIZURE_SCHEMA
-        tables += ADDITIONS_SCHEMA
+        tables += ADDITIONS_SCHEMA + backlog.SCHEMA
         db.executescript(f"BEGIN IMMEDIATE; {tables} PRAGMA user_version = {SCHEMA_VERSION}; COMMIT;")
         self._postings = None
 
@@ -413,18 +503,30 @@ class MemoryIndex(Projection):
             empty.backup(self._db)
 
 
-def _read_next_batch(ledger: Ledger, cursor: int, most: int) -> tuple[list[StoredEntry], int]:
-    """Return up to `most` entries from arrival number `cursor` on, fewer if they are large, and the next cursor."""
-    rows: list[StoredEntry] = []
-    size_bytes = 0
-    while len(rows) < most and size_bytes < _BATCH_BYTES_MAX:
-        chunk, next_cursor = ledger.kept(cursor, min(_CHUNK, most - len(rows)))
+@contextmanager
+def _transaction(db: sqlite3.Connection) -> Iterator[None]:
+    """Write in one transaction. After an error, whoever lent the connection rolls it back."""
+    db.execute("BEGIN IMMEDIATE")
+    yield
+    db.execute("COMMIT")
+
+
+def _read_chunks(
+    ledger: Ledger, first: int, most: int, records_with: bytes = b""
+) -> Iterator[tuple[list[StoredEntry], int]]:
+    """Yield up to `most` entries from arrival `first` on, fewer if they are large, each chunk with the next cursor."""
+    cursor, size_bytes = first, 0
+    while cursor < first + most and size_bytes < _BATCH_BYTES_MAX:
+        chunk, next_cursor = ledger.kept(cursor, min(_CHUNK, first + most - cursor), records_with)
         if next_cursor == cursor:
             break
-        rows += chunk
+        yield chunk, next_cursor
         cursor = next_cursor
-        size_bytes += sum(len(row.body) for row in chunk if row.body is not None)
-    return rows, cursor
+        size_bytes += _count_bytes(chunk)
+
+
+def _count_bytes(rows: Iterable[StoredEntry]) -> int:
+    return sum(len(row.body) for row in rows if row.body is not None)
 
 
 def _read_counter(db: sqlite3.Connection, name: str) -> int:
@@ -468,31 +570,34 @@ class _StepApplier:
             bytes, int
         ] = {}  # for each cached document whose words changed: by the step of which arrival
 
-    def take_in(self, batch: Batch, first_arrival: int) -> None:
-        """Apply the batch's steps, and the steps that waited for a record that arrived at or after `first_arrival`."""
-        self._link_new_steps(first_arrival)
+    def take_in(self, batch: Batch, arrivals: range, done: Container[int]) -> None:
+        """Apply the steps of a batch, and those that waited for one of its records.
+
+        The batch has the entries with these `arrivals`, except those in `done`, which were indexed out of turn.
+        """
+        self._link_new_steps(batch, arrivals)
         sql = (
-            "SELECT record FROM docs d WHERE arrival >= ?"
+            "SELECT record, arrival FROM docs d WHERE arrival >= ? AND arrival < ?"
             " AND EXISTS (SELECT 1 FROM steps s WHERE s.record = d.record AND s.arrival < d.arrival)"
         )
-        late_records = [bytes(row[0]) for row in self._db.execute(sql, (first_arrival,))]
+        rows = self._db.execute(sql, (arrivals.start, arrivals.stop))
+        late_records = [bytes(record) for record, arrival in rows if arrival not in done]
         late_set = set(late_records)
         self._apply_steps(step for step in batch.steps if step.record not in late_set)
         for record in late_records:
             self._apply_steps(self._list_steps(record))
 
-    def _link_new_steps(self, first_arrival: int) -> None:
-        """Set the `doc` column of each step if the step or its record arrived at or after `first_arrival`."""
-        sql = "SELECT record FROM steps WHERE arrival >= ?"
-        records = dict.fromkeys(record for (record,) in self._db.execute(sql, (first_arrival,)))
+    def _link_new_steps(self, batch: Batch, arrivals: range) -> None:
+        """Set the `doc` column of each step if the step or its record is in the batch."""
+        records = dict.fromkeys(row[5] for row in batch.step_rows)
         docs = [doc for record in records if (doc := doc_of(self._db, self._ledger, record)) is not None]
-        updates = [(doc.arrival, doc.entry.id, first_arrival) for doc in docs]
+        updates = [(doc.arrival, doc.entry.id, arrivals.start) for doc in docs]
         self._db.executemany("UPDATE steps SET doc = ? WHERE record = ? AND arrival >= ?", updates)
         sql = (
             "UPDATE steps SET doc = d.arrival FROM docs d"
-            " WHERE d.arrival >= ? AND steps.record = d.record AND steps.arrival < ?"
+            " WHERE d.arrival >= ?1 AND d.arrival < ?2 AND steps.record = d.record AND steps.arrival < ?1"
         )
-        self._db.execute(sql, (first_arrival, first_arrival))
+        self._db.execute(sql, (arrivals.start, arrivals.stop))
 
     def tie(self, record: bytes) -> None:
         """Set the `doc` column of all steps on a record, if the record is indexed."""
@@ -502,9 +607,19 @@ class _StepApplier:
 
     def make_again(self, record: bytes) -> None:
         """Rebuild a record's rows from the ledger, and apply all its steps again."""
-        self._db.execute("DELETE FROM withdrawn WHERE record = ?", (record,))
-        self._rebuild_row(record)
-        self._apply_steps(self._list_steps(record))
+        if (doc := doc_of(self._db, self._ledger, record)) is not None:
+            entry, is_disputed = doc.entry, not undisputed(self._ledger, doc.entry, self._sizes)
+            header = entry.id, entry.key, entry.seq, entry.kind, entry.time_ms, entry.refs, entry.space
+            self._rebuild([StoredEntry(doc.arrival, *header, entry.body, is_disputed, forked=False)])
+
+    def make_all_again(self, arrivals: Sequence[int]) -> None:
+        """Do `make_again` for the records with these ascending arrivals. That costs far less than one by one."""
+        sql = "SELECT arrival, record FROM docs WHERE arrival IN (SELECT value FROM json_each(?))"
+        records = dict(self._db.execute(sql, (json.dumps(arrivals),)))
+        rows = [row for row in self._ledger.kept_at(arrivals) if not row.forked and records.get(row.arrival) == row.id]
+        self._rebuild(rows)
+        for arrival in records.keys() - {row.arrival for row in rows}:  # another branch may be in its place
+            self.make_again(records[arrival])
 
     def _list_steps(self, record: bytes) -> list[Arriving]:
         """Return the indexed steps on a record, in order of arrival."""
@@ -514,34 +629,17 @@ class _StepApplier:
     def _list_step_ids(self, record: bytes) -> list[EntryId]:
         return [step.id for step in self._list_steps(record)]
 
-    def _rebuild_row(self, record: bytes) -> None:
-        """Reset a record's rows to what its creating entry alone gives."""
-        doc = doc_of(self._db, self._ledger, record)
-        if doc is None:
-            return  # it is not here
-        entry = doc.entry
-        disputed = not undisputed(self._ledger, entry, self._sizes)
-        row = StoredEntry(
-            doc.arrival,
-            entry.id,
-            entry.key,
-            entry.seq,
-            entry.kind,
-            entry.time_ms,
-            entry.refs,
-            entry.space,
-            entry.body,
-            disputed,
-            forked=False,
-        )
-        with suppress(FormatError):  # it was readable when it arrived
-            batch = Batch()
-            author = author_number(self._db, self._ledger.postings, entry.key, entry.seq)
-            add_doc(row, parse_record(entry.body or b""), self._ledger, batch, author)
-            _delete_derived_rows(self._db, doc.arrival, record)
-            delete_current_words(self._db, doc.arrival)
-            self._db.execute("DELETE FROM docs WHERE arrival = ?", (doc.arrival,))
-            _insert(self._db, batch)
+    def _rebuild(self, rows: Sequence[StoredEntry]) -> None:
+        """Reset the rows of records to what these creating entries alone give, and apply their steps."""
+        batch, numbers, records = Batch(), number_rows(self._db, self._ledger, rows), {}
+        for row in rows:
+            with suppress(FormatError):  # it was readable when it arrived
+                add_doc(row, parse_record(row.body or b""), self._ledger, batch, numbers[row.arrival])
+                records[row.arrival] = bytes(row.id)
+        self._db.executemany("DELETE FROM withdrawn WHERE record = ?", [(record,) for record in records.values()])
+        _delete_docs(self._db, records)
+        _insert(self._db, batch)
+        self._apply_steps(step for row in rows if not row.disputed for step in self._list_steps(row.id))
 
     def _apply_steps(self, steps: Iterable[Arriving]) -> None:
         """Apply the steps that count to their records' documents, and write the changed documents."""
@@ -674,7 +772,7 @@ def _store(
             arrival,
         ),
     )
-    _delete_derived_rows(db, arrival, document.record)
+    _delete_derived_rows(db, {arrival: document.record})
     batch = Batch(items=[(arrival, *item_row) for item_row in items])
     if place is not None:
         batch.spots.append((arrival, place[0], place[0], place[1], place[1]))
@@ -695,7 +793,7 @@ def _insert(db: sqlite3.Connection, batch: Batch) -> None:
     batch.work.insert(db)
     db.executemany("INSERT OR REPLACE INTO people VALUES (?, ?)", batch.people)
     db.executemany("INSERT INTO named VALUES (?, ?)", batch.named)
-    db.executemany("INSERT INTO sealed VALUES (?)", batch.sealed)
+    db.executemany("INSERT OR IGNORE INTO sealed VALUES (?)", batch.sealed)
     db.executemany("INSERT OR IGNORE INTO imports VALUES (?)", batch.imports)
     db.executemany("INSERT OR REPLACE INTO bare VALUES (?, ?, ?)", batch.bare)
     db.executemany("INSERT OR REPLACE INTO consultations VALUES (?, ?, ?, ?)", batch.consultations)
@@ -710,15 +808,20 @@ def _delete_restored_rows(db: sqlite3.Connection, batch: Batch) -> None:
                 "INSERT INTO words (words, rowid, text, coarse) VALUES ('delete', ?, ?, ?)", (old_arrival, *words)
             )
             db.execute("DELETE FROM steps WHERE arrival = ?", (old_arrival,))  # then its rows in `named` have no effect
-            db.execute("DELETE FROM docs WHERE arrival = ?", (old_arrival,))
-            _delete_derived_rows(db, old_arrival, entry_id)
-            delete_current_words(db, old_arrival)
+            _delete_docs(db, {old_arrival: entry_id})
 
 
-def _delete_derived_rows(db: sqlite3.Connection, arrival: int, record: bytes) -> None:
-    """Delete a record's rows in all tables that follow its current fields, except `docs` and those of words."""
-    db.execute("DELETE FROM items WHERE doc = ?", (arrival,))
-    db.execute("DELETE FROM spots WHERE doc = ?", (arrival,))
-    db.execute("DELETE FROM terms WHERE doc = ?", (arrival,))
-    db.execute("DELETE FROM expiries WHERE doc = ?", (arrival,))
-    db.execute("DELETE FROM people WHERE record = ?", (record,))
+def _delete_docs(db: sqlite3.Connection, records: Mapping[int, bytes]) -> None:
+    """Delete all rows of these records, which are given by arrival, except those of their entries' words."""
+    _delete_derived_rows(db, records)
+    for arrival in records:
+        delete_current_words(db, arrival)
+    db.execute("DELETE FROM docs WHERE arrival IN (SELECT value FROM json_each(?))", (json.dumps([*records]),))
+
+
+def _delete_derived_rows(db: sqlite3.Connection, records: Mapping[int, bytes]) -> None:
+    """Delete the rows of records in all tables that follow their current fields, except `docs` and those of words."""
+    arrivals = json.dumps([*records])
+    for table in ("items", "spots", "terms", "expiries"):
+        db.execute(f"DELETE FROM {table} WHERE doc IN (SELECT value FROM json_each(?))", (arrivals,))  # noqa: S608
+    db.executemany("DELETE FROM people WHERE record = ?", [(record,) for record in records.values()])

@@ -52,7 +52,10 @@ class FindAnswer(SealedCoverage):
     not_searched: NotRequired[int]  # entries that the index lacks
     coming: NotRequired[IncomingEntries]
     held_back: NotRequired[list[HeldLog]]
-    sealed_cursor: NotRequired[int]  # only within the node, for "watch"
+    # Only within the node, for "watch": how far alerts were searched, and both cursors of the decrypted entries.
+    alerts_cursor: NotRequired[int]
+    sealed_cursor: NotRequired[int]
+    sealed_alerts_cursor: NotRequired[int]
     searched: NotRequired[int]  # marked records that were searched; the node logs and removes this key
 
 
@@ -63,6 +66,8 @@ class FindRequest(NodeRequest[FindAnswer]):
     words: RequiredText
     limit: MatchLimit = 50
     after: int | None = None  # only records that arrived or changed after this arrival
+    # Only within the node, for "watch": search one batch after `after`, and the unexpired alerts after this arrival.
+    alerts_after: int | None = None
     total: bool = False  # also count the matches beyond the limit
     total_max: int | None = None  # ignored; an earlier release stopped that count here
     of_records: Sequence[bytes] = ()  # if any are given: search for any of these ids instead of the query's words

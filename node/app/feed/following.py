@@ -28,7 +28,8 @@ def read_changes(session: Session, since: str, types: Sequence[str], *, follow: 
         while has_more:
             page = changes(_SigningNode(session, node), since, types=types, why=why)
             since, has_more = page["cursor"], page["more"]
-            yield page
+            if page["rows"] or page["reset"] or not has_more:
+                yield page
     while follow:
         page = _wait_for(session, lambda node: changes(node, since, types=types, why=why, wait_s=_QUIET_S))  # noqa: B023  # called at once
         since = page["cursor"]

@@ -50,6 +50,8 @@ def keep_earlier_alerts_ended(session: Session, later: Target) -> list[Notice]:
     """
     if later.type != "alert" or session.key[1].agency != later.agency:
         return []
+    if later.values.get("kind") == "alert":  # it ends no other, and the question would wait for the whole index
+        return []
     answer = ask_what_returns(session, [later.record], has_sealed=later.mine is not None)
     write_ends(session, plan_ends(session, answer["alerts"]))
     return [stays_ended_notice(earlier) for earlier in later.follows]

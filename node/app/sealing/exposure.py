@@ -5,13 +5,13 @@ from typing import TypedDict
 
 from keys.signing import PublicKey
 from ledger.compartments.holders import Holders, envelope_of
+from ledger.entries.rows import stretches
 from node.api.calls.logs import LogRequest
 from node.api.calls.rows import Author
 from node.api.request import send
 from node.app.core.session import Session
 from node.client.sealed_access import fetch
 from node.requests.views.reader_names import compartment_text
-from node.requests.views.sealed_rows import stretches
 
 
 class ExposedRecord(TypedDict):

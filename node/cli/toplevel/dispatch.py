@@ -64,7 +64,8 @@ def _run_in_session(args: argparse.Namespace, session: "Session | None") -> int:
             fail(translate(why), status)
     if session is None or status not in (0, 1, STATUS) or (warning := coverage_warning(session.coverage)) is None:
         return status
-    status = STATUS if session.coverage.is_lagging else status
+    has_written = status == 0 and session.memory.has_signed and not session.only_reads  # a script must not write again
+    status = STATUS if session.coverage.is_lagging and not has_written else status
     session.coverage.clear()  # a command that runs another in its session must not repeat the warning
     return fail(warning.with_advice(), status)
 

@@ -11,6 +11,7 @@ import trio
 
 from keys.errors import BusyError, IndexDamagedError, LocalError, StorageError
 from keys.translatable import translatable
+from ledger.search.index import SHORT_BACKLOG
 from node.api.arguments import Request
 from node.api.calls.checkpoints import AttestAnswer, AttestRequest, NoteRequest
 from node.api.calls.files import ChunkRequest, FetchAnswer, FetchRequest
@@ -44,7 +45,7 @@ from node.api.calls.writing import SentAnswer, SentRequest, SubmitAnswer, Submit
 from node.api.incomplete import Partial, depends_on_coming, with_lacking
 from node.api.request import Handler
 from node.api.submit import import_answer, submit_answer, submitted_run
-from node.api.table import RequestSpec
+from node.api.table import RequestSpec, spec_of
 from node.daemon.control.status import disagreements, list_peers, running_status
 from node.daemon.control.watch import MatchStream
 from node.daemon.driver import Driver
@@ -53,7 +54,7 @@ from node.daemon.signing.node_writer import submitted
 from node.daemon.support.program_files import REPLACED, is_replaced
 from node.engine.peer import Peer
 from node.home.health import may_be_swapped
-from node.requests.backend import SendItems
+from node.requests.backend import SendItems, count_unopened, count_unsearched
 from node.requests.dispatch import dispatch
 from node.requests.handlers.router import RequestRouter
 from node.requests.handlers.stick import store_stick_reports, use_key_for_stick
@@ -64,6 +65,7 @@ from node.requests.sealed.merge import joined_status
 from node.requests.status.handler import IndexFacts, read_index_facts
 from node.text.i18n import noted
 from protocol.codec import Value
+from protocol.limits import SEQ_MAX
 
 log = logging.getLogger("hamkor")
 _INDEX_WAIT_S: Final = 120.0  # for a request that needs the whole index
@@ -162,9 +164,9 @@ class LiveRequests:
         """Wait for the indexer, briefly for a reader and longer for a writer. Return how many entries it lacks."""
         indexing = self._driver.indexing
         if row.answers:
-            missing = await indexing.caught_up()
+            missing = await indexing.caught_up(patient=row.patient)
         else:
-            missing = await indexing.caught_up(_INDEX_WAIT_S if row.whole else _WRITER_WAIT_S)
+            missing = await indexing.caught_up(_INDEX_WAIT_S if row.whole else _WRITER_WAIT_S, patient=row.whole)
         if row.whole and missing:
             raise BusyError(
                 "the search index is far behind; try again when it has caught up",
@@ -177,6 +179,8 @@ class LiveRequests:
 
     async def look_up(self, request: Request, row: RequestSpec) -> Value:
         """Call the request's handler, in a thread if it may be slow."""
+        if row.index and isinstance(prefix := request.get("prefix"), str):
+            await self._driver.indexing.index_record(prefix)
         if not row.long:
             return self.desk.look_up(request)
         op, me = str(request["op"]), self._driver.signer.public
@@ -193,11 +197,13 @@ class LiveRequests:
         """Ask the indexer, which holds the opened entries, and wait a little while it is still opening them."""
         indexing = self._driver.indexing
         message: Request = {"op": "read", "question": dict(question)}
+        row = spec_of(question.get("op"))
+        backlog_max = SEQ_MAX if row.patient or row.whole or question.get("op") == "steps" else SHORT_BACKLOG
         try:
             indexed = indexing.indexed.next
             sealed_result = await indexing.ask(message)
             with trio.move_on_after(_OPENING_S):
-                while sealed_result["missing"]:
+                while count_unopened(sealed_result) or 0 < count_unsearched(sealed_result) <= backlog_max:
                     await indexed.wait()
                     indexed = indexing.indexed.next
                     sealed_result = await indexing.ask(message)
@@ -236,9 +242,7 @@ class LiveRequests:
         """Start a rebuild of the index, and return once the old one is gone."""
         if is_replaced():  # no indexer could start, so the node would be left without an index
             raise LocalError(REPLACED)
-        self._driver.indexing.rebuild()
-        while self._driver.indexing.rebuilding:
-            await trio.sleep(0.01)
+        await self._driver.indexing.reindex()
         return {"entries": self._ledger.arrival()}
 
     async def on_status(self, request: StatusRequest) -> StatusAnswer:
@@ -280,7 +284,7 @@ class LiveRequests:
         return cast("SealedStateAnswer", await self._driver.indexing.ask({"op": "state"}))
 
     async def on_hits(self, request: HitsRequest) -> HitsAnswer:
-        await self._driver.indexing.caught_up(_SETTLE_S if request.settle else _GLANCE_S)
+        await self._driver.indexing.caught_up(_SETTLE_S if request.settle else _GLANCE_S, patient=False)
         if not self._projection.sealed(0, 1):
             return {}
         return cast("HitsAnswer", await self._driver.indexing.ask({"op": "hits", "request": request.as_map()}))

@@ -58,7 +58,7 @@ def running_status(
         "not_heard": sources.absent(),
         "coming": cast("IncomingEntries | None", driver.coming()),
         "files_only_here": len(driver.traffic.copies.only_here | driver.sealed_copies.copies.only_here),
-        "projected": 0 if unreadable else driver.projection.cursor(),
+        "projected": 0 if unreadable else max(0, driver.ledger.arrival() - driver.indexing.missing()),
         "addresses": list(driver.transport.addresses) if driver.transport is not None else [],
         "bytes_sent": driver.bytes_sent,
         "bytes_received": driver.bytes_received,

@@ -1,5 +1,7 @@
 """The indexer: a child process of the daemon that keeps the search index up to date with the ledger.
 
+Alerts come first (`ledger/search/sqlite/backlog.py`), and a batch is cut short when the daemon has news or a question.
+
 It runs at low priority, so admission never waits for it. The daemon writes a byte to its standard input when entries
 arrive, and it prints a line after each step. It exits when its input closes. It ignores the signals that a service
 manager sends to every process of a service, and leaves stopping to the daemon. It may be killed at any moment.
@@ -54,11 +56,9 @@ def main(path: Path, *, steps_back: bool = True, asked: int | None = None) -> in
         with closing(home.open_store(readonly=True)) as storage:
             follower = Follower(storage)
             sealed = None if asked is None else SealedQuestionHandler(asked, projection, follower)
-            while _wait_for_entries(sealed):
-                while _index_some(projection, follower) or (sealed is not None and _decrypt_some(sealed)):
-                    _report(".")
-                    if sealed is not None:
-                        sealed.answer_waiting()
+            is_busy = False
+            while _wait_for_work(sealed, is_busy=is_busy):
+                is_busy = _work(projection, follower, sealed)
                 _report(".")
     except (BrokenPipeError, ConnectionError, EOFError):  # the node was killed, so nobody reads the output
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # or flushing at exit would fail again
@@ -72,17 +72,39 @@ def main(path: Path, *, steps_back: bool = True, asked: int | None = None) -> in
     return 0
 
 
-def _wait_for_entries(sealed: SealedQuestionHandler | None) -> bool:
+def _wait_for_work(sealed: SealedQuestionHandler | None, *, is_busy: bool) -> bool:
     """Wait until there is work, answering the daemon's questions meanwhile. Return False if the daemon has gone."""
-    signals = sys.stdin.fileno()
-    while sealed is not None:
-        ready, _, _ = select([signals, sealed], [], [], 0 if sealed.more else None)
-        if signals in ready:
+    while ready := _list_ready(sealed, 0 if is_busy else None):
+        if sealed is not None and sealed in ready:
+            is_busy |= sealed.answer_waiting()
+        if sys.stdin in ready:
+            return bool(os.read(sys.stdin.fileno(), 1 << 16)) or is_busy
+        if is_busy:
             break
-        if not ready:
+    return True
+
+
+def _list_ready(sealed: SealedQuestionHandler | None, wait_s: float | None) -> list[object]:
+    """Return those of the daemon's two channels on which something has come."""
+    return [*select([sys.stdin] if sealed is None else [sys.stdin, sealed], [], [], wait_s)[0]]
+
+
+def _work(index: IndexWriter, follower: Follower, sealed: SealedQuestionHandler | None) -> bool:
+    """Take one step, and return whether more may be left. A damaged index is rebuilt."""
+    try:
+        ledger = follower.ledger()
+        if index.index_alerts(ledger):
             return True
-        sealed.answer_waiting()
-    return bool(os.read(signals, 1 << 16))
+        has_sealed = sealed is not None and sealed.more
+        advanced = index.catch_up(ledger, should_pause=lambda: has_sealed or bool(_list_ready(sealed, 0)))
+        is_behind = advanced > 0 and index.progress(ledger).missing(ledger.arrival()) > 0
+        has_sealed = sealed is not None and _decrypt_some(sealed)
+        return is_behind or index.compare(ledger, wall_ms()) or has_sealed
+    except IndexDamagedError:
+        index.start_again()
+        return True
+    except DamagedError:  # the store is damaged, which the node reports
+        return False
 
 
 def _decrypt_some(sealed: SealedQuestionHandler) -> bool:
@@ -90,20 +112,6 @@ def _decrypt_some(sealed: SealedQuestionHandler) -> bool:
     try:
         return sealed.follow()
     except (DamagedError, FormatError):
-        return False
-
-
-def _index_some(index: IndexWriter, follower: Follower) -> bool:
-    """Index some entries, or else compare checkpoints. Return whether more may be left. A damaged index is rebuilt."""
-    try:
-        ledger = follower.ledger()
-        if index.catch_up(ledger) > 0 and index.cursor() < ledger.arrival():
-            return True
-        return index.compare(ledger, wall_ms())
-    except IndexDamagedError:
-        index.start_again()
-        return True
-    except DamagedError:  # the store is damaged, which the node reports
         return False
 
 

@@ -15,10 +15,11 @@ from typing import Final, cast
 
 import trio
 
-from keys.errors import BusyError, StorageError
+from keys.errors import BusyError, FormatError, StorageError
 from keys.signing import SigningKey
 from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
+from ledger.search.index import SHORT_BACKLOG
 from ledger.search.sqlite.projection import Projection
 from node.daemon.indexer.channel import SILENT, IndexerChannel
 from node.daemon.support.parent_death import Lifeline
@@ -167,18 +168,36 @@ class Indexing:
         late = self._signalled_at is not None and trio.current_time() - self._signalled_at > _STUCK_S
         return self.failure or (_STUCK if late else "")
 
-    async def caught_up(self, wait_s: float = _WAIT_S) -> int:
+    async def caught_up(self, wait_s: float = _WAIT_S, *, patient: bool = True) -> int:
         """Wait briefly for the index to catch up with the ledger, and return how many entries it still lacks.
 
-        There is no wait if the indexer keeps failing. Raises StorageError if the index cannot be read.
+        Unless `patient`, wait only for the alerts if the backlog is long. There is no wait if the indexer keeps
+        failing. Raises StorageError if the index cannot be read.
         """
         target = self._ledger.arrival()
         with trio.move_on_after(wait_s):
-            while self._projection.cursor() < target and not (self.failure and self._failures > 1):
-                indexed = self.indexed.next
+            while not (self.failure and self._failures > 1):
+                progress, indexed = self._projection.progress(self._ledger), self.indexed.next
+                if not (progress.is_worth_waiting(target) or (patient and progress.missing(target))):
+                    return progress.missing(target)
                 self._hurry.ring()
                 await indexed.wait()
         return self.missing(target)
+
+    async def index_record(self, prefix: str) -> None:
+        """If the backlog is long, have a record indexed out of turn, so that it can be read and added to."""
+        with suppress(BusyError, FormatError):  # the request's handler reports both
+            if self.missing() > SHORT_BACKLOG and len(ids := self._ledger.ids_with(prefix)) == 1:
+                await self.ask({"op": "index", "entry": ids[0]})
+
+    async def reindex(self) -> None:
+        """Return once the old index is gone. If the indexer answers, it lives on and keeps what it has decrypted."""
+        try:
+            await self.ask({"op": "reindex"})
+        except (BusyError, StorageError):
+            self.rebuild()
+            while self.rebuilding:
+                await trio.sleep(0.01)
 
     async def seal(
         self, space: bytes, kind: str, body: bytes, refs: Sequence[EntryId] = ()
@@ -201,7 +220,7 @@ class Indexing:
 
     def missing(self, due: int | None = None) -> int:
         """Return how many of the first `due` entries the index lacks; by default, of all that have arrived."""
-        return max(0, (self._ledger.arrival() if due is None else due) - self._projection.cursor())
+        return self._projection.progress(self._ledger).missing(self._ledger.arrival() if due is None else due)
 
     def rebuild(self) -> None:
         """Stop the indexer, so that the next one builds the index from the beginning."""

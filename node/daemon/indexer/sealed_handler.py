@@ -1,4 +1,4 @@
-"""Answers the daemon's questions about the sealed entries that the indexer has decrypted in memory.
+"""Answers the daemon's questions to the indexer, most of them about the sealed entries that it has decrypted.
 
 The two use a private socket pair, over which the daemon first sends the node's key. Messages are framed by
 `node/api/framing.py`. Decrypted texts stay in the memory of these two processes.
@@ -15,7 +15,7 @@ from keys.signing import PublicKey, SigningKey
 from ledger.compartments.key_repair import Draft
 from ledger.entries.eraser import ErasedText
 from ledger.entries.follower import Follower
-from ledger.search.index import Index
+from ledger.search.index import IndexWriter
 from node.api.errors import error_value, not_understood
 from node.api.framing import framed, read_message
 from node.api.request import as_value
@@ -30,11 +30,12 @@ _FOLLOW_NS: Final = 500_000_000  # the longest time spent on catching up before 
 
 
 class SealedQuestionHandler:
-    """The indexer's end of the channel. `more` is True while entries are left to decrypt."""
+    """The indexer's end of the channel. `more` is True while work is left."""
 
-    def __init__(self, descriptor: int, search: Index, follower: Follower) -> None:
+    def __init__(self, descriptor: int, search: IndexWriter, follower: Follower) -> None:
         self._stream = socket.socket(fileno=descriptor)
         self._follower = follower
+        self._search = search
         self.more = False
         seed = read_message(self._stream.recv).get("key")
         self._reader = SealedReader(SigningKey.from_seed(seed if isinstance(seed, bytes) else b""), search)
@@ -50,21 +51,38 @@ class SealedQuestionHandler:
         self.more = self._reader.follow(self._follower.ledger())
         return self.more
 
-    def answer_waiting(self) -> None:
-        """Answer all questions that are waiting. Raises EOFError when the daemon has gone."""
+    def answer_waiting(self) -> bool:
+        """Answer all waiting questions, and return whether they leave work. Raises EOFError if the daemon has gone."""
+        has_restarted = False
         while select([self], [], [], 0)[0]:
             received = read_message(self._stream.recv)
             number, question = received.get("number"), received.get("question")
+            has_restarted |= question == {"op": "reindex"}
             try:
                 answer = self._answer(question if isinstance(question, dict) else {})
                 self._stream.sendall(framed({"number": number, "answer": as_value(answer)}))
             except HamkorError as error:
                 self._stream.sendall(framed({"number": number, "error": error_value(error)}))
+        return has_restarted or self.more
 
     def _answer(self, question: dict[str, Value]) -> Mapping[str, object]:
-        """Answer one of the daemon's questions about sealed entries, after briefly catching up with new entries."""
+        """Answer one of the daemon's questions."""
+        match question:
+            case {"op": "reindex"}:
+                self._search.start_again()
+                return {}
+            case {"op": "index", "entry": bytes() as entry_id}:
+                ledger = self._follower.ledger()
+                for entry in ledger.entries_of([entry_id]):
+                    self._search.index_record(ledger, entry)
+                return {}
+            case _:
+                return self._answer_about_sealed(question)
+
+    def _answer_about_sealed(self, question: dict[str, Value]) -> Mapping[str, object]:
+        """Answer a question about sealed entries, after briefly catching up with new entries."""
         until_ns = now().mono_ns + _FOLLOW_NS
-        while self.follow() and now().mono_ns < until_ns:
+        while self.follow() and self._reader.is_worth_waiting() and now().mono_ns < until_ns:
             continue
         match question:
             case {"op": "unread_for", "key": bytes() as key}:

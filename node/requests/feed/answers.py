@@ -3,7 +3,7 @@
 from collections.abc import Awaitable, Callable, Iterator
 from typing import Final, cast
 
-from keys.errors import UsageError
+from keys.errors import IndexBehindError, UsageError
 from ledger.records.causes import Status
 from ledger.records.field_values import expiry_ms, extract_message
 from ledger.search.language.targets import read_alert_target
@@ -11,6 +11,7 @@ from node.api.arguments import Request
 from node.api.calls.changes import ChangedRecord, ChangesRequest, Page, Unchanged, Wanted, WantedRequest, WantedTarget
 from node.api.calls.states import StateRow, StatesRequest
 from node.api.request import Purpose, as_value
+from node.api.table import spec_of
 from node.requests.backend import Backend
 from node.requests.feed.reader import FeedReader
 from protocol.codec import Value
@@ -28,6 +29,8 @@ async def answer_changes(node: Backend, raw_request: Request) -> Value:
         )
     reader = FeedReader(node, _purpose_of(request), request.types, limit=request.limit)
     page, rows = await reader.read_page(request.since)
+    if page.is_full and not rows and page.cursor == request.since.strip() and (trouble := node.index_trouble()):
+        raise IndexBehindError(trouble)  # asking for more would not help
     _hide_without_purpose(node, request, rows)
     answer: Page = {
         "rows": [_change_of(row) for row in rows],
@@ -48,6 +51,7 @@ async def answer_wanted(node: Backend, raw_request: Request) -> Value:
         if not changed.ids and not changed.is_reset:
             unchanged: Unchanged = {"unchanged": True, "cursor": changed.cursor, "not_heard": node.desk.absent()}
             return as_value(unchanged)
+        await node.catch_up(spec_of(request.op))  # a rebuild may have begun, and no alert must be missing
     alerts: dict[str, StateRow] = {}
     cursor = ""
     while True:

@@ -13,7 +13,7 @@ from node.api.calls.states import StateRow, StatesAnswer, StatesRequest
 from node.api.feed_cursor import parse_cursor
 from node.api.request import Purpose
 from node.api.table import spec_of
-from node.requests.backend import Backend, merge_sealed_records
+from node.requests.backend import Backend, count_unopened, merge_sealed_records
 from node.requests.handlers.changed_ids import ChangedIds, ChangedIdsRequest
 
 _ATTEMPTS: Final = 3
@@ -66,8 +66,8 @@ class FeedReader:
             rows += await self._read_states(page.ids[start : start + LIMIT_MAX])
         if not page.ids:
             return page, rows
-        position, progress = parse_cursor(page.cursor).plain, index.progress(ledger)
         finder = ChangeFinder(ledger, index, self._request("").selection())
+        position, progress = parse_cursor(page.cursor).plain, finder.progress()
         if position is None or progress.file != index_file or not finder.is_valid(position, progress):
             raise _index_is_behind()
         if UNKNOWN in late_marks(ledger, index, page.ids[:1]).values():  # every row would be masked, and stay so
@@ -88,13 +88,14 @@ class FeedReader:
                 return None
             older += changed["older"]
             is_full |= changed["is_full"]
+            is_full |= bool(sealed_result["missing"]) and not self.unexpired
             sealed_unread = cast("int", sealed_result["unread"])
         ids = list(dict.fromkeys([*older, *changed["touched"]]))
         return IdPage(ids, changed["cursor"], not since.strip(), is_full, sealed_unread)
 
     async def _ask_sealed_reader(self, request: ChangedIdsRequest) -> Mapping[str, object]:
         sealed_result = await self.node.read_sealed(request.as_map())
-        if sealed_result is None or sealed_result["missing"]:
+        if sealed_result is None or count_unopened(sealed_result):
             raise _index_is_behind()
         if sealed_result.get("must_run") and sealed_result["unread"]:
             raise BusyError(
@@ -106,7 +107,7 @@ class FeedReader:
     async def _read_states(self, ids: Sequence[bytes]) -> list[StateRow]:
         request = StatesRequest(records=ids, **self.purpose).as_map()
         plain = await self.node.look_up(request, spec_of(StatesRequest.op))
-        answer, unopened = await merge_sealed_records(self.node, request, plain)
+        answer, unopened = await merge_sealed_records(self.node, request, plain, count=count_unopened)
         if unopened:
             raise _index_is_behind()
         return cast("StatesAnswer", answer)["rows"]

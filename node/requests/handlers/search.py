@@ -11,6 +11,7 @@ from keys.errors import DamagedError
 from ledger.records.view import short_id, summary
 from ledger.search.alert_chain import earlier_alerts
 from ledger.search.best_fit import find_partial_matches
+from ledger.search.index import SHORT_BACKLOG
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from node.requests.handlers.brief_matches import BriefMatches
@@ -48,15 +49,13 @@ _RECORD_ID: Final = re.compile("[0-9a-f]{64}")
 def find(sources: Sources, request: FindRequest) -> FindAnswer:
     """Return the records that match a query, newest first, followed by any partial matches that were asked for."""
     query, authors = _parse_words(sources, request)
-    query = replace(query, earlier=request.earlier, is_name=request.is_name, unexpired_alerts=request.unexpired_alerts)
-    query = replace(query, counted_seizures=request.counted_seizures)
-    if request.of_records:
-        query = replace(query, exact=" OR ".join(f'"{record.hex()}"' for record in request.of_records), coarse="")
-    if others := [parse_query(words, sources.clock()) for words in request.any_words]:
-        coarse = " OR ".join(f"({other.coarse or other.exact})" for other in others if other.exact)
-        query = replace(query, exact=" OR ".join(f"({other.exact})" for other in others if other.exact), coarse=coarse)
-    cursor = sources.index.cursor()  # read this first, so that an entry that arrives meanwhile is repeated, not missed
+    query = _with_options(query, request, sources.clock())
+    progress = sources.index.progress(sources.ledger)  # first, so that what arrives meanwhile is repeated, not missed
+    cursor = progress.cursor
     after = request.after if request.after is not None and -1 <= request.after <= SEQ_MAX else -1
+    if request.alerts_after is not None:
+        cursor = min(cursor, after + 1 + SHORT_BACKLOG)
+        query = replace(query, before=cursor)
     search = partial(sources.searched.find, authors=authors, after=after)
     current_states = sources.current_states(marked=query.marked)
     preloader = _Preloader(sources, current_states)
@@ -65,6 +64,10 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     total = len(sources.searched.match_kinds(query, authors, after)) if is_full else len(hits)
     if after >= 0:
         hits += _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})
+    if request.alerts_after is not None:
+        hits[:0] = _find_early_alerts(
+            sources, query, authors, range(max(cursor, request.alerts_after + 1), progress.skimmed)
+        )
     partial_fits: dict[EntryId, PartialMatch] = {}
     room, in_force = request.limit - len(hits), partial(_find_alerts_in_force, current_states, search)
     has_room = request.partly and room > 0
@@ -100,11 +103,34 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
         "searched": sources.searched.looked_into(query),
         "closed": sources.reviews.closed(),
     }
+    if request.alerts_after is not None:
+        is_same_index = sources.index.progress(sources.ledger).file == progress.file
+        answer["cursor"], answer["alerts_cursor"] = (cursor, progress.skimmed) if is_same_index else (0, 0)
     if request.total:
         answer["total"] = total
     if fits and len(fits) > room:
         answer["more_partial"] = True
     return answer
+
+
+def _with_options(query: Query, request: FindRequest, now_ms: int) -> Query:
+    """Return a query with what its request says beside the words."""
+    query = replace(query, earlier=request.earlier, is_name=request.is_name, unexpired_alerts=request.unexpired_alerts)
+    if request.of_records:
+        query = replace(query, exact=" OR ".join(f'"{record.hex()}"' for record in request.of_records), coarse="")
+    if others := [parse_query(words, now_ms) for words in request.any_words]:
+        coarse = " OR ".join(f"({other.coarse or other.exact})" for other in others if other.exact)
+        query = replace(query, exact=" OR ".join(f"({other.exact})" for other in others if other.exact), coarse=coarse)
+    return replace(query, counted_seizures=request.counted_seizures)
+
+
+def _find_early_alerts(sources: Sources, query: Query, authors: frozenset[bytes] | None, arrivals: range) -> list[Hit]:
+    """Return the unexpired alerts that match by an entry with one of these arrivals, or that such an entry ends."""
+    if not arrivals:
+        return []
+    query, after = replace(query, unexpired_alerts=True, before=arrivals.stop), arrivals.start - 1
+    hits = sources.searched.find(query, SEQ_MAX, authors, after)
+    return hits + _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})
 
 
 def _find_alerts_in_force(states: CurrentStates, search: Callable[[Query, int], list[Hit]], query: Query) -> list[Hit]:
@@ -124,9 +150,14 @@ def _newly_ended_alerts(
     """
     if query.types and not "alert".startswith(tuple(query.types)):
         return []
-    new_ids = [alert.record for alert in sources.index.listed("alert", after=after) if alert.record not in listed_ids]
+    new_alerts = sources.index.older_records(
+        after + 1, SEQ_MAX if query.before is None else query.before, ["alert"], SEQ_MAX
+    )
+    new_ids = [alert.record for alert in new_alerts if alert.record not in listed_ids]
     ending_ids = {alert.record for alert in sources.boards.documents(new_ids) if earlier_alerts(alert)}
-    hits = sources.searched.find(replace(query, types=("alert",)), SEQ_MAX, authors, -1) if ending_ids else []
+    hits = (
+        sources.searched.find(replace(query, types=("alert",), before=None), SEQ_MAX, authors, -1) if ending_ids else []
+    )
     ended_ids = {
         alert.record
         for alert in sources.boards.documents([hit.id for hit in hits if hit.id not in listed_ids])

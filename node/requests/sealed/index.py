@@ -10,7 +10,7 @@ A node has one for the entries sealed for it. An officer's program has one for t
 
 from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import replace
-from typing import cast
+from typing import Final, cast
 
 from keys.signing import PublicKey
 from ledger.compartments.audiences import find_audiences
@@ -23,13 +23,14 @@ from ledger.hits.companions import find_entries_erased_together
 from ledger.records.document import Document, fold_steps
 from ledger.records.view import author_view, document_view, entry_view, short_id
 from ledger.records.withdrawals import find_withdrawn
-from ledger.search.index import Hit, Index
-from ledger.search.marked_records import record_marks
+from ledger.search.index import Hit, Index, IndexProgress
+from ledger.search.marked_records import late_marks, record_marks
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from ledger.search.reviews import Terms
 from ledger.search.sqlite.projection import MemoryIndex
 from node.api.calls.news import NewsRequest
+from node.api.masking import content_rows, record_id_of
 from node.api.request import as_value
 from node.requests.handlers.record import marked_views
 from node.requests.handlers.router import RequestRouter
@@ -43,6 +44,8 @@ from protocol.codec import Value
 from protocol.compartment import Space
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
+
+_BATCH_ENTRIES: Final = 256  # that are indexed while a question may be waiting
 
 
 class _Index(MemoryIndex):
@@ -128,6 +131,7 @@ class DecryptedIndex:
         self.hidden = frozenset[EntryId]()
         self.in_plain: Events | None = indexed(plain, ledger.beside) if plain is not None else None
         self.catalogue: Catalogue | None = None  # the latest one, which says who can read each record
+        self.is_lazy = False  # `take` leaves the indexing to `index_some`
         self._me = me
         self._plain = plain
         self.records.add(ledger.found())
@@ -169,8 +173,18 @@ class DecryptedIndex:
             entries = list(self.records.items.values())
         self.hidden = hidden
         self.ledger.add(self.records.shown(entries, hidden))
-        while self._index.catch_up(self.ledger):
+        while not self.is_lazy and self._index.catch_up(self.ledger):
             continue
+
+    def index_some(self) -> bool:
+        """Index some of the entries that were taken, alerts first. Return whether more are left."""
+        if not self._index.index_alerts(self.ledger):
+            self._index.catch_up(self.ledger, _BATCH_ENTRIES)
+        return self.progress().missing(self.ledger.arrival()) > 0
+
+    def progress(self) -> IndexProgress:
+        """Return how many of the decrypted entries are indexed."""
+        return self._index.progress(self.ledger)
 
     def mark(self, record: EntryId) -> str:
         """Return the current handling mark of a decrypted record."""
@@ -220,7 +234,15 @@ class DecryptedIndex:
         If the question has `alerts` (id -> agency) from another answer, "followers" has the decrypted alerts that
         cancel or replace them.
         """
+        is_behind = self.is_lazy and self.progress().missing(self.ledger.arrival()) > 0
+        if is_behind and isinstance(prefix := question.get("prefix"), str):
+            for entry in filter(None, map(self.ledger.opened, self.ledger.ids_with(prefix))):
+                self._index.index_record(self.ledger, entry)
         answer, alerts = self._answer(question), question.get("alerts")
+        if is_behind and (rows := content_rows(str(question.get("op")), answer)):
+            marks = late_marks(self.ledger, self._index, {record_id_of(row) for row in rows})
+            for row in rows:
+                row["marked"] = row["marked"] or marks.get(record_id_of(row), "")
         if isinstance(answer, dict) and isinstance(alerts, dict):
             answer["followers"] = {
                 alert: cast("Value", later_alerts_of(self.ledger, self._index, bytes.fromhex(alert), str(agency)))

@@ -48,7 +48,8 @@ class SealedResult(TypedDict, total=False):
 
     answer: Any  # of the decrypted entries; its type depends on the question
     unread: int  # how many sealed entries it cannot decrypt
-    missing: int  # how many it has not looked at yet
+    missing: int  # how many it has not indexed yet
+    skimmed: int  # how many of those are known to be neither alerts nor steps on them
     readers: SealedAccess | None  # for "show": who reads that entry
     awaited: KeysAwaited | None  # for "find": the keys that the reader is waiting for
 
@@ -272,7 +273,8 @@ def _decrypt_log_row(row: LogRow, view: EntryView) -> LogRow:
 
 
 def _ask_hits(request: Request, _plain: FindAnswer) -> _Question:
-    return {**request, "after": request.get("sealed_after")}  # decrypted entries have arrival numbers of their own
+    # Decrypted entries have arrival numbers of their own.
+    return {**request, "after": request.get("sealed_after"), "alerts_after": request.get("sealed_alerts_after")}
 
 
 def _merge_hits(request: Request, plain: FindAnswer, sealed: SealedResult) -> FindAnswer:
@@ -288,6 +290,7 @@ def _merge_hits(request: Request, plain: FindAnswer, sealed: SealedResult) -> Fi
     answer["sealed"] = answer["sealed_unread"] > 0
     if "sealed_after" in request and decrypted:
         answer["sealed_cursor"] = decrypted["cursor"]
+        answer["sealed_alerts_cursor"] = decrypted.get("alerts_cursor", decrypted["cursor"])
     return answer
 
 
@@ -424,6 +427,8 @@ def _merge_news(_request: Request, plain: NewsAnswer, sealed: SealedResult) -> N
     sealed_rows = _flag_sealed(decrypted["rows"]) if decrypted else []
     answer["rows"] = sorted([*plain["rows"], *sealed_rows], key=lambda row: -row["arrival"])
     answer["more"] = bool(plain["more"] or (decrypted and decrypted["more"]))
+    if sealed.get("missing"):  # they must still be new when they are indexed
+        answer["cursor"] = min(plain["cursor"], plain.get("start", plain["cursor"]))
     return answer
 
 

@@ -37,7 +37,7 @@ from ledger.compartments.shared_node import find_hidden_spaces, find_other_agenc
 from ledger.entries.eraser import ErasedText, file_of
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived, Ledger
-from ledger.entries.rows import StoredEntry
+from ledger.entries.rows import StoredEntry, stretches
 from ledger.search.index import Index
 from ledger.search.sqlite.index_rows import SEALING
 from node.api.calls.sealed import UnreadForAnswer
@@ -53,7 +53,7 @@ from node.requests.sealed.key_reports import (
 from node.requests.sealed.key_sharing import KeyDistributor, UnsharedKeys
 from node.requests.views.reader_names import DefiningEntry, access_view, granted_entries, spaces_for
 from node.requests.views.rows import author_row
-from node.requests.views.sealed_rows import first_forks, stretches
+from node.requests.views.sealed_rows import first_forks
 from protocol.codec import Value
 from protocol.compartment import Definition, Space, is_for_hits, parse_readers
 from protocol.compartment import definition as definition_of
@@ -136,7 +136,8 @@ class SealedReader:
             self._keys_checked_for, self._unknown_places = catalogue, catalogue.unknown_places()
             self._queue_decryptable(ledger, catalogue)
         arrived_places = [place for place in self._unknown_places if place.seq < ledger.heads.get(place.log).size]
-        if arrived_places and self._search.cursor() >= ledger.arrival() and not self._search.sealed(self._cursor, 1):
+        is_listed = arrived_places and self._search.progress(ledger).skimmed >= ledger.arrival()
+        if is_listed and not self._search.sealed(self._cursor, 1):
             # The index must have caught up first, or a removal that comes before such a place could be missed.
             self._catalogue = catalogue.with_places(arrived_places)
             self._basis_token = system_entropy(16)
@@ -146,7 +147,21 @@ class SealedReader:
             index.decrypt(catalogue, self._ring, _load_entries(ledger, batch), self._hidden_spaces)
             self._lacks_checked_for = None
             del self._decryptable[: len(batch)]  # only now, so that a batch that fails is tried again
-        return bool(self._decryptable)
+        return bool(self._decryptable) or index.index_some()
+
+    def is_worth_waiting(self) -> bool:
+        """Return whether an answer should wait for `follow`: an alert may be missing, or little is left to do."""
+        index = self._index
+        return index is None or self._count_unopened() > 0 or index.progress().is_worth_waiting(index.ledger.arrival())
+
+    def _count_unopened(self) -> int:
+        """Count the entries that wait to be decrypted, or to be looked at; of the latter at most a page."""
+        return len(self._decryptable) + len(self._search.sealed(self._cursor, _PAGE_ENTRIES))
+
+    def _is_whole(self) -> bool:
+        """Return whether all entries that the ledger's index lists are decrypted and indexed, as far as they can be."""
+        index = self._index
+        return not (index is None or self._count_unopened() or index.progress().missing(index.ledger.arrival()))
 
     def _queue_decryptable(self, ledger: Ledger, catalogue: Catalogue) -> None:
         """Queue for decryption the entries whose keys have arrived by now."""
@@ -248,7 +263,7 @@ class SealedReader:
             return self._index
         memory = InMemory(ledger.charter_file, ledger.charter, ledger.authority, beside=ledger)
         index = DecryptedIndex(memory, self._me, self._search)
-        index.viewers = viewers
+        index.viewers, index.is_lazy = viewers, True
         remaining = [
             replace(arrived, disputed=disputed[arrived.entry.id])
             for arrived in decrypted
@@ -271,11 +286,12 @@ class SealedReader:
     def answer(self, question: Mapping[str, Value] | None) -> dict[str, Value]:
         """Return the `merge.SealedResult` for a question. Without a question, it has only the counts."""
         assert self._index is not None, "it follows before it answers"
-        missing = len(self._decryptable) + len(self._search.sealed(self._cursor, _PAGE_ENTRIES))
+        progress, opened_count = self._index.progress(), self._index.ledger.arrival()
         sealed_result: dict[str, Value] = {
             "answer": None,
             "unread": self.unread - len(self._decryptable),
-            "missing": missing,
+            "missing": self._count_unopened() + progress.missing(opened_count),
+            "skimmed": progress.missing(progress.skimmed),
         }
         if question is None:
             return sealed_result
@@ -290,11 +306,7 @@ class SealedReader:
     def reach(self) -> ReaderSnapshot:
         """Return what is decrypted and what is not, for the desk (`hit_desk.py`)."""
         courier = self._courier
-        is_whole = (
-            self._keys_checked_for is self._catalogue
-            and not self._decryptable
-            and not self._search.sealed(self._cursor, 1)
-        )
+        is_whole = self._keys_checked_for is self._catalogue and self._is_whole()
         return ReaderSnapshot(courier.catalogue, self._ring, courier.decrypted, self._undecrypted, is_whole)
 
     def _describe_access(self, entry_id: EntryId) -> Value:
@@ -406,7 +418,7 @@ class SealedReader:
         ledger = self._index.ledger.beside if self._index is not None else None
         if self._catalogue is None or self._index is None or ledger is None or self._search.cursor() < ledger.arrival():
             return None
-        if self._decryptable or self._search.sealed(self._cursor, 1):
+        if not self._is_whole():
             return None
         list_hashes = set[bytes]()
         for key, space, body in texts:
@@ -507,12 +519,7 @@ def _membership(members: People) -> tuple[object, ...]:
 
 def _rows_at(ledger: Ledger, arrivals: Sequence[int]) -> list[StoredEntry]:
     """Return the rows about compartments among these arrivals, in ascending order."""
-    return [
-        row
-        for first, count in stretches(arrivals)
-        for row in ledger.kept(first, count)[0]
-        if row.kind in SEALING and row.arrival < first + count
-    ]
+    return [row for row in ledger.kept_at(arrivals) if row.kind in SEALING]
 
 
 def _load_entries(ledger: Ledger, arrivals: Sequence[int]) -> Iterator[Arrived]:

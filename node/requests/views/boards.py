@@ -480,13 +480,13 @@ def receipts_due(ledger: Ledger, projection: Index, me: PublicKey, after: int) -
     due: list[tuple[int, EntryId]] = []
     for type_name in RECEIPTED:
         for listed in projection.listed(type_name, after=after):
-            stored = projection.document(ledger, listed.record)
+            stored = projection.document(ledger, listed.record) if listed.arrival <= last_indexed else None
             if stored is None or unit not in names(stored[1].fields().get("to")):
                 continue
             steps = step_operations(ledger, projection.workflow_steps_of(listed.record))
             if not any((step.author, step.step, step.unit) == (me, "receipt", unit) for step in steps):
                 due.append((listed.arrival, listed.record))
-    return [record for _, record in sorted(due)], last_indexed
+    return [record for _, record in sorted(due)], max(after, last_indexed)
 
 
 keep_moved_members(Boards)

@@ -14,6 +14,7 @@ from ledger.entries.arrival_times import last_arrival_before
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
 from ledger.entries.lost_steps import find_lost_steps
+from ledger.entries.rows import stretches
 from ledger.records.document import Document
 from ledger.records.field_values import extract_message, names
 from ledger.records.handling import document_mark
@@ -26,7 +27,6 @@ from node.requests.views.boards import clamp_rows
 from node.requests.views.brief_news import select_news
 from node.requests.views.caveats import add_caveats
 from node.requests.views.rows import entry_row, writer_row
-from node.requests.views.sealed_rows import stretches
 from node.text.entities import people_in
 from protocol import list_limits
 from protocol.entry import Entry, EntryId
@@ -52,9 +52,11 @@ class News:
         if request.since:
             since_ms = span("since", request.since, now_ms)[0]
             start = -1 if self._me is None else last_arrival_before(self._ledger, self._me, since_ms)
-        cursor = self._projection.cursor() - 1
-        if start > cursor:  # the caller's cursor is from before the home was rebuilt
+        if start >= self._ledger.arrival():  # the caller's cursor is from before the home was rebuilt
             start = -1
+        cursor = self._projection.cursor() - 1
+        if not request.since:  # the index may be being rebuilt, which makes nothing new
+            cursor = max(cursor, start)
         lost = self._lost_steps(start, request.by)
         return {**self.after(start, request, now_ms), "cursor": cursor, "lost_steps": lost}
 

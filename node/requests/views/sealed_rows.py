@@ -6,12 +6,12 @@ The node only hands over rows. The client derives the readers from their signatu
 from __future__ import annotations
 
 from contextlib import suppress
-from itertools import groupby
 from typing import TYPE_CHECKING, Any, Final
 
 from keys.errors import FormatError, StorageError
 from keys.moved import keep_moved_names
 from ledger.compartments.teams import entries
+from ledger.entries.rows import stretches
 from ledger.search.sqlite.index_rows import SEALING
 from protocol.sealed_keys import parse_keys
 
@@ -29,7 +29,6 @@ if TYPE_CHECKING:
 PAGE_MAX: Final = 1000  # rows in an answer
 _SCANNED_MAX: Final = 5000  # entries beyond the index that are scanned for one answer: 10 ms
 _PAGE_BYTES_MAX: Final = 8 * 1024 * 1024  # of all bodies but the last
-_STRETCH_MAX: Final = 32  # entries that are read at once, since bodies may be large
 
 
 def list_acts(ledger: Ledger, request: ActsRequest) -> ActsAnswer:
@@ -62,7 +61,7 @@ def list_sealed(ledger: Ledger, search: Index, request: SealedRequest) -> Sealed
 
     The index says where they are, and newer entries are scanned. Cost: 20 us an entry.
     """
-    indexed = search.cursor()
+    indexed = search.progress(ledger).skimmed
     arrivals = search.sealed(request.cursor, PAGE_MAX)
     if len(arrivals) < PAGE_MAX:
         unindexed, scanned_to = ledger.kept(max(request.cursor, indexed), _SCANNED_MAX)
@@ -119,13 +118,6 @@ def _headers_at(ledger: Ledger, places: set[KnownPosition]) -> Iterator[SignedRo
                 for arrived in ledger.log_entries(log, seq, 1):
                     if arrived.entry.kind != "act":
                         yield [arrived.entry.header, arrived.entry.signature, None]
-
-
-def stretches(arrivals: Sequence[int]) -> Iterator[tuple[int, int]]:
-    """Yield (first, count) for each run of consecutive arrivals, splitting long runs so that each is cheap to read."""
-    for _, group in groupby(enumerate(arrivals), lambda pair: (pair[1] - pair[0], pair[0] // _STRETCH_MAX)):
-        run = [arrival for _, arrival in group]
-        yield run[0], len(run)
 
 
 def _signed_row(entry: Entry) -> SignedRow:

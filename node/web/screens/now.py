@@ -48,7 +48,8 @@ def now(call: PageCall) -> Response:
         limits = None if call.part("all") else _screen_limits()
         news_max = list_limits.NEWS_ROWS if call.part("all") == "1" else SEQ_MAX  # years of it take a second click
         inbox = load_inbox(session, node, status, limits=limits, news_max=news_max)
-        seized = figures(send(node, StatsRequest(words="since:24h", by="substance")), "substance")
+        request = StatsRequest(words="since:24h", by="substance")  # it would wait for the whole index
+        seized = [] if node.coverage.is_lagging else figures(send(node, request), "substance")
         hits = hit_cards(call, node, inbox.now_ms)
         list_notices = reader_list_notices(session, node, status, inbox)
         decisions = load_decisions(node, call.shift.owner)

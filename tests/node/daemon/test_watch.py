@@ -1,6 +1,6 @@
 """The daemon's watch, while the indexer works beside it."""
 
-from node.daemon.control.watch import MatchStream
+from ledger.search.sqlite.projection import Projection
 from tests.support.office import Office
 from tests.support.watcher import Watcher
 
@@ -13,17 +13,15 @@ def test_an_entry_that_is_indexed_during_a_search_is_reported_once(tmp_path, mon
     second = office.write(0, "add", "vehicle", "plate=01A222AA", "make=Watched", by=0)
 
     # A search reads the index's cursor first. Here the indexer commits the second record just after that.
-    ask = MatchStream._ask
+    progress = Projection.progress
 
-    async def ask_with_earlier_cursor(stream, request):
-        answer, is_whole = await ask(stream, request)
-        if request["op"] == "find":
-            answer["cursor"] -= 1
-        return answer, is_whole
+    def earlier_progress(index, ledger):
+        return progress(index, ledger)._replace(cursor=index.cursor() - 1, skimmed=index.cursor() - 1)
 
     with monkeypatch.context() as patch:
-        patch.setattr(MatchStream, "_ask", ask_with_earlier_cursor)
-        assert [line["id"] for line in watcher.read_news()] == [second]
+        patch.setattr(Projection, "progress", earlier_progress)
+        lines = watcher.read_news()
+    assert [line["id"] for line in lines + watcher.read_news()] == [second]
     office.ok(0, "fix", first, "model=Cobalt", by=0)
     assert [(line["id"], line.get("change")) for line in watcher.read_news()] == [(first, "corrected")]
 

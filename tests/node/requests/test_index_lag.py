@@ -20,6 +20,7 @@ from node.home.layout import write_settings
 from node.system.subprocesses import python
 from protocol.body import encode_record
 from tests.support.cluster import Cluster, until
+from tests.support.office import Office
 
 pytestmark = pytest.mark.live
 CASE = encode_record("case", {"title": "Qorovul"})
@@ -176,3 +177,14 @@ def test_status_answers_while_a_damaged_index_is_built_anew(cluster: Cluster) ->
 
     until(is_well, 60, "the index is whole again")
     until(lambda: main(["--home", str(node.home.path), "find", "qorovul"]) == 0, 30, "all is searched")
+
+
+def test_a_write_succeeds_although_the_index_lags(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(*_: object) -> int:
+        raise StorageError("the disk is full")
+
+    office = Office(tmp_path, nodes=1)
+    office.write(0, "add", "vehicle", "plate=01A111AA", by=0)
+    monkeypatch.setattr(Projection, "catch_up", fail)
+    status, _out, err = office.run(0, "add", "vehicle", "plate=01A222AA", by=0)
+    assert (status, "incomplete search" in err) == (0, True)

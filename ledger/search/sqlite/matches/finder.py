@@ -66,6 +66,7 @@ class MatchFinder:
         self._query = query
         self._now_ms = now_ms
         self._after = after
+        self._before = SEQ_MAX if query.before is None else query.before
         self._where, self._values = build_filters(query, now_ms, authors, db)
         if not query.marked and query.asks_content:
             self._where.append(_IS_UNMARKED)
@@ -130,10 +131,11 @@ class MatchFinder:
 
     def _scan(self, index: str, narrowing: Condition, limit: int) -> list[int]:
         """Return the newest records that pass both `narrowing` and the filters, unordered."""
-        conditions = " AND ".join(filter(None, [narrowing[0], *self._where, "d.arrival > ?"]))
+        conditions = " AND ".join(filter(None, [narrowing[0], *self._where, "d.arrival > ? AND d.arrival < ?"]))
         sql = f"SELECT d.arrival FROM docs d {index} WHERE {conditions} ORDER BY d.arrival DESC LIMIT ?"  # noqa: S608
         sql = f"SELECT json_group_array(arrival) FROM ({sql})"  # noqa: S608
-        (arrivals,) = self._db.execute(sql, (*narrowing[1], *self._values, self._after, limit)).fetchone()
+        values = (*narrowing[1], *self._values, self._after, self._before, limit)
+        (arrivals,) = self._db.execute(sql, values).fetchone()
         return [*json.loads(arrivals)]
 
     def _collect(
@@ -173,7 +175,8 @@ class MatchFinder:
         Successive records whose present words match come as one list. Any other entry comes with the arrival of its
         record, which is inverted, and so negative, if the record does not have the words now.
         """
-        corrected = _CorrectedMatches(self._db, match, _join_filters(self._where), self._values, self._after)
+        searched = range(self._after + 1, self._before)
+        corrected = _CorrectedMatches(self._db, match, _join_filters(self._where), self._values, searched)
         for batch, records in self._read_batches(match, limit):
             corrected_docs = [*corrected.take_from(batch[-1])]
             entries = sorted({*batch, *corrected_docs}, reverse=True) if corrected_docs else batch
@@ -204,7 +207,10 @@ class MatchFinder:
             f" LEFT JOIN steps s ON s.arrival = words.rowid LEFT JOIN docs d ON d.arrival = {doc}"
             f" WHERE words MATCH ? AND words.rowid > ? AND words.rowid < ?{filters} ORDER BY words.rowid DESC LIMIT ?)"
         )
-        before, size = SEQ_MAX, limit + isqrt(limit) + 1  # some more, since several entries may be about one record
+        before, size = (
+            self._before,
+            limit + isqrt(limit) + 1,
+        )  # some more, since several entries may be about one record
         while True:
             row = self._db.execute(sql, (match, after, before, *values, size)).fetchone()
             entries, other_entries, docs = map(json.loads, row)
@@ -236,13 +242,15 @@ class _CorrectedMatches:
     Such a record may match although none of its entries does: one word is from its creation, and one from a correction.
     """
 
-    def __init__(self, db: sqlite3.Connection, match: str, filters: str, values: Sequence[object], after: int) -> None:
+    def __init__(
+        self, db: sqlite3.Connection, match: str, filters: str, values: Sequence[object], searched: range
+    ) -> None:
         sql = (
             "SELECT d.arrival, r.step FROM current_words CROSS JOIN docs d ON d.arrival = current_words.rowid"  # noqa: S608
             " CROSS JOIN rewritten r ON r.doc = d.arrival"
             f" WHERE current_words MATCH ?{filters} ORDER BY current_words.rowid DESC"
         )
-        self._db, self._match, self._after = db, match, after
+        self._db, self._match, self._searched = db, match, searched
         self._rows = db.execute(sql, (match, *values))
         self._docs: set[int] = set()
         self._oldest_read = float("inf")
@@ -272,7 +280,7 @@ class _CorrectedMatches:
         doc, last_step = row
         self._oldest_read = doc
         self._docs.add(doc)
-        if doc > self._after or (last_step > self._after and not self._has_always_matched(doc)):
+        if doc in self._searched or (last_step in self._searched and not self._has_always_matched(doc)):
             self._untaken.append(doc)
 
     def _has_always_matched(self, doc: int) -> bool:

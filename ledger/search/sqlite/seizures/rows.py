@@ -147,28 +147,29 @@ class _LinkedReport(NamedTuple):
     substances: frozenset[str | None]  # None stands for any that the table `items` does not have in full
 
 
-def update_seizure_tables(db: sqlite3.Connection, ledger: Ledger, first_new: int = 2**63 - 1) -> None:
-    """Follow the changes of the open transaction, and add the records from the arrival number `first_new` on.
+def update_seizure_tables(db: sqlite3.Connection, ledger: Ledger, new: range = range(0)) -> None:
+    """Follow the changes of the open transaction, and add the records with the arrival numbers `new`.
 
     Cost: in proportion to the new and changed seizures, and to the reports that are linked with them.
     """
+    bounds = new.start, new.stop - 1
     if db.execute("SELECT 1 FROM linked_reports WHERE doc IS NULL LIMIT 1").fetchone():
         db.execute(
             "INSERT INTO stale_reports SELECT record FROM docs CROSS JOIN linked_reports USING (record)"
-            " WHERE arrival >= ? ON CONFLICT DO NOTHING",
-            (first_new,),
+            " WHERE arrival BETWEEN ? AND ? ON CONFLICT DO NOTHING",
+            bounds,
         )
     for pair in db.execute("DELETE FROM new_pairs RETURNING low, high").fetchall():
         _add_pair(db, ledger, pair)
     if stale_reports := [record for (record,) in db.execute("SELECT record FROM stale_reports")]:
         _regroup(db, ledger, stale_reports)
         db.execute("DELETE FROM stale_reports")
-    db.execute("DELETE FROM stale_seizures WHERE doc >= ?", (first_new,))
     if db.execute("SELECT 1 FROM stale_seizures LIMIT 1").fetchone():
         db.execute("DELETE FROM seized WHERE (at_ms, doc) IN (SELECT at_ms, doc FROM stale_seizures)")
         db.execute(f"INSERT INTO seized {_ROWS} AND d.arrival IN (SELECT doc FROM stale_seizures)")  # noqa: S608
         db.execute("DELETE FROM stale_seizures")
-    db.execute(f"INSERT INTO seized {_ROWS} AND d.arrival >= ?", (first_new,))
+    # Those that were stale, or were indexed out of turn, have their rows already.
+    db.execute(f"INSERT INTO seized {_ROWS} AND d.arrival BETWEEN ? AND ? ON CONFLICT DO NOTHING", bounds)
 
 
 def _add_pair(db: sqlite3.Connection, ledger: Ledger, pair: tuple[bytes, bytes]) -> None:

@@ -66,7 +66,8 @@ def _watch_inbox(session: Session) -> int:
     """
     session.memory.asks_to_open = False
     printed_ids: set[str] = set()
-    cursor, closed = None, 0
+    cursor: int | None = None
+    closed = 0
     with open_reading(session) as node:
         if not node.running:
             raise LocalError(
@@ -78,7 +79,8 @@ def _watch_inbox(session: Session) -> int:
             alarm(warning)
         status = send(node, StatusRequest())
         while True:
-            if cursor is None or send(node, NewsRequest(after=cursor, limit=1))["cursor"] != cursor:
+            news = None if cursor is None else send(node, NewsRequest(after=cursor, limit=1))
+            if news is None or news["cursor"] != cursor or news["rows"]:  # an alert may be indexed out of turn
                 inbox = load_inbox(session, node, status)
                 sections = pressing_sections(_drop_printed(inbox, printed_ids))
                 print_sections(sections, screen_height())

@@ -1,0 +1,57 @@
+"""Two nodes, of which the second is made busy in the three ways that must not delay an alert."""
+
+from contextlib import closing
+from pathlib import Path
+
+from ledger.entries.ledger import load
+from ledger.storage.lmdb_store import open_lmdb
+from node.api.submit import run_request
+from node.client.connection import request
+from protocol.acts import Revoke, encode_act
+from tests.bench.pair import WAIT_S, Pair, holding, number
+from tests.bench.work import fill
+from tests.support.cluster import Cluster, seeded, sign_run, until
+
+
+class BusyReceiver:
+    """The sender holds `size` records of one key, which the receiver lacks. `officer` has written nothing."""
+
+    def __init__(self, folder: Path, size: int) -> None:
+        self.cluster = Cluster.found(folder, nodes=2, officers=2)
+        self.sender, self.receiver = self.cluster.nodes
+        self.officer, self._feed = self.cluster.officers
+        self._pair = Pair(self.cluster)
+        fill(self.sender, [self._feed], size)
+        self.situations = {
+            "has just received the records": self.receive,
+            "is rebuilding its index": self.rebuild,
+            "has just learnt that their key is revoked": self.revoke,
+        }
+
+    def receive(self) -> None:
+        """Start both nodes, and return when the records are durable at the receiver."""
+        self.cluster.start([self.sender], linked=False)
+        until(lambda: number(self.sender, "projected") >= number(self.sender, "arrived"), WAIT_S, "the sender's index")
+        self.cluster.start([self.receiver], linked=False)
+        self.wait_for_entries()
+
+    def rebuild(self) -> None:
+        self.receiver.ask("reindex")
+
+    def revoke(self) -> None:
+        root = seeded("test", "mia")
+        with closing(open_lmdb(self.sender.home.store_path, readonly=True)) as storage:
+            ledger = load(storage)
+            act = encode_act(Revoke(self._feed.public, 0, None, "stolen"))
+            run = sign_run(ledger.network_id, root, Cluster.place(ledger, root), [("act", act)], 4)
+        request(self.sender.home.socket_path, run_request(run))
+
+    def wait_for_entries(self) -> None:
+        with holding(self.receiver, number(self.sender, "arrived")) as holds:
+            until(holds, WAIT_S, "the entries", poll_s=0.005)
+
+    def settle(self) -> None:
+        """Wait until both nodes hold the same and have indexed it."""
+        self._pair.settle()
+        for node in self.cluster.nodes:
+            until(lambda node=node: number(node, "projected") >= number(node, "arrived"), WAIT_S, "the index")
