@@ -43,7 +43,7 @@ class BoundedIndex(Projection):
                 return super().catch_up(ledger, most, should_pause=should_pause)
             except _NoRoomError:
                 if most == 1:
-                    while self.index_alerts(ledger, short_backlog=0):
+                    while self.index_alerts(ledger, is_stuck=True):
                         continue
                     raise
                 most = max(1, most // 4)

@@ -211,14 +211,16 @@ class Projection(Search):
                 return rebuilt_count + self._take(db, ledger, most, should_pause)
             return self._take(db, ledger, most, should_pause)
 
-    def index_alerts(self, ledger: Ledger, *, short_backlog: int = _CHUNK) -> bool:
+    def index_alerts(self, ledger: Ledger, *, is_stuck: bool = False) -> bool:
         """If many entries are waiting, index the alerts among some of them. Return False if there was nothing to do.
 
+        `is_stuck` says that even a few entries would not be indexed in their turn.
         Cost: about 2 us for each other record, 10 us for each other step, and one lookup for each alert in the index.
         """
         with self._connect_for(ledger) as db:
             first, due = state_of(db, "skimmed"), ledger.arrival()
-            if first == due or (due - state_of(db, "cursor") <= short_backlog and not state_of(db, "stale")):
+            is_short = due - state_of(db, "cursor") <= _CHUNK and not state_of(db, "stale")
+            if first == due or (is_short and not is_stuck):
                 return False
             rows, stop = list[StoredEntry](), first
             for chunk, stop in _read_chunks(ledger, first, _SKIM_ENTRIES, backlog.ALERT_BYTES):  # noqa: B007  # the last counts

@@ -71,12 +71,16 @@ def test_the_index_stops_at_the_limit_and_goes_on_when_it_is_raised(cluster: Clu
     home = cluster.nodes[0].home
     with closing(open_direct(home)) as node:
         assert not any(flood(cluster, node, 15))
+        officer, drafts = cluster.officers[0], [("record", encode_record("alert", {"targets": ["01A777BC"]}), ())]
+        run, ids = sign_run(officer, node.ledger.network_id, Cluster.place(node.ledger, officer), drafts, 1 << 41)
+        node._apply(node.ledger.commit([(run,)]))
     with closing(home.open_store()) as storage:
         ledger = load(storage)
         with closing(BoundedIndex(limited(home, 4))) as index:
             with pytest.raises(StorageError, match="store_mib_max"):
                 list(iter(lambda: index.catch_up(ledger), 0))
             assert 0 < index.cursor() < ledger.arrival()
+            assert [alert.record for alert in index.listed("alert")] == [*ids]
             assert storage.size_bytes() + measure_index(home.search_path) < 4 * MIB * 7 // 8
         with closing(BoundedIndex(limited(home, 64))) as index:
             index.catch_up(ledger)
