@@ -44,7 +44,8 @@ def write_deb(folder: Path, out: Path, version: str, machine: str) -> Path:
     with TemporaryDirectory(dir=folder.parent) as scratch:
         root = Path(scratch)
         copytree(folder, root / "opt/hamkor", copy_function=os.link)
-        _put(_DEBIAN / "hamkor.service", root / "usr/lib/systemd/system/hamkor.service")
+        for unit in _DEBIAN.glob("*.service"):
+            _put(unit, root / "usr/lib/systemd/system" / unit.name)
         _move_share(root, version)
         _put(_DEBIAN / "hamkor.desktop", root / "usr/share/applications/hamkor.desktop")
         files = sorted(file for file in root.rglob("*") if file.is_file())

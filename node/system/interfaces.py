@@ -38,6 +38,12 @@ def machine_hosts() -> list[str]:
     return list(dict.fromkeys(str(host) for _name, host in ranked))
 
 
+def interface_with(address: IPv4Address) -> str:
+    """Return the name of the interface that has this address, or "" if none has it now."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as kernel:
+        return next((name for name, host in _list_ipv4(kernel) if host == address), "")
+
+
 def _list_ipv4(kernel: socket.socket) -> Iterator[tuple[str, IPv4Address]]:
     """Yield (interface name, address) for each IPv4 address of this machine."""
     listed = array("B", bytes(_IFREQ_BYTES * _LISTED_MAX))

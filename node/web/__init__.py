@@ -5,4 +5,5 @@ A screen is one file in `screens/`, whose table `ADDRESSES` says which requests 
 is in `core/`, the templates base, parts and icons, and the style sheets page and panels.
 
 Start reading at `app.py`. Only `command.py`, which declares the command, imports `node.cli`.
+`station/` serves the same screens to paired phones and PCs.
 """

@@ -24,6 +24,7 @@ from tests.bench.local import Bench, admission, append, audit, commands, memory
 from tests.bench.network import gossip, idle, many, sync
 from tests.bench.page import page
 from tests.bench.sealed import elsewhere, sealed
+from tests.bench.station import station
 from tests.bench.stick import stick
 from tests.bench.table import Table, timed
 from tests.bench.tables import export, tables
@@ -34,7 +35,7 @@ ROWS: dict[str, Callable[[Bench], None]] = {
     "append": append, "admission": admission, "audit": audit, "sync": sync, "stick": stick, "idle": idle, "many": many,
     "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth, "changes": changes,
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "export": export, "page": page, "hits": hits,
-    "thin": thin, "breaking": breaking, "fleet": fleet, "years": years, "alerts": alerts,
+    "thin": thin, "breaking": breaking, "fleet": fleet, "years": years, "alerts": alerts, "station": station,
 }  # fmt: skip
 
 

@@ -31,6 +31,15 @@ INSTALL = f"apt-get install --yes --quiet --reinstall /pkg/{DEB}"
 SECRET = "--passphrase-fd 9 9<<<'a long passphrase'"
 HQ = "~hq/hamkor-*/hamkor"
 NEW_NODE = "--name imt-4 --unit imt-4 --agency scc --listen /ip4/127.0.0.1/tcp/4094 --kdf interactive"
+DEVICE = """
+import re, ssl, sys, urllib.request as web
+tls = ssl.create_default_context(cafile=".hamkor-station/localhost.crt")
+browser = web.build_opener(web.HTTPSHandler(context=tls), web.HTTPCookieProcessor())
+browser.addheaders = [("Origin", origin := "https://localhost:4091")]
+officer = re.search('option value="(.*?)"', browser.open(sys.argv[1], b"").read().decode())[1]
+browser.open(origin + "/enter", f"officer={officer}&:passphrase=a+long+passphrase".encode())
+print(browser.open(origin + "/find", b"words=denov").read().decode())
+"""
 
 
 def found_network(machine: Debian) -> None:
@@ -225,6 +234,22 @@ def test_upgrade_stops_the_node_before_its_files_change_and_starts_it(machine: D
     machine.runs("dpkg --configure hamkor")
     assert machine.service("MainPID") not in (pid, "0")
     assert "Denov" in machine.runs("hamkor find denov", "bek")
+
+
+def test_station_serves_a_device_from_an_account_of_the_group_and_outlives_an_upgrade(machine: Debian) -> None:
+    unit = "hamkor-station@bek"
+    machine.fails(f"systemctl start {unit}")  # it has no address yet
+    machine.runs(
+        "hamkor page --serve localhost >served & until grep -q Serving served; do sleep .2; done; kill $!; wait", "bek"
+    )
+    machine.runs(f"systemctl start {unit}")
+    code = json.loads(machine.runs("hamkor page --pair phone --key bek.key --json 2>/dev/null", "bek"))["address"]
+    assert "Denov" in machine.runs(f"python3 -c {shlex.quote(DEVICE)} {code}", "bek")
+    machine.runs(f"dpkg --unpack /pkg/{DEB}")
+    machine.fails(f"systemctl is-active {unit}")
+    machine.runs("dpkg --configure hamkor")
+    until(lambda: machine.tries(f"systemctl is-active {unit}")[0] == 0, "the station is back")
+    machine.runs(f"systemctl stop {unit}")
 
 
 def test_node_starts_at_boot(machine: Debian) -> None:

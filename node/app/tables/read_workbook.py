@@ -15,12 +15,12 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from datetime import date, datetime, timedelta
 from decimal import Decimal
-from functools import lru_cache
 from io import BytesIO
 from mmap import ACCESS_READ, MADV_DONTNEED, mmap
 from pathlib import Path
 from shutil import copyfileobj
 from tempfile import TemporaryFile
+from threading import local
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from keys.errors import UsageError
@@ -142,8 +142,8 @@ def rows_of(path: Path, name: str) -> Iterator[tuple[int, list[str]]]:
 
 
 def forget_workbook() -> None:
-    """Free the memory of the workbook that was read last."""
-    _cached_workbook.cache_clear()
+    """Free the memory of the workbook that this thread read last."""
+    _last_read.version = _last_read.workbook = None
 
 
 def _open(path: Path, file_name: str = "") -> "_Workbook":
@@ -152,15 +152,21 @@ def _open(path: Path, file_name: str = "") -> "_Workbook":
         status = path.stat()
     except OSError as error:
         raise UsageError("{file} cannot be read as a table: {why}", file=file_name or path.name, why=error) from None
-    slot = _cached_workbook(path, status.st_ino, status.st_size, status.st_mtime_ns)
-    if not slot:
-        slot.append(_Workbook(path, file_name or path.name))
-    return slot[0]
+    version = path, status.st_ino, status.st_size, status.st_mtime_ns
+    if _last_read.workbook is None or _last_read.version != version:
+        forget_workbook()
+        _last_read.workbook, _last_read.version = _Workbook(path, file_name or path.name), version
+    return _last_read.workbook
 
 
-@lru_cache(1)
-def _cached_workbook(_path: Path, *_version: int) -> "list[_Workbook]":
-    return []
+class _LastRead(local):
+    """Each thread has its own, because several officers at a station may import at once."""
+
+    version: tuple[Path, int, int, int] | None = None
+    workbook: "_Workbook | None" = None
+
+
+_last_read: Final = _LastRead()
 
 
 class _Workbook:

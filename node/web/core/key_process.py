@@ -1,7 +1,7 @@
 """A process that opens a key file and signs for the page alone, so that the key never enters the page's own memory.
 
-It is used where `hamkor unlock` is not: on a shared account, and for keys without a passphrase. It answers as the
-keeper does (`keys/keeper.py`), over an unnamed socket, and exits when the page closes that socket.
+It is used where `hamkor unlock` is not: on a shared account, at a station, and for keys without a passphrase. It
+answers as the keeper does (`keys/keeper.py`), over an unnamed socket, and exits when the page closes that socket.
 """
 
 import socket
@@ -11,7 +11,7 @@ from pathlib import Path
 from threading import Lock, Thread
 from typing import Final
 
-from keys.errors import HamkorError, KeyFileError
+from keys.errors import HamkorError, KeyFileError, PassphraseError
 from keys.keeper import KeptKey, answer_request
 from keys.keyfile import load_key_file
 from keys.locked_memory import close_to_others
@@ -20,6 +20,7 @@ from node.system.subprocesses import python
 from node.text.i18n import language, translate, use
 
 _READY: Final = b"="
+_WRONG: Final = b"?"  # precedes the message about a wrong passphrase
 _WAIT_S: Final = 120.0  # enough for the most expensive key derivation on a slow machine
 
 
@@ -51,7 +52,8 @@ def open_privately(path: Path, passphrase: bytes) -> OpenedKey:
         raise KeyFileError("the key cannot be kept unlocked: {why}", why=error) from None
     if answer != _READY:
         page_socket.close()
-        raise KeyFileError(answer.decode() or "its process exited immediately")
+        error_type = PassphraseError if answer.startswith(_WRONG) else KeyFileError
+        raise error_type(answer.removeprefix(_WRONG).decode() or "its process exited immediately")
     return _SharedKey(page_socket)
 
 
@@ -61,7 +63,7 @@ def _serve(stream: socket.socket, path: Path) -> None:
     try:
         key, owner = load_key_file(path, stream.recv(REQUEST_BYTES_MAX).removeprefix(_READY))
     except HamkorError as error:
-        stream.send(translate(error.told).encode())
+        stream.send((_WRONG if isinstance(error, PassphraseError) else b"") + translate(error.told).encode())
         return
     description = {
         "public": key.public.hex(),

@@ -70,7 +70,7 @@ class PageCall:
         if key is None or shift is None:
             return False
         passphrase = self.passphrase if ":passphrase" in self.form else None
-        self.shift, self.session = shift, PageSession(self.workplace.home, shift, key, passphrase)
+        self.shift, self.session = shift, PageSession(self.workplace, shift, key, passphrase)
         shift.owner = self.session.as_certified(shift.owner)  # the officer may move during a shift
         self.session.node_passphrase = str(self.form.get(":node-passphrase", "")).encode()
         if shift.purpose_address and f"{self.path}/".startswith(f"{shift.purpose_address}/") and not self._is_renewal:
@@ -152,6 +152,8 @@ class PageCall:
         """Render a screen in its frame, with the notices so far below it. `renews` reloads it when entries arrive."""
         purpose, notices = self.session.why, []
         if not self._is_renewal:
+            if self.shift.is_download_new:
+                values["download"], self.shift.is_download_new = self.shift.download, False
             notices, self.shift.notices = self.shift.notices, []
             self.shift.purpose_address = self.shift.purpose_address if purpose else ""
         rows = [row for op, answer in self._answers for row in content_rows(op, answer) if row["marked"]]
@@ -165,7 +167,7 @@ class PageCall:
             masked=hidden,
             marked_left_out=max([0, *left_out]),
             typed={} if values.get("asks_purpose") else self.shift.typed.small_forms(self.path),
-            key_warnings=self._warn_of_key(),
+            key_warnings=[*self._warn_of_key(), *self.workplace.warnings()],
             renews=renews and not purpose,
             purpose=purpose,
             notices=notices,
@@ -205,6 +207,7 @@ class PageCall:
             render(
                 name,
                 shift=self.workplace.shift,
+                is_device=self.workplace.is_device,
                 changes=self._changes,
                 path=self.path,
                 address=f"{self.path}?{query}" if query else self.path,

@@ -1,6 +1,7 @@
 """The session that the page gives to actions. It signs through other processes, and opens no officer's key file."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 
 from keys.errors import KeyFileError
@@ -8,13 +9,14 @@ from keys.keyfile import KeyOwner, load_key_file
 from keys.signing import SigningKey
 from keys.unlocked_key import OpenedKey
 from node.app.core.session import Session
+from node.app.reading import purpose
 from node.client import Node
 from node.home import Home
 from node.text.i18n import translate
-from node.web.core.key_process import open_privately
-from node.web.core.shift import Shift, has_passphrase
+from node.web.core.shift import Shift, Workplace, has_passphrase
+from protocol.codec import Value
 from protocol.entry import EntryId
-from protocol.frame import Draft
+from protocol.frame import Draft, Run
 
 
 class NoPassphraseError(Exception):
@@ -24,7 +26,8 @@ class NoPassphraseError(Exception):
 class PageSession(Session):
     """The session of one request, with the passphrase that came with it, if any."""
 
-    def __init__(self, home: Home, shift: Shift, key: OpenedKey, passphrase: bytes | None) -> None:
+    def __init__(self, workplace: Workplace, shift: Shift, key: OpenedKey, passphrase: bytes | None) -> None:
+        home = workplace.home
         super().__init__(command="page", home_option=home.path, key_option=shift.path)
         self.memory.unlocked[shift.path] = key, shift.owner
         self.memory.exercise_named = True  # the banner does that
@@ -33,6 +36,7 @@ class PageSession(Session):
         self.has_written = False  # once the action has signed a record or a step, it must not run again
         self.node_passphrase = b""  # of the node's own key, if the form has it
         self._home = home
+        self._open_key = workplace.open_key
         self._shift = shift
         self._key = key
         self._passphrase = passphrase
@@ -43,6 +47,12 @@ class PageSession(Session):
         """The page's home, whose files were read when it started."""
         return self._home
 
+    @contextmanager
+    def node(self) -> Iterator[Node]:
+        """Open the node so that the officer signs every logged reading, whichever action asks for it."""
+        with super().node() as node:
+            yield _SignedReadings(self, node)
+
     def unlock(self, path: Path, *_ranks: str, **_checks: object) -> tuple[SigningKey, KeyOwner]:
         """Return the key after checking its passphrase, even though it is already open. Raises NoPassphraseError."""
         if path == self._home.key_path:
@@ -50,7 +60,7 @@ class PageSession(Session):
         if self._passphrase is None and (self._shift.shared or has_passphrase(path)):
             raise NoPassphraseError
         try:
-            self._proven = self._proven or open_privately(path, self._passphrase or b"")
+            self._proven = self._proven or self._open_key(path, self._passphrase or b"")
         except KeyFileError as error:
             raise NoPassphraseError(translate(error.told)) from None
         return self._proven, self._shift.owner
@@ -78,3 +88,24 @@ class PageSession(Session):
         for key in (self._proven, self._key):
             if key is not None and key is not self._shift.private_key:
                 key.close()
+
+
+class _SignedReadings:
+    """A `Node` that adds the officer's signature to readings. Otherwise the log would name only the page's account."""
+
+    def __init__(self, session: Session, node: Node) -> None:
+        self._session, self._node = session, node
+        self.running, self.coverage = node.running, node.coverage
+
+    def ask(self, op: str, **fields: Value) -> Value:
+        if fields.get("sign"):
+            return self._node.ask(op, **fields)
+        return purpose.ask(self._session, self._node, op, fields)
+
+    def follow(self, op: str, **fields: Value) -> Iterator[Value]:
+        if fields.get("sign"):
+            return self._node.follow(op, **fields)
+        return purpose.follow(self._session, self._node, op, fields)
+
+    def submit(self, run: Run) -> Value:
+        return self._node.submit(run)

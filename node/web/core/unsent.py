@@ -40,6 +40,7 @@ class UnsentInput:
     forms: dict[str, TypedForm] = field(default_factory=dict)  # the latest last
     uploads: dict[str, tuple[str, bytearray]] = field(default_factory=dict)  # token -> name and content
     corrections: Tokens[Target] = field(default_factory=Tokens)  # records as their forms showed them
+    sent_forms: Tokens[str] = field(default_factory=Tokens)  # where each led, so that a repeated form is signed once
 
     def keep(self, key: str, form: TypedForm) -> None:
         """Remember a form, or forget it if it has no fields. The oldest gives way, an untouched one first."""

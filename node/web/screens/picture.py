@@ -39,8 +39,8 @@ from node.text.labels import amount_text
 from node.text.mass_column import mass_column
 from node.web.core.gate import PRINTABLE_POLICY, framed
 from node.web.core.request import PageCall, Responder
-from node.web.screens.exports import EXPORTS, SAVING, save_export
-from node.web.screens.files import new_saved_path
+from node.web.screens.exports import EXPORTS, save_export
+from node.web.screens.files import saving
 from protocol import list_limits
 from protocol.zone import local
 
@@ -123,10 +123,9 @@ def export(call: PageCall) -> Response:
             shown, titles = load_figures(call.session, node, period, today), agency_titles(node)
             warnings = describe_restrictions(call.session, node, shown)
         banners = [*filter(None, (exercise_banner(call.workplace.exercise), *warnings))]
-        with SAVING:
-            path = new_saved_path("figures", f".{format_}")
+        with saving(call, "figures", f".{format_}") as (path, name):
             save_figures(path, shown, titles, banners)
-        call.shift.notices = [(_("Saved as {path}.").format(path=path), False), *((text, True) for text in warnings)]
+        call.shift.notices = [(_("Saved as {path}.").format(path=name), False), *((text, True) for text in warnings)]
     else:
         save_export(call, format_, f"type:seizure {period.query}")
     return call.go(f"/picture?{_parameters_of(period)}")

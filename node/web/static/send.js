@@ -1,11 +1,18 @@
 // Sends the forms that run a command. Its questions and refusals appear in a dialog, so the typed text stays.
-import { forget, textsOf } from "./typed.js";
+import { forget, remember, textsOf, tokens } from "./typed.js";
 
 const dialog = document.querySelector("dialog");
-const tokens = new WeakMap(); // by which a form that is sent twice is signed once
+let connection = new AbortController();
+
+// A request over Wi-Fi that has gone would wait for minutes.
+document.addEventListener("unreached", () => {
+  connection.abort(new TypeError("Failed to fetch"));
+  connection = new AbortController();
+});
 
 export async function post(address, body, headers = {}) {
-  return (await fetch(address, { method: "POST", body, headers: { Accept: "application/json", ...headers } })).json();
+  const options = { method: "POST", body, headers: { Accept: "application/json", ...headers }, signal: connection.signal };
+  return (await fetch(address, options)).json();
 }
 
 // Shows a question; gives the fields of its answer, or null.
@@ -26,10 +33,10 @@ function ask(html) {
 
 // Hands a file to the page's process. Gives the reply with its token, or null once the officer has seen why not.
 export async function upload(file) {
-  const unanswered = () => ({ dialog: document.querySelector("#unanswered").innerHTML });
+  const unanswered = () => ({ dialog: document.querySelector("#unsent, #unanswered").innerHTML });
   const reply = await post("/upload", file, { "X-Name": encodeURIComponent(file.name) }).catch(unanswered);
   if (reply.go) location.assign(reply.go);
-  else if (reply.dialog) await ask(reply.dialog);
+  else if (reply.dialog && (await ask(reply.dialog))) return upload(file); // a camera's photo may exist nowhere else
   return reply.token ? reply : null;
 }
 
@@ -67,6 +74,7 @@ addEventListener("submit", async event => {
   try {
     await send(form, event.submitter);
   } catch {
+    if ("key" in form.dataset || form.querySelector("[type=text], textarea")) remember(form); // now with its token
     await ask(document.querySelector("#unanswered").innerHTML);
   } finally {
     form.ariaBusy = null;

@@ -3,23 +3,29 @@
 const TEXTS = "[type=text], textarea, select";
 const { owner, typed } = document.body.dataset;
 const changed = new Map(); // by key, the latest state that is not reported yet
+const REPORT_MS = 15_000;
+export const tokens = new WeakMap(); // by which a form that is sent twice is signed once
 let reporting = Promise.resolve();
 
 // The fields of a form that are text. A passphrase is among them only when the form is sent.
 export const textsOf = (form, button) => [...new FormData(form, button)].filter(([, value]) => typeof value === "string");
 
-function reportChanges() {
-  const bodies = [...changed.values()];
-  changed.clear();
-  const report = body => fetch("/typed", { method: "POST", body, keepalive: `${body}`.length < 30_000 });
-  return Promise.allSettled(bodies.map(report)); // if the process has ended, live.js says so
+async function reportOne([key, change]) {
+  const body = new URLSearchParams([...change.fields, [":once", tokens.get(change.form) ?? ""]]);
+  await fetch("/typed", { method: "POST", body, keepalive: `${body}`.length < 30_000, signal: AbortSignal.timeout(REPORT_MS) });
+  if (changed.get(key) === change) changed.delete(key);
 }
+
+// What cannot be reported now waits for the next call, which live.js makes when the connection is back.
+const reportChanges = () => Promise.allSettled([...changed].map(reportOne));
+export const isReported = () => !changed.size;
+export const reportAll = () => (reporting = reporting.then(reportChanges)).then(isReported);
 
 function report(form, fields) {
   const key = form.dataset.key ?? `${location.pathname} ${form.getAttribute("action")}`;
   const screen = form.dataset.key ?? location.pathname;
-  changed.set(key, new URLSearchParams([...fields, [":owner", owner], [":key", key], [":back", screen]]));
-  return (reporting = reporting.then(reportChanges));
+  changed.set(key, { form, fields: [...fields, [":owner", owner], [":key", key], [":back", screen]] });
+  return reportAll();
 }
 
 export function remember(form) {

@@ -1,0 +1,135 @@
+"""A team at its station: a phone, and a PC with Chromium or Firefox. The browsers trust only its certificate."""
+
+import signal
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+
+from node.app.station.certificate import authority_path
+from tests.support.browser import Officer
+from tests.support.cluster import HANGS_S, until
+from tests.support.device_browser import device_browser
+from tests.support.page_world import PLATE, Units, running_units
+from tests.support.paths import ROOT
+from tests.support.ports import free_ports
+from tests.support.station_world import HOST, page_json, protect_keys, station_process
+
+pytestmark = [pytest.mark.browser, pytest.mark.parametrize("kind", ["phone", "chromium", "firefox"], scope="module")]
+PHOTO = next((ROOT / "docs").rglob("*.png")).read_bytes()
+Station = subprocess.Popen[str]
+
+
+@pytest.fixture(scope="module")
+def units(kind: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
+    with pytest.MonkeyPatch.context() as patch, running_units(tmp_path_factory.mktemp(kind), 1) as running:
+        patch.setenv("HOME", str(running.folder))
+        yield protect_keys(running)
+
+
+@pytest.fixture(scope="module")
+def station(units: Units) -> Iterator[Station]:
+    with station_process(units.nodes["tosheva"].home, f"{HOST}:{free_ports(1)[0]}") as process:
+        yield process
+
+
+@pytest.fixture(scope="module")
+def officer(units: Units, station: Station, kind: str) -> Iterator[Officer]:
+    address = page_json("--pair", kind, "--key", units.key("tosheva"))["address"]
+    with device_browser(kind, address, authority_path(HOST), units.folder / "device") as browser:
+        browser.shoot("pairing")
+        assert browser.do("faults") == []
+        browser.follow("button", "Pair this device")
+        browser.sign_in()
+        yield browser
+
+
+def skip_time(officer: Officer, seconds: int) -> None:
+    officer.do("run", f"void (Date.now = (now => () => now() + {seconds * 1000})(Date.now))")
+
+
+@contextmanager
+def out_of_range(station: Station) -> Iterator[None]:
+    """Nothing is answered and nothing fails, as when the Wi-Fi has gone. Requests that were sent arrive afterwards."""
+    station.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        station.send_signal(signal.SIGCONT)
+
+
+def count(units: Units, *words: str) -> int:
+    return len(units.run("karimov", "find", *words)["hits"])
+
+
+def test_photo_is_attached_to_a_seizure_and_a_file_comes_back(
+    units: Units, officer: Officer, kind: str, tmp_path: Path
+) -> None:
+    officer.go("location.assign('/new/seizure')")
+    officer.fill("[name=place]", "Sariosiyo posti")
+    officer.fill("[name=vehicles]", PLATE)
+    officer.fill("[name=items]", "geroin 24,35 kg kukun")
+    assert officer.do("run", "!!document.querySelector('.camera')") == (kind == "phone")
+    if kind == "phone":
+        officer.do("run", "addEventListener('click', e => e.target.type === 'file' && e.preventDefault())")
+        officer.click(".camera")
+        officer.see("[type=file][capture=environment][accept='image/*']")
+    report = "report.docx" if kind == "firefox" else "report.pdf"  # Firefox would open that in a tab above ours
+    for name, content in (("image.png", PHOTO), (report, bytes(3 << 20))):
+        (tmp_path / name).write_bytes(content)
+        officer.do("upload", "[type=file]", str(tmp_path / name))
+        officer.see("#tray li", name)
+    officer.shoot("form")
+    officer.follow("#writing .primary")
+    officer.see("img.photo")
+    assert officer.do("faults") == []
+    officer.follow("#files button", report)
+    saved = units.folder / "device/Downloads" / report
+    until(lambda: saved.exists() and saved.stat().st_size == 3 << 20, HANGS_S, "the download")
+
+
+def test_lost_connection_is_shown_and_loses_nothing(
+    units: Units, station: Station, officer: Officer, tmp_path: Path
+) -> None:
+    officer.go("location.assign('/new/seizure')")
+    officer.fill("[name=place]", "Denov")
+    with out_of_range(station):
+        officer.fill("[name=items]", "opiy 5 g kukun")
+        (tmp_path / "tank.png").write_bytes(PHOTO)
+        officer.do("upload", "[type=file]", str(tmp_path / "tank.png"))
+        skip_time(officer, 26)
+        officer.see("#unreached", "out of date")
+        officer.see("dialog", "has not reached the station")
+        officer.shoot("unreached")
+        units.write("karimov", "alert", "send", "--to=imt-4", "Close the road to Denov.")
+    officer.see("#alarms", "Close the road to Denov.")
+    officer.do("gone", "#unreached:not([hidden])")
+    officer.click("dialog button", "Try again")
+    officer.see("#tray li", "tank.png")
+    officer.click("#alarms button")
+    officer.do("gone", "#alarms .alarm")
+    with out_of_range(station):
+        officer.click("#writing .primary")
+        skip_time(officer, 26)
+        officer.click("dialog button", "Back")
+    officer.do("gone", "#unreached:not([hidden])")
+    officer.follow("#writing .primary")
+    officer.see("h1", "opium")
+    assert count(units, "type:seizure", "Denov") == 1
+
+
+def test_screen_empties_after_ten_minutes_and_the_typing_comes_back(station: Station, officer: Officer) -> None:
+    officer.go("location.assign('/new/seizure')")
+    with out_of_range(station):
+        officer.fill("[name=narrative]", "Typed out of range")
+        skip_time(officer, 601)
+        officer.do("gone", "main")
+    officer.follow("#unfinished a")
+    assert officer.value("[name=narrative]") == "Typed out of range"
+
+
+def test_unpairing_empties_the_window(officer: Officer, kind: str) -> None:
+    page_json("--unpair", kind)
+    officer.see("main", "This device is not paired")
