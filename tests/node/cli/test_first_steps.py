@@ -7,6 +7,7 @@ import sys
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -105,8 +106,9 @@ def test_enter_takes_the_inviters_agency_or_none(monkeypatch: pytest.MonkeyPatch
     answers = ["", "", "sss", "1", "", "2", "3", "y"]
     monkeypatch.setattr(TerminalPrompter, "is_present", lambda _self: True)
     monkeypatch.setattr("node.cli.terminal.prompter.line", lambda _: answers.pop(0))
-    assert [_ask_agency(["mia", "scc", "sss"], inviting) for inviting in ("scc", "")] == ["scc", "sss"]
-    assert [_ask_agency(["mia", "scc", "sss"], "scc") for _ in range(2)] == ["scc", "sss"], "another is asked about"
+    names, authority = ["mia", "scc", "sss"], Mock(**{"council.members": {}})
+    assert [_ask_agency(names, authority, inviting) for inviting in ("scc", "")] == ["scc", "sss"]
+    assert [_ask_agency(names, authority, "scc") for _ in range(2)] == ["scc", "sss"], "another is asked about"
     assert not answers
 
 
@@ -125,10 +127,10 @@ def test_news_of_a_period_has_ones_own_and_handover_counts_alerts_that_hold(
     town.ok(f"alert ack {alert}", "Yusupov")
     monkeypatch.setenv("LINES", "8")
     screen = typing("--home mia-hq handover")
-    assert ("still in force" in screen, "open alerts: 1," in screen, "Nothing was" in screen) == (True, True, False)
+    assert ("still in force: 1" in screen, "open alerts: 1" in screen, "Nothing was" in screen) == (True, False, False)
     town.ok(f"alert cancel {alert} found", "Karimov")
     screen = typing("--home mia-hq handover")
-    assert ("cancellations not acknowledged" in screen, "open alerts: 0," in screen) == (True, True)
+    assert ("cancellations not acknowledged" in screen, "open alerts: 1" in screen) == (True, False)
 
 
 @pytest.mark.parametrize("language", LANGUAGES)

@@ -85,7 +85,7 @@ def test_own_processes_start_in_a_folder_with_files_named_as_ours(cluster: Clust
 def test_every_question_to_the_index_says_that_not_all_was_searched(
     cluster: Cluster, words: list[str], monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    def fail(*_: object) -> int:
+    def fail(*_: object, **_options: object) -> int:
         raise StorageError("the disk is full")
 
     home = cluster.nodes[0].home
@@ -180,7 +180,7 @@ def test_status_answers_while_a_damaged_index_is_built_anew(cluster: Cluster) ->
 
 
 def test_a_write_succeeds_although_the_index_lags(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    def fail(*_: object) -> int:
+    def fail(*_: object, **_options: object) -> int:
         raise StorageError("the disk is full")
 
     office = Office(tmp_path, nodes=1)
