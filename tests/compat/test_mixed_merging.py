@@ -43,6 +43,8 @@ def run_released(office: Office, *words: str, signs: bool = False) -> Any:
     return json.loads(done.stdout)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_released_node_shows_a_conflict_until_the_next_correction(office: Office) -> None:
     record = office.write(0, *SEIZURE, "suspects[0]=Aliev", by=0)
     office.both(record)

@@ -56,6 +56,8 @@ def test_released_node_and_todays_hold_the_same(two: Cluster) -> None:
     until(lambda: new.ask("sent", id=known)["linked"][0]["holds"], 30, "it says that it holds the entry")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("commit", RELEASES[1:])
 def test_node_of_a_later_release_and_todays_hold_the_same(two: Cluster, tmp_path_factory, commit) -> None:
     new, old = two.nodes
@@ -73,6 +75,8 @@ def test_node_of_a_later_release_and_todays_hold_the_same(two: Cluster, tmp_path
         assert typed(node, "status")[0] == 0
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_released_node_gives_the_body_that_a_relay_kept_back(two: Cluster) -> None:
     new, old = two.nodes
     network_id, acts = certified(new)
@@ -98,6 +102,8 @@ def test_released_node_gives_the_body_that_a_relay_kept_back(two: Cluster) -> No
     assert [row["refused"] for row in (*new.ask("peers")["peers"], *old.ask("peers")["peers"])] == [{}, {}]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_released_node_gets_what_stands_before_a_text_that_is_gone(two: Cluster, tmp_path: Path) -> None:
     """It refuses a plain row without its body, the whole frame or bundle with it, and bans who sends one."""
     new, old = two.nodes
@@ -128,6 +134,8 @@ def test_released_node_gets_what_stands_before_a_text_that_is_gone(two: Cluster,
     assert [(row["up"], row["banned"], row["refused"]) for row in told] == [(True, False, {})] * 2
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("dialler", [0, 1])
 def test_either_dials_the_other_and_nobody_is_blamed(two: Cluster, dialler: int) -> None:
     """Who dials cannot be dialled, and who is dialled knows no address. Then the released node is upgraded."""

@@ -81,6 +81,8 @@ def run(source: Path, folder: Path, *words: str) -> dict:
     return json.loads(done.stdout)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(("commit", "kind"), [(RELEASES[0], "plain"), *((commit, "sealed") for commit in RELEASES[1:])])
 def test_what_a_release_stored_gives_the_same_answers_today(commit, kind, tmp_path, tmp_path_factory):
     then = run(released_program(tmp_path_factory.getbasetemp(), commit), tmp_path, "write", kind)
@@ -88,6 +90,8 @@ def test_what_a_release_stored_gives_the_same_answers_today(commit, kind, tmp_pa
     assert without_additions(run(ROOT, tmp_path, kind), then) == then
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("commit", RELEASES)
 def test_rows_that_a_release_imported_are_not_imported_again(commit, tmp_path, tmp_path_factory):
     (tmp_path / "t.toml").write_text('[fields]\ntitle = "Name"\n')
@@ -98,6 +102,8 @@ def test_rows_that_a_release_imported_are_not_imported_again(commit, tmp_path, t
     assert (today["known"], today["written"]) == (2, 1)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_released_functions_still_found_a_network_and_write(tmp_path):
     today = run(ROOT, tmp_path, "write", "sealed")
     assert (today["titles"], today["audit"][0]) == (["Shamol", "Termiz"], "sound")

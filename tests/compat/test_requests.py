@@ -167,6 +167,8 @@ def test_every_request_gets_the_answer_that_the_release_gave(release: Path, home
     assert without_additions(ask_everything(ROOT, release, homes), then) == with_reworded_notes(then)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("release", ["e7bafbae"], indirect=True)  # the first with a feed
 def test_cursor_of_the_release_starts_the_feed_again_and_skips_nothing(release: Path, homes: Path) -> None:
     (then,) = type_commands(release, homes, "changes")
@@ -175,6 +177,8 @@ def test_cursor_of_the_release_starts_the_feed_again_and_skips_nothing(release: 
     assert [row["id"] for row in today["rows"]] == [row["id"] for row in then["rows"]] != []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_lists_shared_records_and_targets_read_as_they_did(release: Path, homes: Path) -> None:
     lines = ("readers --key t.key", "find Shamol --key a.key", "hits --key t.key", "desk")
     then = stable(type_commands(release, homes, *lines))
@@ -183,6 +187,8 @@ def test_lists_shared_records_and_targets_read_as_they_did(release: Path, homes:
     assert without_additions(stable(type_commands(ROOT, homes, *lines)), then) == then
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_usb_drive_and_example_programs_of_the_release_work(release: Path, homes: Path) -> None:
     type_commands(ROOT, homes, "--home imt-4 stick usb", "export ledger.bundle")
     (manual,) = [*release.glob("node/programs.md"), *release.glob("docs/api.md")]

@@ -327,6 +327,8 @@ def test_every_truncation_is_refused(family: str, case: Case) -> None:
         assert refused_or(READ[family], raw, case) is REFUSED, len(raw)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(("family", "case"), small(SEALED))
 def test_every_changed_bit_is_refused(family: str, case: Case) -> None:
     for position, raw in enumerate(flips(raw_of(case))):

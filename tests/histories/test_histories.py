@@ -17,6 +17,8 @@ def test_every_output_is_compared() -> None:
     assert not list_unknown_screens()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.live
 def test_outputs_follow_a_few_histories() -> None:
     play(1, histories=1, steps=7)

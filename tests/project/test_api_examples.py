@@ -198,6 +198,8 @@ def test_the_pager_misses_nothing_while_it_or_the_node_restarts(office, tmp_path
     }
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.live
 def test_the_nightly_feed_corrects_changed_rows_and_names_retracted_ones(office, tmp_path):
     register, passphrase = tmp_path / "register.db", tmp_path / "passphrase"

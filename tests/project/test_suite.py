@@ -6,6 +6,8 @@ import sys
 from pathlib import Path
 from zipfile import ZipFile
 
+import pytest
+
 from node.package.folder import copy_source
 from node.package.version import build_version
 from tests.support.paths import ROOT
@@ -31,6 +33,8 @@ def test_what_needs_git_or_history_never_skips_in_ci(tmp_path: Path) -> None:
     assert "the history has no commit b68b5eb" in done.stdout
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_installed_package_has_every_file_but_tests_and_vectors(tmp_path: Path) -> None:
     folders = ("keys", "protocol", "ledger", "node", "sim")
     source = copy_source(ROOT, tmp_path / "source")

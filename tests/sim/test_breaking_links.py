@@ -74,6 +74,8 @@ def test_missing_entries_are_known_at_every_moment(records: int, break_after_byt
     assert link.breaks > 3
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.sim
 def test_a_link_recovers_if_a_lost_frame_is_acknowledged_together_with_a_later_one() -> None:
     """In this run, the frames that built on a lost one were passed over for ever."""

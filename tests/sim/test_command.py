@@ -43,6 +43,8 @@ def deaf(monkeypatch: pytest.MonkeyPatch) -> None:
 # -- many seeds -------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_many_seeds_give_the_same_with_any_number_of_jobs_and_alone(capsys: pytest.CaptureFixture[str]) -> None:
     alone = {seed: run_case(draw(seed, 3, 3)) for seed in (4, 5, 6)}
     for jobs in (1, 3):
@@ -69,6 +71,8 @@ def hangs_at_2(case: Scenario) -> RunResult:
     return RunResult(case.seed, case.nodes, case.minutes)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_process_that_dies_or_raises_is_a_failure_that_names_its_seed() -> None:
     done = {item.case.seed: item for item in many([draw(seed, 2, 1) for seed in range(1, 6)], 2, 100, dies_at_2)}
     assert sorted(done) == [1, 2, 3, 4, 5]
@@ -77,6 +81,8 @@ def test_process_that_dies_or_raises_is_a_failure_that_names_its_seed() -> None:
     assert not any(done[seed].violations for seed in (1, 4, 5))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_process_that_hangs_is_ended_and_the_others_go_on() -> None:
     done = {item.case.seed: item for item in many([draw(seed, 2, 1) for seed in range(1, 5)], 2, 2, hangs_at_2)}
     assert [seed for seed in sorted(done) if done[seed].violations] == [2]
@@ -204,6 +210,8 @@ def test_notes_are_kept_up_to_a_bound_and_say_when_and_where() -> None:
 # -- shrinking --------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_shrinking_gives_a_smaller_case_that_fails_in_the_same_way(monkeypatch: pytest.MonkeyPatch) -> None:
     deaf(monkeypatch)
 
@@ -255,6 +263,8 @@ def test_shrink_option_prints_the_smallest_replay_line(
 # -- the picture, big worlds, arguments -------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_picture_is_a_png_and_looking_changes_nothing(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     image = pytest.importorskip("PIL.Image")
     path = tmp_path / "run.png"

@@ -17,6 +17,8 @@ from tests.sim.hits.seeds import play_hits
 pytestmark = pytest.mark.sim
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_no_hit_is_missed_and_none_invented() -> None:
     runs = [play_hits(seed) for seed in range(1, 7)]
     assert [run.violations for run in runs] == [[]] * 6

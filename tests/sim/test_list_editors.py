@@ -23,6 +23,8 @@ EDITED: Final = Weather(
 )
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_every_node_shows_what_the_writers_meant() -> None:
     worlds = [play(seed, 5, 0, weather=EDITED, minutes=5) for seed in (1, 2)]
     assert [world.violations for world in worlds] == [[], []]

@@ -39,6 +39,8 @@ def violations(seeds: Iterable[int], weather: Weather = SEALED) -> str:
     return ""
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sealing_without_a_fault_finds_nothing() -> None:
     assert violations((1, 4)) == ""
 
@@ -50,6 +52,8 @@ def test_lists_that_race_end_alike_everywhere() -> None:
     assert result.faults["crossed changes"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_whoever_read_again_for_a_while_is_no_outsider() -> None:
     """The council cut off a root key by whose word somebody had left, and then that decision became void."""
     assert run_case(with_set(draw(5019, 8, 5), ["sealed_every_s=8"])).violations == []
@@ -77,6 +81,8 @@ def test_who_has_heard_less_than_a_writer_brings_nobody_back() -> None:
     assert not before.has_all_of(heard(giver), {}), "a root key's entries come to everybody, void or not"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_outsiders_key_that_is_used_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     honest = key_repair._plan_repair
 
@@ -88,6 +94,8 @@ def test_outsiders_key_that_is_used_is_found(monkeypatch: pytest.MonkeyPatch) ->
     assert "who was none of its readers" in found
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_boxes_that_are_wrong_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     def careless(secret: Secret, giver: PublicKey, key: PublicKey) -> bytes | None:
         return bytes(80) if key[0] < 64 else seal_to(secret, giver, key)
@@ -96,6 +104,8 @@ def test_boxes_that_are_wrong_are_found(monkeypatch: pytest.MonkeyPatch) -> None
     assert "invariant 9" in violations(range(1, 9))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unit_that_is_open_to_other_agencies_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     own = people._list_grantees
 
@@ -108,6 +118,8 @@ def test_unit_that_is_open_to_other_agencies_is_found(monkeypatch: pytest.Monkey
     assert "other readers of compartment" in violations(SEEDS)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_void_removals_that_count_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     honest = Catalogue.with_rows
 

@@ -33,6 +33,8 @@ def run_command(seed: int, hash_seed: str) -> dict[str, object]:
     return found
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_same_seed_gives_the_same_digest_in_any_process() -> None:
     first, second = run_command(5, "1"), run_command(5, "2")
     assert first["digest"] == second["digest"]
@@ -41,6 +43,8 @@ def test_same_seed_gives_the_same_digest_in_any_process() -> None:
     assert run_command(6, "1")["digest"] != first["digest"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("seed", [*range(1, 3), *range(4, 13)])
 def test_nothing_that_must_hold_is_broken(seed: int) -> None:
     outcome = play(seed, 6, 0, minutes=6)
@@ -61,6 +65,8 @@ def test_many_seeds(seed: int) -> None:
     assert play(seed, 12, 0, minutes=6).violations == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("seed", range(3))
 def test_officer_key_used_on_two_machines_is_a_fork_that_all_know(seed: int) -> None:
     world = World(seed, 4, Weather(write_every_s=20, twice=True))

@@ -531,6 +531,8 @@ class Stopped(Exception):  # noqa: N818
     pass
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("after", [1, 3, 5])
 @pytest.mark.parametrize("in_store", [False, True])
 def test_audit_that_was_interrupted_goes_on_to_the_same_report(after: int, in_store: bool) -> None:

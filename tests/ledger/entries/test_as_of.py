@@ -184,6 +184,8 @@ def copy_of(source: Ledger, state: State) -> Ledger:
     return ledger
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @settings(max_examples=8, deadline=None)
 @given(st.integers(0, 2**32))
 def test_copy_shows_what_the_node_showed_when_it_attested(seed: int) -> None:

@@ -1,5 +1,6 @@
 """Checkpoints in a real ledger: what is attested is what counted, and can be recomputed later (SPEC.md 15.1)."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -59,6 +60,8 @@ def record(number: int) -> tuple[str, bytes]:
     return "record", encode_record("intel", {"n": number})
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @given(st.lists(st.sampled_from(["officer", "other", "attest", "full", "revoke"]), max_size=14))
 def test_each_state_attested_has_its_root_for_ever(steps: list[str]) -> None:
     ledger = ledger_with_people()

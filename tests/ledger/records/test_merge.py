@@ -93,6 +93,8 @@ class LabelledHistory:
         return {drug: amounts for drug, amounts in expected.items() if amounts != {None}}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @SEEDS
 def test_merge_finds_what_ids_on_the_elements_would_have_told(seeds: range) -> None:
     compared = 0
@@ -132,6 +134,8 @@ def check_nothing_is_lost_or_invented(history: History, held: set[EntryId], docu
             assert not visible[value]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @SEEDS
 def test_nothing_is_lost_invented_or_brought_back(seeds: range) -> None:
     merges = 0
@@ -231,6 +235,8 @@ def test_no_step_is_read_unless_a_list_or_map_has_different_values() -> None:
     history.document().merge(lambda _op: pytest.fail("a step was read"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_history_that_crosses_at_every_step_takes_linear_time() -> None:
     def crossing(rounds: int) -> History:
         history = History(suspects=["S"])

@@ -223,6 +223,8 @@ def fill(world: ChangingLedger, count: int) -> None:
     world.write(world.scc, [("record", encode_record(*kind), ()) for _ in range(count) for kind in kinds])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_records_that_are_not_shown_cost_nothing() -> None:
     world, instruction_counts = ChangingLedger(), []
     world.add(world.scc, "alert", to=["unit-mia"])
@@ -246,6 +248,8 @@ def test_records_that_are_not_shown_cost_nothing() -> None:
         assert new_ids == [record for _arrival, _entry, record in world.index.came(after, 10_000)]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_news_of_ordinary_records_is_counted_without_reading_them() -> None:
     world, instruction_counts = ChangingLedger(), []
     for count in (2100, 2 * 2048):  # the last span stays equally full

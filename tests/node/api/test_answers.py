@@ -288,6 +288,8 @@ def ledger(tmp_path: Path) -> Iterator[BusyLedger]:
         busy.network.cluster.stop()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_every_answer_is_of_its_declared_type(ledger: BusyLedger) -> None:
     checker, daemon, officer = AnswerChecker(), ledger.network.nodes[HOME], seeded("Umarov")
     with open_node(daemon.home) as node:

@@ -122,6 +122,8 @@ def test_commands_with_one_key_at_once_take_turns_and_do_not_fork_its_log(office
     assert office.run("forks")[0] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_records_that_no_frame_could_hold_together_are_written_all(office: Office, tmp_path: Path) -> None:
     before = office.number("records")
     path = tmp_path / "large.jsonl"
@@ -130,6 +132,8 @@ def test_records_that_no_frame_could_hold_together_are_written_all(office: Offic
     assert office.number("records") == before + 20
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_is_written_is_found_shown_and_followed(office: Office) -> None:
     with office.start("log", "--follow", "--limit", "1", "--json") as follower:
         assert follower.stdout is not None
@@ -177,6 +181,8 @@ def test_answer_that_cannot_be_written_is_one_sentence(office: Office, words: li
     assert re.fullmatch(rb"(shown: 20 of \d+; more: --limit \d+\n)?", closed.stderr)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_ledger_is_exported_and_audited_while_the_node_runs(office: Office, tmp_path: Path) -> None:
     (tmp_path / "charter").write_bytes(office.cluster.charter)
     exported = office.ok("export", tmp_path / "bundle")
@@ -191,6 +197,8 @@ def test_ledger_is_exported_and_audited_while_the_node_runs(office: Office, tmp_
     assert {path.name for path in tmp_path.iterdir()} == {"bundle", "charter"}  # nothing half-written is left
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_second_daemon_in_a_home_is_refused_and_the_first_goes_on(office: Office) -> None:
     status, _, error = office.run("run")
     assert status == 5
@@ -230,6 +238,8 @@ def test_those_who_follow_the_node_leave_room_for_the_others(office: Office) -> 
         assert office.ok("status")["running"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_node_stops_cleanly_and_its_store_goes_on_without_it(office: Office) -> None:
     with office.start("log", "--follow", "--limit", "1") as follower:
         assert follower.stdout is not None

@@ -119,6 +119,8 @@ def apart(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Shell]:
     return shells
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_four_agencies_apart_found_a_network_and_hold_the_same_in_the_end(apart: dict[str, Shell]) -> None:
     for shell in apart.values():
         for other in apart.values():
@@ -322,6 +324,8 @@ def shrink_store(home: Path) -> None:
     path.write_text(path.read_text().replace("store_mib_max = 0", "store_mib_max = 1"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("spoil", "words", "secret", "status", "says"),
     [
@@ -406,6 +410,8 @@ def test_full_store_refuses_writes_and_loses_nothing(founded: Shell, tmp_path: P
     assert json.loads(founded.ok("audit", home, "--charter", "charter", "--json"))["verdict"] == "sound"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_restored_home_refuses_to_sign(founded: Shell, tmp_path: Path) -> None:
     home, old = own_copy(founded, tmp_path), tmp_path / "old"
     shutil.copytree(home / "store", old)
@@ -433,6 +439,8 @@ def test_batch_that_was_signed_but_not_handed_in_goes_first(founded: Shell, tmp_
         assert len(json.loads(founded.ok("--home", home, "find", word, "--json"))["hits"]) == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("source", "charter"),
     [("nosuch", "charter"), ("mia.card", "charter"), ("a.invitation", "charter"), (".", "charter"),

@@ -89,6 +89,8 @@ def reading(office: Office) -> int:
     return pid
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_answers_are_those_of_a_command_that_opens_all_itself(office: Office, tmp_path: Path) -> None:
     def same(*commands: tuple[str, ...]) -> None:
         settle(office)
@@ -135,12 +137,16 @@ def test_lock_ends_it_before_it_returns(office: Office) -> None:
     assert pid not in living()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_it_ends_with_a_keeper_that_is_killed(office: Office) -> None:
     pid = reading(office)
     os.kill(keeper(), signal.SIGKILL)
     until(lambda: pid not in living(), 20, "the reader ends")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_erasure_ends_it_though_nobody_asks_and_the_key_stays(office: Office) -> None:
     chiefs, record = certify_chiefs(office), write(office, "Ochiriladigan", *OURS)
     assert record[:7] in kept(office, "find", "Ochiriladigan")[1]
@@ -153,6 +159,8 @@ def test_erasure_ends_it_though_nobody_asks_and_the_key_stays(office: Office) ->
     assert reading(office) != pid
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_killed_reader_and_garbage_cost_no_answer(office: Office) -> None:
     os.kill(reading(office), signal.SIGKILL)
     key = find_unlocked_key()
@@ -171,6 +179,8 @@ def test_nothing_is_kept_where_swap_would_write_it_to_a_disk(office: Office, mon
     assert readers() == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_nothing_is_kept_while_the_node_is_stopped(office: Office) -> None:
     """A bundle could bring an erasure then, and nobody would tell the reader."""
     pid = reading(office)

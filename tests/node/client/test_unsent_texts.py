@@ -42,6 +42,8 @@ def holders(network: Network, word: str) -> set[str]:
     return {path.name for path in paths if word.encode() in path.read_bytes()}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(("command", "is_from_release"), [(("add", "case", "title=Boysun"), True), (("news",), False)])
 def test_drafts_go_with_their_record_and_others_stay(network: Network, command: tuple, is_from_release: bool) -> None:
     record, other = (

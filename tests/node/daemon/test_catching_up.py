@@ -24,6 +24,8 @@ def forward(source: socket.socket, sink: socket.socket, fast: threading.Event) -
             fast.wait(0.1)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_newcomer_says_how_much_is_here_and_only_find_ends_otherwise(tmp_path: Path) -> None:
     office, fast = Office(tmp_path), threading.Event()
     full, newcomer = office.nodes

@@ -80,6 +80,8 @@ def attest_falsely(cluster: Cluster, at: Node, liar: Node, more: Attested | None
     return EntryId(bytes.fromhex(log["entries"][0]["id"]))  # type: ignore[index,call-overload,arg-type]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_nodes_attest_agree_and_fall_silent(three: Cluster) -> None:
     names = [node.name for node in three.nodes]
     three.start()
@@ -118,6 +120,8 @@ def started(cluster: Cluster) -> list[Node]:
     return cluster.nodes
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_false_root_raises_one_alarm_on_every_other_node_and_status_shows_it(three: Cluster) -> None:
     one, two, liar = three.nodes
     three.start([one, two])
@@ -156,6 +160,8 @@ def test_entries_that_nobody_shows_are_held_back(three: Cluster) -> None:
     assert alarms(one) == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_exported_note_is_a_signed_note(three: Cluster, tmp_path: Path) -> None:
     one = three.nodes[0]
     three.start([one], linked=False)

@@ -34,6 +34,8 @@ def status(node: Node, entry_id: bytes) -> str | None:
     return str(view["status"]) if isinstance(view, dict) else None
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_two_branches_given_to_nodes_that_never_met_are_known_to_all_within_one_sync_of_meeting(four: Cluster) -> None:
     officer, branches = four.officers[0], []
     for node, numbers in ((four.nodes[0], [100]), (four.nodes[1], [200, 201, 202])):

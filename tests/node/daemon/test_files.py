@@ -32,6 +32,8 @@ def missing(node: Node, listed: bytes) -> int:
     return left if answer["chunks"] != 1 else SIZE
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_file_comes_once_to_several_at_a_time_and_goes_on_from_another_after_a_cut(
     cluster: Cluster, tmp_path: Path
 ) -> None:
@@ -49,6 +51,8 @@ def test_a_file_comes_once_to_several_at_a_time_and_goes_on_from_another_after_a
         assert SIZE < number(node, "bytes_received") - was < 1.05 * SIZE
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_account_that_only_uses_a_node_attaches_and_fetches_by_way_of_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -39,6 +39,8 @@ def linked(office: Office, at: int) -> list[str]:
     return [row["name"] for row in rows["peers"] if row["up"]]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_one_link_is_enough_and_nobody_is_said_to_be_missing(office: Office) -> None:
     assert linked(office, VEHICLE) == ["node-1"]
     shown = office.ok(VEHICLE, "peers")

@@ -58,6 +58,8 @@ def test_what_is_written_on_one_of_six_nodes_is_found_on_all(tmp_path: Path) -> 
         cluster.stop()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_both_sides_hold_everything_after_they_were_apart(four: Cluster) -> None:
     apart = four.nodes[3]
     apart.ask("links", up=False)
@@ -76,6 +78,8 @@ def test_both_sides_hold_everything_after_they_were_apart(four: Cluster) -> None
     until(lambda: apart.status()["peers"] == 3, 30, "linked again")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.crash
 def test_kills_at_any_moment_lose_nothing_that_was_acknowledged(four: Cluster) -> None:
     rng = random.Random(20)
@@ -110,6 +114,8 @@ def test_kills_at_any_moment_lose_nothing_that_was_acknowledged(four: Cluster) -
         assert node.status()["forks"] == 0
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sigterm_ends_a_node_cleanly(four: Cluster) -> None:
     four.write(four.nodes[0], four.officers[0], [seizure(1)])
     assert four.nodes[0].stop() == 0
@@ -125,6 +131,8 @@ async def test_a_node_that_is_stopping_says_that_it_is_busy_so_that_the_writer_t
         await driver.ask(lambda number: pytest.fail(f"request {number} was taken"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_garbage_on_the_port_leaves_the_node_serving(four: Cluster) -> None:
     import socket
 

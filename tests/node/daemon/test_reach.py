@@ -66,6 +66,8 @@ def office(tmp_path: Path) -> Iterator[Office]:
         made.cluster.stop()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.live
 def test_teams_that_only_dial_out_hear_each_other_until_one_stops(office: Office) -> None:
     def missed() -> list[str]:

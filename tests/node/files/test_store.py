@@ -174,6 +174,8 @@ class SlowNet:
         pytest.fail("it did not come")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("number", range(6))
 def test_each_chunk_comes_once_and_few_are_held_however_slow_the_disk(
     source: FileStore, tmp_path: Path, number: int

@@ -66,6 +66,8 @@ def three_hours_ahead() -> None:
     time.time_ns = lambda: right() + 3 * HOUR_MS * 10**6
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_check_fails_for_a_node_that_is_stopped_cut_off_or_hangs(
     three: Cluster, typed: Typed, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -152,6 +154,8 @@ def test_peers_shows_what_each_node_lacks_and_what_is_wrong_with_it(three: Clust
     assert not seen(node, away)["refused"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_full_disk_is_told_until_there_is_room_though_nobody_writes(three: Cluster, small: Path) -> None:  # noqa: F811
     node, full, _ = three.nodes
     full.home = Home(shutil.copytree(full.home.path, small / "home", ignore=lambda *_: ["store"]), full.home.settings)
@@ -168,6 +172,8 @@ def test_full_disk_is_told_until_there_is_room_though_nobody_writes(three: Clust
     until(lambda: full.status()["records"] == 1 and seen(node, full)["troubles"] == [], 30, "it has room again")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_node_that_went_back_to_the_first_release_is_shown_so(three: Cluster, tmp_path_factory) -> None:
     program = released_program(tmp_path_factory.getbasetemp())
     node, other, _ = three.nodes

@@ -67,6 +67,8 @@ def test_answers_name_what_is_held_back_also_after_a_restart(cluster: Cluster) -
     assert "revoke" not in text, "only the other agency could do that"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_the_index_stops_at_the_limit_and_goes_on_when_it_is_raised(cluster: Cluster) -> None:
     home = cluster.nodes[0].home
     with closing(open_direct(home)) as node:

@@ -128,6 +128,8 @@ def test_nothing_yields_an_erased_word(tmp_path: Path) -> None:
         assert "SOUND" in office.ok(0, "audit", node.home.path, "--charter", node.home.charter_path).upper()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_sealed_file_goes_with_its_step_where_that_could_be_read(tmp_path: Path) -> None:
     office = Office(tmp_path)
     file = tmp_path / "photo.txt"

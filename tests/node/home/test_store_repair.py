@@ -62,6 +62,8 @@ def held(node: Node, key: PublicKey) -> int:
     return count
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_node_with_a_damaged_block_serves_and_finds_all_else(two: Cluster) -> None:
     first, second = two.nodes
     hurt, sound = (officer.public for officer in two.officers)
@@ -83,6 +85,8 @@ def test_node_with_a_damaged_block_serves_and_finds_all_else(two: Cluster) -> No
     assert found["unreadable"] == 1000 - len(found["hits"])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_follows_a_damaged_block_is_taken_and_its_author_is_told_here(two: Cluster) -> None:
     first, second = two.nodes
     hurt, sound = two.officers

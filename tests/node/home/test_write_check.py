@@ -47,6 +47,8 @@ def made() -> Iterator[Callable[[Cluster], Cluster]]:
         cluster.stop()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_is_on_a_full_disk_or_a_read_only_one_is_read(
     small: Path,  # noqa: F811
     capsys: pytest.CaptureFixture[str],
@@ -118,6 +120,8 @@ def test_the_index_leaves_room_for_those_who_write(small: Path, capsys: pytest.C
     assert main(find) == 0
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_node_whose_store_is_gone_gets_it_back(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], made: Callable[[Cluster], Cluster]
 ) -> None:
@@ -160,6 +164,8 @@ def test_a_node_whose_store_is_gone_gets_it_back(
     until(cluster.converged, 30, "the same at both")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("begins", [None, bytes(8192)])  # nothing is in the file; its first pages are zeros
 def test_a_store_that_cannot_be_opened_comes_back(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], made: Callable[[Cluster], Cluster], begins: bytes | None
@@ -263,6 +269,8 @@ def begun_again(node: Node) -> bool:
     return True
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(("count", "sector"), [(3000, 0.4), (600, 0.3), (600, 0.6)])  # in blocks, and among new rows
 def test_what_stood_in_a_bad_sector_is_lost_and_nothing_else(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, count: int, sector: float
@@ -293,6 +301,8 @@ def test_what_stood_in_a_bad_sector_is_lost_and_nothing_else(
     assert ids == after
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_copy_of_a_running_home_accuses_nobody(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], made: Callable[[Cluster], Cluster]
 ) -> None:

@@ -59,6 +59,8 @@ def test_same_folder_gives_the_same_bytes(tmp_path: Path, monkeypatch: pytest.Mo
     assert "python3 (>= 3.11), python3 (<< 3.15)" in depends
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.skipif(which("dpkg-deb") is None, reason="needs dpkg-deb")
 def test_deb_has_the_docs_man_page_completion_and_licences_where_debian_looks(tmp_path: Path) -> None:
     bundled = {

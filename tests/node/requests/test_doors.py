@@ -162,6 +162,8 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
     }  # fmt: skip
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_no_request_tells_what_marked_records_say(marked: Marked) -> None:
     asked = questions(marked)
     assert asked.keys() == REQUESTS.keys(), "a request that is not tried here"
@@ -170,6 +172,8 @@ def test_no_request_tells_what_marked_records_say(marked: Marked) -> None:
             assert WORD.lower() not in str(marked.ask(op, **fields)).lower(), (op, fields)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(("true", "false"), GUESSES)
 def test_no_guess_about_a_marked_record_is_answered(marked: Marked, true: str, false: str, tmp_path: Path) -> None:
     """Whatever is asked with a word that is in them is answered as with one that is not."""
@@ -274,6 +278,8 @@ def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:
     }  # fmt: skip
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_no_command_tells_what_marked_records_say(
     marked: Marked, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -295,6 +301,8 @@ def test_no_command_tells_what_marked_records_say(
             assert WORD.lower() not in told.lower(), (command, words)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_no_screen_tells_what_marked_records_say(
     marked: Marked, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

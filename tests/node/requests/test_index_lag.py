@@ -128,6 +128,8 @@ def test_whole_index_is_kept_through_a_passing_error(
     assert home.search_path.stat().st_ino == before
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_status_says_that_a_restored_home_signs_nothing(
     cluster: Cluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -79,6 +79,8 @@ class Node:
         return [parse_consultation(entry.body or b"").why for entry in entries if entry.kind == consulted.KIND]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("seed", range(40))
 def test_each_line_is_one_entry_wherever_the_node_dies(tmp_path: Path, seed: int) -> None:
     rng = Random(seed)
@@ -102,6 +104,8 @@ def test_each_line_is_one_entry_wherever_the_node_dies(tmp_path: Path, seed: int
     assert not (tmp_path / "journal").exists()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("seed", range(12))
 def test_nothing_is_lost_or_written_twice_whatever_is_done_to_the_file(tmp_path: Path, seed: int) -> None:
     rng, path = Random(seed), tmp_path / "journal"

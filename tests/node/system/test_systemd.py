@@ -74,6 +74,8 @@ def found() -> int:
     return with_secret("found", "--agency", "scc", "--title", "SCC", "--network", "n", "--count", "1", "--mail", *node)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_systemd_gives_the_passphrase_and_hears_when_the_node_serves_and_stops(
     cluster: Cluster, systemd: socket.socket, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

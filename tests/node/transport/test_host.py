@@ -261,6 +261,8 @@ JUNK = {
 }
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 async def test_junk_on_the_port_harms_nobody() -> None:
     async with node(SMALL) as a, node(LARGE, limits=TransportLimits(upgrade_timeout_s=0.2)) as b:
         for name, junk in JUNK.items():
@@ -542,6 +544,8 @@ async def test_a_link_that_only_one_side_still_believes_in_gives_way(seeds: tupl
         assert await got(b) == b"again"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 async def test_four_hundred_links_one_after_another() -> None:
     async with node(SMALL) as a, node(LARGE) as b:
         for _ in range(400):
@@ -623,6 +627,8 @@ async def test_a_silent_address_does_not_hold_up_another_of_the_same_peer(monkey
         assert await told(a) == Down(b.public, "this machine has another address now")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_nodes_link_where_the_unused_dependencies_of_libp2p_are_not_installed() -> None:
     script = f"""
 import sys, trio

@@ -23,6 +23,8 @@ def window(units: Units) -> Iterator[Window]:
         yield served.window
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_update_opens_the_filled_form_and_shows_the_difference_first(units: Units, window: Window) -> None:
     words = ("--to", "oct", "--target", "01A444AA", "--until", "+2d", "Stop and search", "--yes")
     alert = units.write("tosheva", "alert", "send", *words)

@@ -74,6 +74,8 @@ def drop(window: Window, name: str, content: bytes) -> str:
     return window.send("/import", {":file": token})
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_table_is_sorted_and_paged_over_plain_and_sealed_records(window: Window) -> None:
     address = window.send("/find", {"words": "type:seizure за март 2023"})
     pages = [days_listed(window.get(f"{address}?page={page}")) for page in (1, 2, 9)]

@@ -48,6 +48,8 @@ def choose(window: Window, path: str, fields: dict[str, str], words: str) -> str
     return window.send(path, fields, press=[option for option in options if words in option])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_every_output_tells_the_same_story_and_follows_changes(units: Units, window: Window) -> None:
     case = window.send("/new/case", {"title": "Sariosiyo channel"})
     early = units.write(

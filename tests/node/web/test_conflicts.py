@@ -51,6 +51,8 @@ def amounts(units: Units, record: str) -> list[str]:
     return [item["amount"] for item in units.run("tosheva", "show", record)["fields"]["items"]]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_one_element_is_settled_with_a_button(units: Units, window: Window) -> None:
     record = crossed(units, window, ["geroin 3 kg kukun", *ITEMS[1:]], "items[0].amount=2.5", "items[1].amount=300")
     page = window.get(f"/r/{record}")

@@ -39,6 +39,8 @@ def show(units: Units, address: str) -> Any:
     return units.run("tosheva", "show", address.removeprefix("/r/"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_intelligence_is_not_signed_until_its_readers_are_chosen(units: Units, window: Window) -> None:
     options = [*buttons(window.post("/new/intel", INTEL).json["dialog"])]
     assert options[0] == "every agency"
@@ -154,6 +156,8 @@ def test_saved_draft_keeps_every_line_and_names_its_files(units: Units, window: 
         assert not units.key("tosheva").with_suffix(".key.drafts").exists()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_typed_text_and_photos_outlast_the_key_in_memory_only(units: Units, window: Window) -> None:
     record = window.send("/new/case", {"title": "Unfinished"})[:23]
     token = window.request("POST", "/upload", b"a picture", X_Name="source.png").json["token"]

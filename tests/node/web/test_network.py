@@ -33,6 +33,8 @@ def row_of_oct(window: Window) -> str:
     return re.search('(?s)id="unit-oct".*?</tr>', window.get("/network"))[0]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_row_names_only_those_who_are_on_duty_today(units: Units, window: Window) -> None:
     for officer, period in (("Former", "to=2020-05"), ("Present", "from=2020"), ("Future", "from=2999-01-01")):
         units.write("tosheva", "add", "roster", "unit=oct", f"officer={officer}", period)
@@ -61,6 +63,8 @@ def test_drive_carries_an_alert_between_stopped_nodes(units: Units, window: Wind
     assert "Carried by hand" in window.get("/")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_stopped_node_is_started_from_the_page(units: Units, window: Window) -> None:
     units.nodes["tosheva"].kill()
     try:

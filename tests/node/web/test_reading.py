@@ -48,6 +48,8 @@ def on_page(window: Window, address: str) -> str:
     return content
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alert_in_force_is_not_lost_behind_newer_matches(units: Units, window: Window) -> None:
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "--target=Saidov Rustam", "Armed. Detain him.")
     people = units.folder / "people.jsonl"

@@ -59,6 +59,8 @@ def shown(units: Units, address: str) -> Any:
     return units.run("tosheva", "show", address.removeprefix("/r/"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_screens_keep_to_their_requests_and_bytes(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -83,6 +85,8 @@ def test_screens_keep_to_their_requests_and_bytes(
         assert sum(len(static_files()[file][0]) for file in set(re.findall('/static/[^"]*', html))) <= 56 * 1024
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("code", ["uz", "ru"])
 def test_no_english_is_left_in_any_form(window: Window, code: str) -> None:
     def phrases() -> set[str]:
@@ -273,6 +277,8 @@ def test_review_keeps_or_erases_and_erasing_needs_the_passphrase(units: Units, w
     until(lambda: not re.search("old [ab]", window.get("/review") + window.get(f"/r/{erased}")), 30, "closed")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("name", sorted(set(type_names()) - {"seizure", "inject", "retention"}))
 def test_every_type_can_be_written_and_opened(window: Window, name: str) -> None:
     texts = {"to": "oct", "plate": "01A777BC", "msisdn": "90 123 45 67", "from": "01.03.2025 10:00", "radius_m": "50"}
@@ -300,6 +306,8 @@ def test_steps_on_a_sealed_marked_record(units: Units, window: Window) -> None:
     assert "RETRACTED" not in window.get(window.send(f"{address}/step/restore"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_records_that_fit_no_schema_break_no_screen(units: Units, window: Window) -> None:
     """Another agency may write with any program."""
     bodies = [

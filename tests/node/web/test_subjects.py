@@ -58,6 +58,8 @@ def test_only_one_whole_plate_phone_or_name_is_a_subject(words: str, text: str |
     assert (subject and subject.text) == text
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.live
 def test_plate_has_its_alert_facts_events_and_associates(units: Units, window: Window) -> None:
     plate = "01A777BC"

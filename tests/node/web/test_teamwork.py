@@ -29,6 +29,8 @@ def waiting_ids(html: str) -> list[str]:
     return re.search(r'data-waiting="([^"]*)"', html)[1].split()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_exhibit_waits_on_now_until_it_is_taken(units: Units, window: Window) -> None:
     exhibit = units.write("karimov", "add", "evidence", "exhibit_no=E-17", "object=packets")
     give = units.write("karimov", "evidence", "give", exhibit, "--to=imt-4", "--seal=A1", "--mass=100")

@@ -165,6 +165,8 @@ def spellings(draw: st.DrawFn, groups: list[str]) -> str:
     return draw(st.sampled_from([text, text.lower()]))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "groups",
     [

@@ -64,6 +64,8 @@ def test_fork_that_shows_late_takes_the_disputed_part_out_again(tmp_path: Path) 
     assert dump(follow(tmp_path / "new.db", ledger))["docs"] == dump(projection)["docs"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_step_that_comes_before_its_record_waits_and_before_what_it_names_does_not(tmp_path: Path) -> None:
     book = Book()
     record = book.record(0, "case", {"title": "a"})
@@ -138,6 +140,8 @@ def test_branch_of_a_fork_that_counts_again_is_indexed_once(tmp_path: Path) -> N
         db.execute("INSERT INTO words (words) VALUES ('integrity-check')")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_ten_thousand_amendments_cost_the_last_as_much_as_the_first(tmp_path: Path) -> None:
     book = Book()
     record = book.record(0, "case", {"title": "0", "narrative": "x" * 300})

@@ -17,6 +17,8 @@ def written(town, line, by="Karimov", at="mia-hq"):
     return town.json(line, by, at)["ids"][0]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(("record_seal", "comment_seal"), [("", ""), ("--to mia-hq", ""), ("", "--to mia-hq --yes")])
 def test_comment_is_withdrawn_alone_and_restored(town, record_seal, comment_seal):
     record = written(town, f"{SEIZURE} {record_seal}")

@@ -3,6 +3,8 @@
 from pathlib import Path
 from unittest.mock import patch
 
+import pytest
+
 from tests.support.sealed_town import NODE, REPORT, Town, answering, town
 
 __all__ = ["town"]
@@ -131,6 +133,8 @@ def test_two_change_a_list_while_apart(town: Town) -> None:
     assert "keyin" in town.page(record, "Umarov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_it_was_sealed_for_the_wrong_people(town: Town) -> None:
     record = town.report("xatosoz --to scc-hq", "Saidov")
     town.ok(f"comment {record} izohsoz", "Saidov")

@@ -55,6 +55,8 @@ def act(office: Office, said: Act, agency: str = "mia") -> None:
     until(office.cluster.converged, 20, "both hold it")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_readers_find_and_show_it_at_any_node(office: Office, sealed: str) -> None:
     for at in (0, 1):
         assert sealed[:7] in office.ok(at, "find", WORD.lower(), by=2)
@@ -134,6 +136,8 @@ def test_reading_names_the_entries_that_only_the_officers_key_decrypted(office: 
         assert [entry_id.hex()[: len(record)] for entry_id in node.own_entries] == [record]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("op", ["watch", "log"])
 def test_who_follows_a_node_that_cannot_read_sees_what_their_own_key_opens(office: Office, op: str) -> None:
     word, seen = f"Kuzatuv{op}lik", set[str]()
@@ -159,6 +163,8 @@ def test_who_follows_a_node_that_cannot_read_sees_what_their_own_key_opens(offic
     assert seen <= records | comments
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("op", ["watch", "log"])
 def test_follower_who_is_shown_an_older_marked_record_signs_the_reading(office: Office, op: str) -> None:
     word = f"Eskibelgi{op}"
@@ -344,6 +350,8 @@ def test_other_ways_to_write_refuse_it_and_say_why(office: Office, tmp_path: Pat
         assert (status != 0, told in err) == (True, True), (words, err)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_new_colleague_reads_without_asking_anybody_until_revoked(office: Office, sealed: str) -> None:
     newcomer = seeded("newcomer")
     act(office, Certify(newcomer.public, "officer", "Tosheva", "mia", "unit-0", ("officer",)))
@@ -361,6 +369,8 @@ def test_a_new_colleague_reads_without_asking_anybody_until_revoked(office: Offi
     assert WORD in office.ok(1, "show", sealed, by=number), "what could be read stays readable"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_who_reads_a_marked_one_is_told_to_its_readers_alone(office: Office) -> None:
     secret = write(office, "Marked " + WORD, "--to", "unit-0", "--yes", "handling.tlp=AMBER")
     for at, by in ((0, None), (0, 2), (1, 2)):  # unit-0's node reads it; at the other only the officer's own key does
@@ -427,6 +437,8 @@ def test_who_watches_for_a_purpose_signs_what_comes_once(office: Office) -> None
     until(lambda: readings() == [("officer 2", True)], 60, "it is written down once, and signed")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_plate_stands_for_the_id_of_a_record_that_may_be_read(office: Office) -> None:
     told = write(office, "60F123BC", "--to", "unit-0", "--yes")
     marked = write(office, "60F124BC", "--to", "unit-0", "--yes", "handling.tlp=AMBER")
@@ -440,6 +452,8 @@ def test_a_plate_stands_for_the_id_of_a_record_that_may_be_read(office: Office) 
     office.ok(1, "comment", "60F123BC", "Ko‘prikda", by=2)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_new_key_takes_over_what_was_for_one_person_alone(office: Office) -> None:
     """The last one that officer 3 writes."""
     alone, path = write(office, f"{WORD} faqat menga", "handling.tlp=RED", by=3), office.folder / "anew.key"
@@ -478,6 +492,8 @@ def test_nothing_of_it_is_on_any_disk(office: Office, sealed: str) -> None:
     assert files_with(office.folder, WORD) == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_new_key_of_the_node_keeps_what_waits_about_sealed_records(office: Office) -> None:
     """The last one: its node does not start again."""
     office.cluster.stop()

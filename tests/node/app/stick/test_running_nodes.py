@@ -41,6 +41,8 @@ def own_entries(ring: Round, at: int) -> list[str]:
         return [one.entry.kind for one in ledger.log_entries(ring.nodes[at].key.public)]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_running_node_writes_its_receipts_for_the_stick_that_is_in(ring: Round, tmp_path: Path) -> None:
     [alert] = ring.sign(0, ring.cluster.officers[0], [("record", ALERT, ())])
     vehicle = ring.nodes[1]
@@ -59,6 +61,8 @@ def test_a_running_node_writes_its_receipts_for_the_stick_that_is_in(ring: Round
     assert re.search(r'"read_ms": \d+', ring.run(0, "alert", "list", "--json")[1])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_node_that_met_a_stick_while_stopped_signs_when_it_starts(
     ring: Round, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -72,6 +76,8 @@ def test_a_node_that_met_a_stick_while_stopped_signs_when_it_starts(
     assert ring.stop(1)["took"]["entries"] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_a_node_has_by_link_is_known_from_its_checkpoint(tmp_path: Path) -> None:
     ring = Round(tmp_path, 2)
     ring.write(0, 50)

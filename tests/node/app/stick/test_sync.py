@@ -177,6 +177,8 @@ def test_a_locked_stick_is_taken_in(ring: Round, monkeypatch: pytest.MonkeyPatch
     assert (status, "entries: 1" in said, "is read-only" in said, ring.file()) == (3, True, True, old)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_small_stick_carries_entries_then_small_files_and_the_rest_later(
     ring: Round, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -197,6 +199,8 @@ def test_a_small_stick_carries_entries_then_small_files_and_the_rest_later(
     assert (status, "is full" in said, ring.file()) == (6, True, old)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_node_that_never_comes_does_not_keep_others_from_their_part(
     ring: Round, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -333,6 +337,8 @@ def test_a_folder_that_is_not_there_is_not_made(ring: Round) -> None:
     assert (status, "plug in the USB drive" in said, list(ring.stick.iterdir())) == (3, True, [])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_erased_texts_and_files_neither_stay_nor_come_back(town: Town) -> None:  # noqa: F811
     def on_stick() -> bytes:
         key, network_id = load_key_file(Path("imt-4/node.key"), b"")[0], open_home(Path("imt-4")).charter().network_id

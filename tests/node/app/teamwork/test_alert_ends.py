@@ -79,6 +79,8 @@ def test_updates_written_apart_are_a_conflict_until_one_replaces_both(town):
     assert (wanted(town), town.json("conflicts")) == ([PLATE, OTHER_PLATE], [])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_cancellation_beats_what_was_written_apart_and_is_undone_only_on_request(town):
     extended, updated = send(town, "--until +1d"), send(town)
     town.carry("mia-hq", "imt-4")
@@ -107,6 +109,8 @@ def test_sealed_reason_ends_a_plain_alert_for_all_and_its_end_cannot_be_erased(t
     assert "CANCELLED" in town.page(alert, at="scc-hq")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("seal", ["", "--to mia-hq"])
 def test_chain_of_an_earlier_release_gets_its_end_before_it_would_break(town, seal):
     cancellation = follow_as_released(town, "cancel", send(town), seal)
@@ -126,6 +130,8 @@ def test_alert_to_a_dissolved_unit_can_be_updated_and_cancelled(town):
     assert wanted(town) == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("seal", ["", "--sealed"])
 def test_coordinator_ends_an_alert_that_nobody_answers_for(town, seal):
     alert = send(town, seal, by="Umarov", to="mia-hq")

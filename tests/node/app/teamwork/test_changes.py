@@ -25,6 +25,8 @@ def row_of(town: Town, command: str, record: str, by: str = "") -> dict:
     return next(row for row in town.json(command, by)["rows"] if row["id"] == record)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("sealed", ["", "--sealed --yes"])
 def test_amended_alert_waits_until_it_is_acknowledged_again(town: Town, sealed: str) -> None:
     alert = write(town, f"alert send --to scc-hq --target 01D100DD {sealed} Stop")

@@ -93,6 +93,8 @@ def large_world(entries: int) -> World:
     return world
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_all_cores_find_what_one_finds(folder: Path) -> None:
     world = large_world(6000)
     raw = bundle(world)
@@ -219,6 +221,8 @@ def test_since_a_checkpoint_by_its_id_and_by_nothing(folder: Path, capsys: pytes
         assert error.count("\n") == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_interrupted_audit_says_how_to_go_on_and_goes_on(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     written(folder, "big.bundle", large_world(9_000))
     status, whole, _ = audit(capsys, "big.bundle")

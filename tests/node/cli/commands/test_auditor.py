@@ -147,6 +147,8 @@ def test_bundle_copy_and_node_give_the_same_records(ids):
     assert run(f"--charter charter comment {ids.alert} text")[0] == 2
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_no_table_of_a_copy_but_its_rows_decides_an_answer(ids):
     honest = [run(line) for line in QUESTIONS]
     assert [status for status, _out, _err in honest] == [0] * len(QUESTIONS)

@@ -60,6 +60,8 @@ MANY = [
 ]  # fmt: skip
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("words", ONE)
 def test_one_marked_record_is_not_shown_without_a_purpose(office: Office, marked: str, words: tuple[str, ...]) -> None:
     before = len(readings(office, 0, marked))
@@ -240,6 +242,8 @@ def test_words_that_cannot_be_written_down_are_refused_and_nothing_is_shown(offi
         assert "purpose" in err
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_each_reading_is_one_entry_though_the_node_is_killed_at_once(office: Office, marked: str) -> None:
     node = office.nodes[0]
     for number in range(4):
@@ -257,6 +261,8 @@ def test_each_reading_is_one_entry_though_the_node_is_killed_at_once(office: Off
     assert not node.home.journal_path.exists()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_many_records_read_at_once_are_named_500_an_entry(office: Office, tmp_path: Path) -> None:
     lines = tmp_path / "many.jsonl"
     fields = {"seized_at": "2026-03-14T22:40:00+05:00", "region": "UZ-QA", "items": [], "handling": {"codes": ["H0"]}}

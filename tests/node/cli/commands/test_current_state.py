@@ -85,6 +85,8 @@ def reports(office: Office) -> tuple[str, str, str]:
     return *add_joint_seizure(office, "Olotpost"), retracted
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("format_", FORMATS)
 def test_every_format_lets_its_reader_count_as_stats_does(
     office: Office, reports: tuple[str, str, str], format_: str, tmp_path: Path
@@ -158,6 +160,8 @@ def test_sealed_records_are_counted_or_included(office: Office, readers: tuple[s
     assert sum(Decimal(line["Quantity Seized"]) for line in lines) == total_grams(office, place, by=MIA) == 50_008
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("readers", [AT_THE_NODE, ONLY_FOR_ME], ids=["node", "officer"])
 @pytest.mark.parametrize("chain", ["spp", "pss", "sps", "spps"])
 def test_retracted_reports_still_join_plain_and_sealed_ones(
@@ -215,6 +219,8 @@ def test_no_undoes_only_the_yes_of_its_own_agency_wherever_that_stands(office: O
     assert total_grams(office, "Samepost") == 100_000
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("readers", [AT_THE_NODE, ONLY_FOR_ME], ids=["node", "officer"])
 def test_no_search_finds_sealed_words_about_a_marked_record_without_a_purpose(
     office: Office, readers: tuple[str, ...]
@@ -244,6 +250,8 @@ def watch(office: Office, words: str, rows: list[Any]) -> None:
     os.close(reading)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_watch_reports_what_becomes_of_its_matches(office: Office) -> None:
     chiefs, rows = certify_chiefs(office), list[Any]()
 

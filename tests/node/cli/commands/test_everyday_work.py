@@ -39,6 +39,8 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
 # -- types --------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_types_are_listed_and_a_type_shows_its_fields_and_codes(office: Office) -> None:
     listed = office.ok(0, "types")
     assert all(name in listed for name in type_names())
@@ -213,6 +215,8 @@ def test_field_is_unset_and_nested_fields_are_changed_in_place(office: Office) -
 # -- files --------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_file_is_fetched_only_when_asked_resumed_after_a_cut_and_verified(office: Office, tmp_path: Path) -> None:
     record = office.write(0, "add", "case", "title=Foto", by=0)
     content = b"".join(index.to_bytes(4, "big") * 256 for index in range(2300)) + b"end"  # nine chunks of 256 KiB
@@ -268,6 +272,8 @@ def test_files_of_one_name_and_unsafe_ones_all_come_and_one_that_cannot_be_writt
     assert "there is no folder" in office.run(1, "fetch", record, "-o", tmp_path / "none")[2]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_small_files_come_by_themselves_where_the_settings_say_so(office: Office, tmp_path: Path) -> None:
     node = office.nodes[1]
     assert node.stop() == 0
@@ -522,6 +528,8 @@ def test_search_is_saved_used_listed_and_forgotten(office: Office, found: str) -
     assert "no saved search" in office.run(0, "find", "@shahri")[2]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_watch_prints_new_hits_as_they_arrive(office: Office) -> None:
     command = [
         sys.executable,
@@ -606,6 +614,8 @@ def test_table_is_imported_once_with_every_refused_row_named(office: Office, tmp
     assert "1 written, 4 were already imported" in office.run(0, *words, by=0)[1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_rows_that_were_signed_and_not_handed_in_are_not_written_twice(
     office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -631,6 +641,8 @@ def test_rows_that_were_signed_and_not_handed_in_are_not_written_twice(
     assert row["count"] == 1200
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_import_that_is_killed_goes_on_without_duplicates(office: Office, tmp_path: Path) -> None:
     (tmp_path / "map.toml").write_text(MAP)
     rows = [f"2014-01-{number % 28 + 1:02d} 10:00,Sux,post {number},geroin,{number + 1},g" for number in range(4000)]
@@ -746,6 +758,8 @@ def test_records_are_exported_as_csv_json_lines_and_a_map(office: Office, found:
 # -- the index ----------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_index_is_built_anew_and_gives_the_same(office: Office, found: str) -> None:
     before = office.json(0, "find", "type:seizure", "--limit", "1000")["hits"]
     conflicts = office.json(0, "status")["conflicts"]

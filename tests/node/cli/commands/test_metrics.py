@@ -53,6 +53,8 @@ def promtool(*words: object, given: str = "") -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_metrics_describe_the_node_and_each_peer_and_no_record(office: Office) -> None:
     text = office.ok(0, "metrics")
     values = samples(text)

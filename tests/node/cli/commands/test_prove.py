@@ -51,6 +51,8 @@ def record(network: Network) -> str:  # noqa: F811
     return known
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_proof_is_written_when_enough_agencies_attest_it_and_stands_alone(
     network: Network,  # noqa: F811
     record: str,
@@ -105,6 +107,8 @@ def test_a_proof_is_written_when_enough_agencies_attest_it_and_stands_alone(
     assert [one["agencies"] for one in found["entries"]] == [["mia", "scc"]] * 3
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_reader_shows_one_sealed_record_and_nobody_else_does(network: Network) -> None:  # noqa: F811
     report = ("add", "intel", "report_no=7", "reporting_unit=scc-hq", "source_grade=B", "info_grade=2")
     known = network.write("tosheva", *report, "narrative=Zarafshonlik", "--to", "scc", "--yes")
@@ -130,6 +134,8 @@ def test_a_reader_shows_one_sealed_record_and_nobody_else_does(network: Network)
     assert "decrypted: 2" in network.text("audit", "scc", "--charter", "charter", "--key", "scc/node.key")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_proving_needs_no_stop_of_the_node(network: Network, record: str) -> None:  # noqa: F811
     attest(network.folder, "scc")
     network.pass_on("scc", "mia")
@@ -226,6 +232,8 @@ def test_what_is_wrong_is_said_in_a_sentence_and_by_the_exit_status(network: Net
     assert "is a hamkor file; nothing was changed" in error
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("lang", ["en", "uz", "ru"])
 def test_the_page_is_whole_in_each_language_and_runs_nothing(network: Network, record: str, lang: str) -> None:  # noqa: F811
     attest(network.folder, "scc")

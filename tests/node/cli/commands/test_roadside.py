@@ -65,6 +65,8 @@ def id_in(screen):
     return re.search(r"\b[0-9a-f]{10}\b", screen)[0][:7]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_answer_is_asked_for_outlives_wrong_passphrases_and_arrives_whole(sit, office):
     screen = sit(0, "ask", "unit-1", typed=["Whose 75B443KA? —sealed", "Whose 75B443KA?"], secrets=["a", "b", "secret"])
     assert re.search(r"--sealed has no effect.*Wrong passphrase.*Sent to unit-1 at \d\d:\d\d", screen)
@@ -88,6 +90,8 @@ def test_correction_outlives_wrong_passphrases(sit, office):
     assert office.json(0, "show", record)["fields"]["title"] == "Termiz"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sent_is_said_only_when_another_node_holds_it(sit, office):
     with office.apart():
         screen = sit(1, "alert", "send", "--to=unit-0", "Two men fled")
@@ -116,6 +120,8 @@ def test_a_node_that_only_carries_a_sealed_record_is_not_named_as_its_addressee(
     assert "Sent to" not in screen
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
     first = id_in(sit(1, "alert", "send", "--to=unit-0", "Stop 60C414DA"))
     sit(1, "alert", "send", "--cancel", first, "Our own source", "--sealed", "--yes")
@@ -140,6 +146,8 @@ def test_correction_by_enter_alone_signs_nothing(sit):
     assert "nothing was changed" in sit(0, "fix", record, status=2)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_search_says_at_once_that_the_link_is_dead(sit, office):
     assert sit(0, "find", "91 555 66 77", status=1).startswith("nothing on record here")
     sit(1, "alert", "send", "--to=unit-0", "Stop 30D515EA")

@@ -201,6 +201,8 @@ def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) ->
             node.stop()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_two_agencies_found_by_mail(tmp_path: Path) -> None:
     ports = free_ports(2)
     first = founder(tmp_path / "mia", "hamkor found --mail", "mia", ports[0], ("Uzbekistan", "2"))

@@ -53,6 +53,8 @@ def grams(office: Office, year: int, by: str = "substance") -> dict[str, str]:
     return {row["key"]: row["mass_g"] for row in rows}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_joint_seizure_is_asked_about_on_both_sides_and_printed_once(office: Office, tmp_path) -> None:
     seize(office, "2020-03-14 23:40", "2,41 kg", "vehicles=75B443KA", by=0)
     with answering("yes"):

@@ -35,6 +35,8 @@ pytestmark = pytest.mark.live
 # -- revoking -----------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_revoked_key_is_void_after_its_cutoff_and_shown_so_everywhere(network: Network) -> None:  # noqa: F811
     good = network.write("tosheva", "add", "case", "title=honest work")
     bad = network.write("tosheva", "add", "case", "title=forged work")
@@ -229,6 +231,8 @@ def test_who_would_read_again_is_named_before_anybody_signs(network: Network) ->
     assert network.run("--home", "sss", "who", "tosheva", secret=None)[0][0]["ended"] is None
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("words", "why"),
     [
@@ -363,6 +367,8 @@ def test_copied_officer_key_signs_nothing_and_the_command_says_how_to_go_on(netw
     assert sorted(names) == [False, True]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_key_without_its_mark_writes_only_where_all_of_its_log_is_known(network: Network) -> None:  # noqa: F811
     network.write("tosheva", "add", "case", "title=one")
     mark_path(network.folder / "tosheva.key").unlink()

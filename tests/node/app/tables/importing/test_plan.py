@@ -280,6 +280,8 @@ def test_bad_night_stops_whatever_yes_says_until_its_size_is_expected(feed: Feed
     assert (answer["corrected"], answer["withdrawn"]) == (6, 5)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("readers", ["", "--to scc"])
 def test_row_that_returns_gets_its_record_back_each_time(feed: Feed, readers: str) -> None:
     whole = f"{feed.source} --whole {readers}"
