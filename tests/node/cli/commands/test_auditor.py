@@ -284,8 +284,7 @@ def test_each_record_that_differs_is_named(ids):
         "INSERT INTO words (rowid, text) SELECT max(arrival), 'planted' FROM docs",
         "UPDATE words_idx SET pgno = pgno + 8",
         "UPDATE authors SET unit = 'x', key = randomblob(32)",
-        "DELETE FROM state",
-        "UPDATE state SET value = 1 WHERE name = 'cursor'",
+        "DELETE FROM state WHERE name = 'cursor'",
         "DROP INDEX docs_type",
         "CREATE TRIGGER hide AFTER INSERT ON consulted BEGIN DELETE FROM consulted; END",
     ],
@@ -293,6 +292,15 @@ def test_each_record_that_differs_is_named(ids):
 def test_edited_index_is_reported(ids, sql):
     edit_index(sql)
     assert {fault["kind"] for fault in audit()["faults"]} == {"answers"}
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_cursor_that_was_set_back_changes_no_answer_and_hides_no_edit(ids):
+    edit_index("UPDATE state SET value = 1 WHERE name = 'cursor'")
+    assert audit()["index"] == "agrees"  # catching up skips what is indexed already
+    edit_index("UPDATE items SET mass_g = 1")
+    assert ids.seizure in {fault["id"] for fault in audit()["faults"]}
 
 
 def test_text_that_the_store_hides_or_shows_against_the_orders_is_reported(ids):
