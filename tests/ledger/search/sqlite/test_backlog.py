@@ -34,8 +34,7 @@ def write_history(rng):
                 ("link", {"relation": "same_event", "to": rng.choice(records).hex()}), ("retract", {"reason": "no"}),
                 ("comment", {"text": "see", "record": bytes(rng.choice(records))}), ("ack", {"unit": "unit"}),
             ])  # fmt: skip
-            if step != ("link", "amend")[other[0] % 2]:  # with both, `current_words` depends on the batches
-                book.step(officer, other, step, fields)
+            book.step(officer, other, step, fields)
     return book, records
 
 
