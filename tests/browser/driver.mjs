@@ -25,7 +25,9 @@ const page = await until("the window", async () => {
     if (await candidate.evaluate(() => document.title.endsWith("· hamkor"))) return candidate;
   }
 });
-page.on("pageerror", error => /Failed to fetch|NetworkError/.test(error.message) || errors.push(error.message));
+// Browsers report a request that a navigation or a stopped server has cut off as an error of the page.
+const CUT_OFF = /Failed to fetch|NetworkError|AbortError|establish a connection to the server|interrupted while the page/;
+page.on("pageerror", error => CUT_OFF.test(error.message) || errors.push(error.message));
 page.on("console", message => /Content.Security/.test(message.text()) && errors.push(message.text()));
 await page.setViewport({ width: 1366, height: 768 });
 await page.evaluateOnNewDocument(() => {

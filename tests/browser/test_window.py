@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 
 from node.system.clock import machine_ms
+from protocol import list_limits
 from tests.support.cluster import until
 from tests.support.page_world import PASSPHRASE, Units, page_process, running_units
 
@@ -65,6 +66,7 @@ def test_axe_finds_nothing_and_nothing_is_cut(scene: Scene, language: str, schem
 def test_chart_of_a_hundred_is_readable(scene: Scene) -> None:
     chart = scene("chart")
     assert chart["first"] < chart["followed"] < 100 <= chart["widened"]
+    assert chart["folded"] == list_limits.CHART_DRAWN
     assert (chart["overlaps"], chart["sheets"]) == (0, 1)
     assert chart["letterPx"] >= 9.5
     assert 1 < chart["earliest"] < 20

@@ -170,6 +170,8 @@ const SCENES = {
     await follow("#selected [name=entity]");
     const followed = await count();
     while (await page.locator("#widen").count()) await follow("#widen");
+    const folded = await count();
+    await follow("#folded a");
     const widened = await count();
     await shoot("chart");
     const measures = await page.evaluate(() => {
@@ -184,7 +186,7 @@ const SCENES = {
     const paper = await page.pdf({ preferCSSPageSize: true, path: shots ? `${shots}/chart.pdf` : undefined });
     await page.press("#until", "Home");
     const sheets = paper.toString("latin1").match(/\/Type \/Page\b/g).length;
-    return { first, followed, widened, ...measures, sheets, earliest: await count() };
+    return { first, followed, folded, widened, ...measures, sheets, earliest: await count() };
   },
 
   beginAnswer: text => open("/").then(() => page.click("[name=answer]")).then(() => type(text)),
