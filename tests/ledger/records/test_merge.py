@@ -93,8 +93,6 @@ class LabelledHistory:
         return {drug: amounts for drug, amounts in expected.items() if amounts != {None}}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @SEEDS
 def test_merge_finds_what_ids_on_the_elements_would_have_told(seeds: range) -> None:
     compared = 0
@@ -134,8 +132,6 @@ def check_nothing_is_lost_or_invented(history: History, held: set[EntryId], docu
             assert not visible[value]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @SEEDS
 def test_nothing_is_lost_invented_or_brought_back(seeds: range) -> None:
     merges = 0

@@ -66,7 +66,8 @@ def test_drive_carries_an_alert_between_stopped_nodes(units: Units, window: Wind
 @pytest.mark.slow
 @pytest.mark.ci
 def test_stopped_node_is_started_from_the_page(units: Units, window: Window) -> None:
-    units.nodes["tosheva"].kill()
+    for node in units.nodes.values():
+        node.kill()
     try:
         screen = window.get(window.send("/network/start"))
     finally:
