@@ -23,6 +23,7 @@ WITHOUT_RECORDS = (
     "/import/{token}",
     "/r/{id}/file/{token}",
     "/upload/{token}",
+    "/download/{token}",  # a file that an export has made
     "/{anything:path}",
 )
 _BUSIEST_COUNT = 4  # most happens to the first records, so all their screens are opened
