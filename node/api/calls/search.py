@@ -93,6 +93,7 @@ class IndexLagItem(TypedDict):
     """A warning in a stream of matches. Tell it from a match with `"behind" in item`."""
 
     behind: IndexLag
+    held_back: NotRequired[list[HeldLog]]  # then the index may lack nothing, but the node does
 
 
 class WatchRequest(StreamRequest[SearchMatch | IndexLagItem]):
@@ -105,5 +106,5 @@ class WatchRequest(StreamRequest[SearchMatch | IndexLagItem]):
 
     op = "watch"
     words: RequiredText
-    tell_behind: Truthy = False  # send an `IndexLagItem` when the index falls behind
+    tell_behind: Truthy = False  # send an `IndexLagItem` when the index falls behind or a log is held back
     unread_for: bytes | None = None

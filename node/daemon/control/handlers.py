@@ -253,7 +253,7 @@ class LiveRequests:
                 await indexing.caught_up(_SETTLE_S if request.settle else _GLANCE_S)
             counts = await trio.to_thread.run_sync(self._projection.counts)
             index_facts = await trio.to_thread.run_sync(read_index_facts, self.desk)
-            sent = self.on_sent(SentRequest()) if request.with_sent else None
+            sent = await self.on_sent(SentRequest()) if request.with_sent else None
             status = self.status(counts, index_facts=index_facts)
             if sent is not None:
                 status["sent"] = sent
@@ -294,14 +294,15 @@ class LiveRequests:
         self._driver.confirmations.outbox.add(run)
         return submit_answer(await self._driver.ask(partial(submitted, run)))
 
-    def on_sent(self, request: SentRequest) -> SentAnswer:
+    async def on_sent(self, request: SentRequest) -> SentAnswer:
         """Return what waits to be sent, and which nodes hold an entry. Nodes that have not said so yet are asked."""
         confirmations = self._driver.confirmations
         entry = self._ledger.entry(request.id) if request.id is not None and len(request.id) == 32 else None
         confirmations.collect()
         holders = confirmations.holders(entry) if entry is not None else ()
+        view = partial(confirmations.outbox.view, self.desk, [*self._driver.engine.peers], holders, named=request.named)
         return {
-            **confirmations.outbox.view(self.desk, self._driver.engine.peers, holders, named=request.named),
+            **await trio.to_thread.run_sync(view),
             "offline": self._driver.offline,
             "sealed": entry is not None and entry.space is not None,
         }

@@ -1,6 +1,5 @@
 """Streams the matches of a query as they arrive, and what later happens to the records that matched."""
 
-from math import inf
 from typing import Any, Final, NamedTuple, Protocol
 
 import trio
@@ -14,11 +13,12 @@ from node.api.request import as_value
 from node.api.table import spec_of
 from node.daemon.indexer.process import Indexing
 from node.requests.backend import Backend, SendItems, count_unopened, count_unsearched, merge_sealed_records
+from node.requests.views.rows import held_log_rows
 from node.requests.watched_records import WatchedRecords
 from protocol.codec import Value
 from protocol.limits import SEQ_MAX
 
-_LAG_S: Final = 5.0  # how long the index may lag before watchers are warned
+_LAG_S: Final = 5.0  # how long the index may lag, or a log be held back, before watchers are warned
 
 
 class WatchedNode(Backend, Protocol):
@@ -59,18 +59,29 @@ class MatchStream:
         self._plain = _Cursors(arrived, arrived)
         opened = (await self._search_news(1)).get("sealed_alerts_cursor", 0)
         self._sealed = _Cursors(opened, opened)
-        self._announced, has_warned = await self._unread_arrivals(), False
+        self._announced, has_warned, held_keys = await self._unread_arrivals(), False, set[str]()
         while True:
             indexed, arrived = self._indexing.indexed.next, self._node.desk.ledger.arrival()
             if await self._send_news():
                 continue
-            with trio.move_on_after(_LAG_S if arrived > self._plain.records and not has_warned else inf) as waiting:
+            if self._request.tell_behind:
+                held_keys = await self._warn_of_held_logs(held_keys)
+            with trio.move_on_after(_LAG_S) as waiting:
                 await indexed.wait()
             missing, trouble = self._indexing.missing(arrived), self._indexing.trouble()
             is_behind = missing > (0 if has_warned or trouble or waiting.cancelled_caught else SHORT_BACKLOG)
             if is_behind and self._request.tell_behind and not has_warned:
                 await self._send_items([{"behind": {"missing": missing, "why": trouble}}])
             has_warned = is_behind
+
+    async def _warn_of_held_logs(self, told_keys: set[str]) -> set[str]:
+        """Tell the watcher if a further log is held back for lack of space. Return the keys of all that are."""
+        held_logs = held_log_rows(self._node.desk.ledger)
+        keys = {log["key"] for log in held_logs}
+        if keys - told_keys:
+            lag = {"missing": self._indexing.missing(), "why": self._indexing.trouble()}
+            await self._send_items([as_value({"behind": lag, "held_back": held_logs})])
+        return keys
 
     async def _search_news(self, limit: int) -> FindAnswer:
         """Return the matches in the next batch of entries, and among the new alerts beyond it."""

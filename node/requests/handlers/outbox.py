@@ -7,32 +7,35 @@ brings no other reply.
 
 import json
 import logging
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from contextlib import suppress
 from heapq import nsmallest
+from itertools import islice
 from operator import attrgetter
+from threading import Lock
 from typing import Final
 
 from keys.errors import StorageError
 from keys.files import replace_file
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
+from ledger.entries.rows import count_kinds, held_id
 from node.api.calls.writing import SentAnswer
 from node.home import Home
 from node.requests.views.rows import entry_row
 from node.requests.views.sources import Sources
 from protocol import list_limits
-from protocol.entry import Entry
+from protocol.entry import Entry, EntryId
 from protocol.frame import Run
 from protocol.limits import SEQ_MAX
 
 log = logging.getLogger("hamkor")
 _UNCOUNTED: Final = frozenset({"keys", "readers"})  # kinds that only accompany what a person wrote
-_BATCH_ENTRIES: Final = 1000
+_BATCH_ENTRIES: Final = 4096
 
 
 class UnsentEntries:
-    """The outbox of one home. Only the process that owns the store may use it."""
+    """The outbox of one home. Only the process that owns the store may use it. `view` may run in a thread."""
 
     def __init__(self, home: Home, ledger: Ledger) -> None:
         self._path = home.path / "outbox.json"
@@ -43,6 +46,8 @@ class UnsentEntries:
         except (OSError, ValueError, AttributeError, TypeError, OverflowError):
             self._confirmed = {}  # counting starts again with the next entry
         self._saved = dict(self._confirmed)
+        self._confirm_lock = Lock()
+        self._uncounted_by_last_id: dict[EntryId | None, int] = {}  # for each whole batch that was read
 
     def add(self, run: Run) -> None:
         """Start tracking a run before it is committed. This writes to the disk only for a log that is new here."""
@@ -53,22 +58,24 @@ class UnsentEntries:
 
     def confirm(self, key: PublicKey, size: int) -> None:
         """Record that another node holds the first `size` entries of a log."""
-        if key in self._confirmed:
-            self._confirmed[key] = max(size, self._confirmed[key])
+        with self._confirm_lock:
+            if key in self._confirmed:
+                self._confirmed[key] = max(size, self._confirmed[key])
 
     def unconfirmed(self) -> dict[PublicKey, range]:
         """Return the seqs of each log that no node has confirmed."""
-        spans = {key: range(size, self._ledger.heads.get(key).size) for key, size in self._confirmed.items()}
+        spans = {key: range(size, self._ledger.heads.get(key).size) for key, size in self._confirmed.copy().items()}
         return {key: span for key, span in spans.items() if span}
 
     def save(self) -> None:
         """Write any changes to the disk. If it is full, only the count after a restart is affected."""
-        if self._saved == self._confirmed:
+        confirmed = self._confirmed.copy()
+        if self._saved == confirmed:
             return
-        text = json.dumps({key.hex(): size for key, size in sorted(self._confirmed.items())})
+        text = json.dumps({key.hex(): size for key, size in sorted(confirmed.items())})
         try:
             replace_file(self._path, f"{text}\n".encode())
-            self._saved = dict(self._confirmed)
+            self._saved = confirmed
         except OSError as error:
             log.info("outbox not saved", extra={"error": str(error)})
 
@@ -89,16 +96,10 @@ class UnsentEntries:
             for key in self.unconfirmed():
                 for node in sources.index.attesting(key) - {sources.me}:
                     self.confirm(key, sources.index.attested_size(node, key, SEQ_MAX))
-        count, oldest = 0, list[Entry]()
-        for key, span in self.unconfirmed().items():
-            for first in span[::_BATCH_ENTRIES]:
-                rows = self._ledger.log_entries(key, first, min(span.stop - first, _BATCH_ENTRIES))
-                written = [row.entry for row in rows if row.entry.kind not in _UNCOUNTED]
-                count += len(written)
-                oldest = nsmallest(list_limits.UNSENT_ENTRIES, [*oldest, *written], key=attrgetter("time_ms"))
+        spans = self.unconfirmed()
         authority = self._ledger.authority
         answer: SentAnswer = {
-            "unsent": count,
+            "unsent": sum(self._count_written(key, span) for key, span in spans.items()),
             "linked": [
                 {"name": owner.name, "unit": authority.unit_of(key), "agency": owner.agency, "holds": key in holders}
                 for key in sorted(linked)
@@ -108,6 +109,28 @@ class UnsentEntries:
             "unit": authority.unit_of(sources.me) if sources.me is not None else "",
         }
         if named:
+            firsts = (entry for key, span in spans.items() for entry in self._list_first_written(key, span))
+            oldest = nsmallest(list_limits.UNSENT_ENTRIES, firsts, key=attrgetter("time_ms"))
             views = (entry_row(self._ledger, entry) for entry in oldest)
             answer["first"] = [{"short": view["short"], "kind": view["kind"], "type": view["type"]} for view in views]
         return answer
+
+    def _count_written(self, key: PublicKey, span: range) -> int:
+        """Return how many of these entries of a log a person wrote. Each whole batch is read only once."""
+        count, first, log_state = len(span), span.start, self._ledger.log(key)
+        with self._ledger.storage.read() as view:
+            while log_state is not None and first < span.stop:
+                stop = min(span.stop, first - first % _BATCH_ENTRIES + _BATCH_ENTRIES)
+                last_id = held_id(view, log_state, stop - 1) if stop - first == _BATCH_ENTRIES else None
+                if (uncounted := self._uncounted_by_last_id.get(last_id)) is None:
+                    uncounted = count_kinds(view, log_state, _UNCOUNTED, first, stop)
+                    if last_id is not None:
+                        self._uncounted_by_last_id[last_id] = uncounted
+                count, first = count - uncounted, stop
+        return count
+
+    def _list_first_written(self, key: PublicKey, span: range) -> Iterator[Entry]:
+        """Return the first few of these entries of a log that a person wrote, which are also its oldest."""
+        most = list_limits.UNSENT_ENTRIES
+        pages = (self._ledger.log_entries(key, first, min(span.stop - first, most)) for first in span[::most])
+        return islice((row.entry for page in pages for row in page if row.entry.kind not in _UNCOUNTED), most)

@@ -16,6 +16,7 @@ from protocol.body import encode_record
 from protocol.entry import Place
 from protocol.frame import Run, sign_run
 from tests.support.ledgers import World
+from tests.support.wired_engines import sealed
 
 MIB = 1024 * 1024
 SIZE = 200_000
@@ -155,6 +156,19 @@ def test_what_follows_a_refused_entry_is_no_gap(flooded: Flooded) -> None:
     body = encode_record("sitrep", {"text": "calm"})
     run, _ = sign_run(flooded.flood, flooded.world.ledger.network_id, later, [("record", body, ())], 1 << 41)
     assert flooded.admit(run) == "room", "its sender is not held to account for it"
+
+
+def test_texts_that_are_sent_after_their_entries_count_too(flooded: Flooded) -> None:
+    runs = []
+    for _ in range(40):
+        whole, bare = sealed(flooded.world.ledger, flooded.flood, 1, SIZE)
+        assert flooded.admit(bare) == ""
+        runs.append(whole)
+    assert {flooded.admit(run) for run in runs} == {"", "room"}
+    assert flooded.disk.size_bytes() < 4 * MIB
+    flooded.disk.bytes *= 4
+    assert {flooded.admit(run) for run in runs} == {""}
+    assert flooded.disk.size_bytes() > 40 * SIZE
 
 
 def test_a_larger_disk_takes_what_waited(flooded: Flooded) -> None:

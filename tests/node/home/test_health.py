@@ -167,7 +167,8 @@ def test_full_disk_is_told_until_there_is_room_though_nobody_writes(three: Clust
         (small / "fill").write_bytes(bytes(shutil.disk_usage(small).total))
     three.write(node, three.officers[0], [seizure(1)])
     until(lambda: bool(full.status()["crowded"]) and "disk" in seen(node, full)["troubles"], 30, "it tells")
-    assert seen(node, full)["lacks"]["entries"] == 1
+    assert full.status()["records"] == 0
+    assert seen(node, full)["lacks"]["entries"] >= 1  # the node may have announced its address or program since
     (small / "fill").unlink()
     until(lambda: full.status()["records"] == 1 and seen(node, full)["troubles"] == [], 30, "it has room again")
 

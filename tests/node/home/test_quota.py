@@ -1,5 +1,7 @@
 """A node that is short of space stays within its limit, and says whose entries it holds back."""
 
+import subprocess
+import sys
 from base64 import b64encode
 from collections.abc import Iterator
 from contextlib import closing
@@ -21,7 +23,7 @@ from node.requests.status.facts import lines
 from node.text.coverage import coverage_warning
 from protocol.body import encode_record
 from protocol.frame import sign_run
-from tests.support.cluster import Cluster
+from tests.support.cluster import Cluster, until
 
 MIB = 1024 * 1024
 
@@ -65,6 +67,24 @@ def test_answers_name_what_is_held_back_also_after_a_restart(cluster: Cluster) -
     assert cluster.officers[1].public.hex()[:12] in text
     assert "store_mib_max" in text
     assert "revoke" not in text, "only the other agency could do that"
+
+
+@pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
+def test_watch_says_that_entries_are_held_back(tmp_path: Path) -> None:
+    cluster = Cluster.found(tmp_path, 1, 2, agencies=("mia", "scc"), store_mib_max=6)
+    home, errors = cluster.nodes[0].home, tmp_path / "errors"
+    with closing(open_direct(home)) as node:
+        assert any(flood(cluster, node, 40))
+    command = [sys.executable, "-m", "node.cli", "--home", str(home.path), "--lang", "en", "watch", "01A777BC"]
+    cluster.start()
+    with errors.open("w") as stream, subprocess.Popen(command, stderr=stream) as watch:
+        try:
+            until(lambda: "holds back entries from scc" in errors.read_text(), 30, "it warns")
+        finally:
+            watch.kill()
+            cluster.stop()
 
 
 @pytest.mark.slow

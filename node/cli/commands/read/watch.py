@@ -25,7 +25,7 @@ from node.cli.views.news_lines import describe_unopened, news_line, news_lines, 
 from node.client import Node
 from node.home.command_lines import start_command
 from node.system.clock import wall_ms
-from node.text.coverage import told_behind
+from node.text.coverage import coverage_warning, told_behind
 from node.text.i18n import _
 
 _POLL_S: Final = 1
@@ -49,7 +49,7 @@ def watch(session: Session, *, words: list[str]) -> int:
             note(_("new records that match {words} are shown here; Ctrl-C stops").format(words=query))
         for event in follow(node, WatchRequest(words=query, tell_behind=True, **session.purpose())):
             if "behind" in event:
-                note(told_behind(event["behind"]))
+                note(told_behind(event["behind"], event.get("held_back", ())))
             elif session.json:
                 print_json(event)
             elif "change" in event:
@@ -67,7 +67,7 @@ def _watch_inbox(session: Session) -> int:
     session.memory.asks_to_open = False
     printed_ids: set[str] = set()
     cursor: int | None = None
-    closed = 0
+    closed, had_held_logs = 0, False
     with open_reading(session) as node:
         if not node.running:
             raise LocalError(
@@ -79,7 +79,11 @@ def _watch_inbox(session: Session) -> int:
             alarm(warning)
         status = send(node, StatusRequest())
         while True:
+            node.coverage.clear()
             news = None if cursor is None else send(node, NewsRequest(after=cursor, limit=1))
+            if node.coverage.held_back and not had_held_logs and (gap := coverage_warning(node.coverage)):
+                alarm(gap.with_advice())
+            had_held_logs = bool(node.coverage.held_back)
             if news is None or news["cursor"] != cursor or news["rows"]:  # an alert may be indexed out of turn
                 inbox = load_inbox(session, node, status)
                 sections = pressing_sections(_drop_printed(inbox, printed_ids))
