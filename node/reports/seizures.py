@@ -28,6 +28,7 @@ from node.reports.map import MAP_REGIONS, Region, region_map
 from node.text.double_counting import credited_lines, uncounted_lines
 from node.text.i18n import language, noted
 from node.text.labels import label, page_lines, type_label
+from node.text.mass_column import mass_column
 from protocol import list_limits
 from protocol.zone import parse_iso, written
 
@@ -318,15 +319,16 @@ def _agencies(
 
 def _amounts_table(title: str, rows: Sequence[tuple[str, ReportTotals]], _: Translate) -> str:
     """Return a table with a line for each name: its mass as a bar and in figures, other amounts, and the count."""
-    mass_max = max((_grams(row.get("mass_g")) for _name, row in rows), default=Decimal(0))
+    masses = [_grams(row.get("mass_g")) for _name, row in rows]
+    mass_max, format_mass = max(masses, default=Decimal(0)), mass_column(masses, _=_)
     cells = []
-    for name, row in rows:
-        mass = _grams(row.get("mass_g"))
+    for (name, row), mass in zip(rows, masses, strict=True):
         massless = (row.get("other") or {}).items()
         other = ", ".join(
             f"{amount} {_translate_code('plants' if unit == 'plant' else unit, _)}" for unit, amount in massless
         )
-        cells.append((escaped(name), _bar(mass, mass_max), _mass_html(mass, _), escaped(other), _count(row)))
+        mass_cell = _mass_html(mass, _, format_mass(mass))
+        cells.append((escaped(name), _bar(mass, mass_max), mass_cell, escaped(other), _count(row)))
     head = (title, "", _("mass"), _("other amounts"), _("seizures"))
     return table(head, cells, ("name", "bar", "n", "beside", "n"), "chart") if cells else ""
 
@@ -480,6 +482,6 @@ def _exact_mass_text(grams: Decimal, _: Translate) -> str:
     return _("{mass} g").format(mass=_decimal_text(grams))
 
 
-def _mass_html(grams: Decimal, _: Translate) -> str:
-    """Return a rounded mass as HTML, with the exact grams as its tooltip."""
-    return f'<span title="{escaped(_exact_mass_text(grams, _))}">{escaped(mass_text(grams, _))}</span>'
+def _mass_html(grams: Decimal, _: Translate, text: str = "") -> str:
+    """Return a rounded mass, or `text` for it, as HTML, with the exact grams as its tooltip."""
+    return f'<span title="{escaped(_exact_mass_text(grams, _))}">{escaped(text or mass_text(grams, _))}</span>'

@@ -6,7 +6,9 @@ from decimal import ROUND_HALF_UP, Decimal
 from node.text.i18n import _, language
 
 
-def mass_column(masses_g: Iterable[Decimal], decimals_max: int = 3) -> Callable[[Decimal], str]:
+def mass_column(
+    masses_g: Iterable[Decimal], decimals_max: int = 3, _: Callable[[str], str] = _
+) -> Callable[[Decimal], str]:
     """Return a function that writes each of these masses in the same unit, with the same number of decimals.
 
     The unit is kilograms if one mass reaches that. A mass that would be rounded to nothing is written as "< 0.001 kg".

@@ -157,6 +157,12 @@ def _load_rows(
     return [rows[match["id"]] for match in matches if match["id"] in rows]
 
 
+def without_filters(query: str) -> str:
+    """Return the words of a query, for a screen that shows its filters separately, in the reader's language."""
+    names = [name for name, _values in split_query(query)[1]]
+    return _replace_filters(query, dict.fromkeys(names, "")) if names else query
+
+
 def _list_filters(query: str) -> Iterator[FilterChoice]:
     titles = _filter_titles() | {"since": _("From"), "until": _("Up to the day")}
     for name, values in split_query(query)[1]:

@@ -124,7 +124,8 @@ def test_figures_and_marks_are_shown() -> None:
 def test_masses_are_told_for_people_and_exactly(grams: str, told: str) -> None:
     text = render_report({"agencies": [{"agency": "scc", "count": 1, "mass_g": grams}]}, same, "en")
     exact = f"{Decimal(grams).normalize():f} g" if told != "0 g" else "0 g"
-    assert f'<td class="n"><span title="{exact}">{told}</span></td>' in text
+    assert f'<strong><span title="{exact}">{told}</span></strong>' in text
+    assert f'<td class="n"><span title="{exact}">' in text
 
 
 def test_records_stand_by_the_moment_and_not_by_its_spelling() -> None:
@@ -225,3 +226,10 @@ def test_every_fixed_word_is_found_by_the_extraction() -> None:
 def test_the_banner_of_an_exercise_is_in_the_language_of_the_report() -> None:
     page = render_report({"network": "EXERCISE Surxon"}, lambda text: text.replace("EXERCISE", "УЧЕНИЕ"), "ru")
     assert page.count('<span class="handling">УЧЕНИЕ Surxon</span>') == 2
+
+
+def test_a_column_of_masses_has_one_unit_and_one_number_of_decimals() -> None:
+    masses_g = {"heroin": "51320", "opium": "32962", "hashish": "400"}
+    rows = [{"substance": name, "name": name, "count": 1, "mass_g": mass} for name, mass in masses_g.items()]
+    words = " ".join(Page(render_report({"substances": rows}, same, "en")).words)
+    assert re.findall(r"[\d.]+ kg", words) == ["51.320 kg", "32.962 kg", "0.400 kg"]

@@ -85,6 +85,13 @@ def test_table_is_sorted_and_paged_over_plain_and_sealed_records(window: Window)
     assert re.search("03-31 hashish sealed 3500 g", text_of(window.get(f"{address}?order=amount"), "hits"))
 
 
+@pytest.mark.parametrize(("query", "words"), [("type:seizure since:2023", ""), ("opium since:2023", "opium")])
+def test_filters_are_shown_in_words_and_not_in_the_search_box(window: Window, query: str, words: str) -> None:
+    screen = window.get(window.send("/find", {"words": query}))
+    assert re.findall(r'id="search"[^>]* value="([^"]*)"', screen) == [words]
+    assert "From: 2023" in screen
+
+
 def test_filter_leaves_as_many_rows_as_it_says(window: Window) -> None:
     screen = window.get(window.send("/find", {"words": "type:seizure since:2023 until:2023"}))
     choices = re.findall(r'value="([^"]*)"><span>([^<]*)</span> <small>(\d+)', screen)
