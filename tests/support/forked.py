@@ -52,6 +52,7 @@ class Forked:
 
 def _run(words: list[str], output: str, environment: dict[str, str], before: Callable[[], None] | None) -> None:
     os.setsid()
+    signal.signal(signal.SIGHUP, signal.SIG_DFL)  # even if the tests themselves run under nohup
     file = os.open(output, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644)
     os.dup2(file, 1)
     os.dup2(file, 2)
