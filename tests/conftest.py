@@ -18,7 +18,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from keys import unlocked_key
-from node.cli.terminal.prompter import use_terminal
+from node.cli.terminal.startup import use_terminal
 from node.text.i18n import use
 
 pytest.register_assert_rewrite("tests.support")

@@ -3,6 +3,6 @@
 Its functions printed to the terminal and asked there, so importing it makes the terminal the process's prompter.
 """
 
-from node.cli.terminal.prompter import use_terminal
+from node.cli.terminal.startup import use_terminal
 
 use_terminal()

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
-from node.text.audience import shows_codes
 from node.text.i18n import _, noted
 from node.text.labels import (
     MAIN_PARTS,
@@ -21,6 +20,7 @@ from node.text.labels import (
     step_sentence,
     value_text,
 )
+from node.text.prompter import shows_codes
 from protocol.codec import Value
 
 if TYPE_CHECKING:

@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING, Final
 from keys import translatable
 from keys.errors import ClockError
 from node.system.suggested_commands import for_this_node
-from node.text.audience import audience
 from node.text.formatting import span, when
 from node.text.i18n import _, noted, translate
 from node.text.notices import Notice
+from node.text.prompter import current_prompter
 from protocol.limits import CLOCK_FIRST_MS, CLOCK_OFF_MS, CLOCK_WRONG_MS
 
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ def _describe_doubt(doubt: "ClockDoubt", now_ms: int) -> str:
 
 
 def check_clock(doubt: "ClockDoubt | None", now_ms: int, *, insisted: bool) -> None:
-    """Check the clock before a person signs, and warn the audience if it is merely suspicious.
+    """Check the clock before a person signs, and warn them if it is merely suspicious.
 
     `doubt` is None if the node has none or runs an older version. `insisted` means that the person vouches for
     the clock.
@@ -51,7 +51,7 @@ def check_clock(doubt: "ClockDoubt | None", now_ms: int, *, insisted: bool) -> N
         return
     if doubt["wrong"]:
         raise _refusal(_describe_doubt(doubt, now_ms))
-    audience().notify(Notice("hamkor: " + describe_clock_doubt(doubt, now_ms)))
+    current_prompter().notify(Notice(describe_clock_doubt(doubt, now_ms)))
 
 
 def check_founding_date(founded_ms: int, now_ms: int, *, insisted: bool) -> None:

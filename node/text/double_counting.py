@@ -2,11 +2,11 @@
 
 from typing import TYPE_CHECKING
 
-from node.text.audience import notice_text
 from node.text.cut_list import cut_list
 from node.text.i18n import _
 from node.text.labels import item_text
 from node.text.notices import Notice
+from node.text.prompter import notice_text
 from protocol import list_limits
 
 if TYPE_CHECKING:

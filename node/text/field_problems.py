@@ -1,9 +1,9 @@
 """Word what is wrong with a field for a person: by its label and in the reader's words. A script gets the codes."""
 
 from keys.translatable import TranslatableMessage, translatable
-from node.text.audience import shows_codes
 from node.text.i18n import _
 from node.text.labels import code_label, label, value_text
+from node.text.prompter import shows_codes
 from protocol.schema import Problem
 
 

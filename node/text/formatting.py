@@ -5,8 +5,8 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from keys.translatable import deserialize_message
-from node.text.audience import audience
 from node.text.i18n import _, translate
+from node.text.prompter import current_prompter
 from protocol.zone import written
 
 if TYPE_CHECKING:
@@ -21,7 +21,7 @@ def when(time_ms: object) -> str:
     """Format a time in Uzbekistan's zone, to the minute. Anything but a number is "never"."""
     if not isinstance(time_ms, int):
         return _("never")
-    audience().note_time_shown()
+    current_prompter().note_time_shown()
     return written(time_ms)
 
 
@@ -126,7 +126,7 @@ def masked_text(row: "Maskable") -> str:
     """Return the placeholder for a marked record's hidden content; "" if the row is not masked."""
     if not row.get("masked"):
         return ""
-    text = _("marked {mark}: add --why to read it") if audience().can_type_commands else _("marked {mark}")
+    text = _("marked {mark}: add --why to read it") if current_prompter().can_type_commands else _("marked {mark}")
     return text.format(mark=row.get("marked"))
 
 

@@ -17,9 +17,9 @@ from ledger.search.language.gazetteer import (
     substance_codes,
     substance_name,
 )
-from node.text.audience import shows_codes
 from node.text.field_lines import fields_of, lines_of
 from node.text.i18n import _, language, noted
+from node.text.prompter import shows_codes
 from protocol.codec import Value
 from protocol.schema import resolve, type_names, type_schema
 from protocol.zone import ZONE, parse_iso

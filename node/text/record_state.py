@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING, cast
 from ledger.records.field_values import extract_message, names, time_ms
 from ledger.records.sharing_limits import sealed_level
 from node.api.row_state import binding_successor, cause_in
-from node.text.audience import notice_text
 from node.text.cut_list import cut_list
 from node.text.field_lines import fields_of
 from node.text.formatting import when
 from node.text.i18n import _, translate
 from node.text.notices import Notice
+from node.text.prompter import notice_text
 from protocol import list_limits
 from protocol.schema import happened
 from protocol.zone import written

@@ -3,12 +3,12 @@
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, cast
 
-from node.text.audience import shows_codes
 from node.text.cut_list import CutList
 from node.text.entities import people_in
 from node.text.formatting import masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, summary_text, time_text, value_text
+from node.text.prompter import shows_codes
 from node.text.record_state import match_mark, message_text
 from protocol import list_limits
 

@@ -15,12 +15,12 @@ from typing import Any
 import pytest
 
 from keys.errors import UsageError
-from node.app.core.interaction import Prompter, prompting
 from node.app.core.plain_notice import tell_plain
 from node.cli.parsing.adapter import session_of
 from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.parser import parse
 from node.text.notices import Notice, notice_of
+from node.text.prompter import Prompter, prompting
 from tests.support.cluster import seeded
 from tests.support.page_world import OFFICERS, Units, Window, buttons, running_units, serving
 

@@ -13,9 +13,9 @@ from unittest.mock import patch
 import pytest
 
 from keys.keyfile import COSTS
-from node.app.core.interaction import prompting
 from node.cli import main
 from node.cli.terminal.prompter import TerminalPrompter
+from node.text.prompter import prompting
 from tests.support.cluster import CHEAP
 
 HOMES = {"mia-hq": "mia", "scc-hq": "scc", "imt-4": "scc"}

@@ -21,7 +21,7 @@ from node.api.request import send
 from node.app.admin.certify import as_certified
 from node.app.admin.council import is_unanimous
 from node.app.core.files import card_path, check_folder_of, read_card, write_key
-from node.app.core.interaction import agreed, can_ask, current_prompter, notify
+from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.session import Session
 from node.app.enrolment.new_home import NO_PASSPHRASE_COST
 from node.app.enrolment.new_key import roles_of
@@ -32,6 +32,7 @@ from node.home.layout import dialable, is_alive, refuse_copy
 from node.requests.audit_log.journal import ReadingJournal
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.prompter import current_prompter
 from protocol.card import Card
 from protocol.entry import EntryId
 

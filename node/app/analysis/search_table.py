@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final, cast
 
@@ -159,8 +159,8 @@ def _load_rows(
 
 def without_filters(query: str) -> str:
     """Return the words of a query, for a screen that shows its filters separately, in the reader's language."""
-    names = [name for name, _values in split_query(query)[1]]
-    return _replace_filters(query, dict.fromkeys(names, "")) if names else query
+    words, filters = split_query(query)
+    return _join_query(words, ()) if filters else query
 
 
 def _list_filters(query: str) -> Iterator[FilterChoice]:
@@ -219,5 +219,10 @@ def _replace_filters(query: str, changes: Mapping[str, str]) -> str:
     """Return the query with other values for some filters. An empty value drops the filter."""
     words, filters = split_query(query)
     filters = [*((name, value) for name, value in filters if name not in changes), *changes.items()]
+    return _join_query(words, filters)
+
+
+def _join_query(words: Iterable[tuple[str, bool]], filters: Iterable[tuple[str, str]]) -> str:
+    """Return the query that `split_query` splits into these words and filters."""
     parts = [f'{name}:"{value}"' if " " in value else f"{name}:{value}" for name, value in filters if value]
     return " ".join([*(f'"{word}"' if is_phrase else word for word, is_phrase in words), *parts])

@@ -80,3 +80,9 @@ def link_records(session: Session, record_id: str, other_id: str, relation: str)
     if relation == PART_OF and target_of(session, other_id).type == "case":
         return add_to_case(session, record_id, other_id)
     return write_link(session, record_id, other_id, relation, remove=False)
+
+
+def relation_to_case(relation: str, *, is_outgoing: bool) -> str | None:
+    """Return PART_OF or INCLUDES as it holds for one end of a link, whichever end wrote it; None for other links."""
+    opposite = {PART_OF: INCLUDES, INCLUDES: PART_OF}.get(relation)
+    return relation if opposite and is_outgoing else opposite

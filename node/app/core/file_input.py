@@ -6,9 +6,9 @@ from typing import Final
 
 from keys.errors import FormatError, HomeError, LocalError, UsageError
 from keys.translatable import translatable
-from node.app.core.interaction import current_prompter
 from node.home.layout import read_bounded
 from node.text.i18n import _
+from node.text.prompter import current_prompter
 from protocol.limits import CARD_BYTES_MAX, CHARTER_BYTES_MAX, INVITATION_BYTES_MAX
 from protocol.text_form import from_text
 

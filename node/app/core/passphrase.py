@@ -11,10 +11,11 @@ from keys.files import replace_file
 from keys.keyfile import COSTS, KeyOwner, load_key_file, read_cost, read_owner
 from keys.signing import SigningKey
 from keys.translatable import translatable
-from node.app.core.interaction import agreed, current_prompter, notify
+from node.app.core.interaction import agreed, notify
 from node.system.clock import wall_ms
 from node.text.i18n import _, translate
 from node.text.notices import Notice
+from node.text.prompter import current_prompter
 
 _PASSPHRASE_BYTES_MAX: Final = 1024
 _TRIES: Final = 3

@@ -34,8 +34,8 @@ from node.app.forms.parse_values import (
 from node.app.forms.past_dates import possible_date
 from node.app.forms.phones import parse_phone
 from node.app.forms.regions import parse_region
-from node.text.audience import shows_codes
 from node.text.labels import code_label, has_calculated_mass, label
+from node.text.prompter import shows_codes
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
 from protocol.zone import ZONE, parse_iso

@@ -3,10 +3,10 @@
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from node.text.audience import shows_codes
 from node.text.field_lines import lines_of
 from node.text.i18n import _
 from node.text.labels import label, page_lines, value_text
+from node.text.prompter import shows_codes
 
 if TYPE_CHECKING:
     from node.api.calls.element_conflicts import ElementConflict

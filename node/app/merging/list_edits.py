@@ -8,8 +8,8 @@ from keys.translatable import translatable
 from ledger.records.document import FIELD
 from ledger.records.merged_field import ITEM_WORDS, ITEMS, MergedField, Option
 from node.app.forms.normalize import AS_WRITTEN, keep_words
-from node.text.audience import shows_codes
 from node.text.labels import MASS_PARTS, label
+from node.text.prompter import shows_codes
 from protocol.codec import Value
 from protocol.schema import resolve, type_schema
 

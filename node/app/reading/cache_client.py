@@ -66,9 +66,7 @@ def _disclose(
     rows = content_rows(str(request["op"]), reply["answer"])
     own_rows = [row for row in rows if not row.get("masked") and entry_id_of(row) in own_entries]
     if records := hide_or_collect(request, own_rows):
-        from node.app.reading.sealed import note_reading  # imported late: they are needed only to sign
-        from node.client.sealed_access import fetch
+        from node.app.reading.sealed import fetch_and_note_reading  # imported late: it is needed only to sign
 
-        decrypted = fetch(session.home, node, cast("list[int]", reply["marked"])).open(key)
-        note_reading(session, node, decrypted, records, str(request["command"]), str(request["why"]))
+        fetch_and_note_reading(session, node, key, request, records, cast("list[int]", reply["marked"]))
     return reply["answer"], own_entries

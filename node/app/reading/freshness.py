@@ -14,10 +14,10 @@ from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.client import Node
 from node.system.clock import wall_ms
-from node.text.audience import audience
 from node.text.formatting import abbreviate_list
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.prompter import current_prompter
 from node.text.record_state import clock_time
 from protocol import list_limits
 
@@ -29,7 +29,7 @@ class Freshness(NamedTuple):
 
 def check_freshness(session: Session, node: Node) -> Freshness:
     """Have the node check its links, which takes at most a second. For a script, nothing is checked or sent."""
-    if session.json or session.is_view or not audience().is_person():
+    if session.json or session.is_view or not current_prompter().is_person():
         return Freshness()
     try:
         answer = send(node, HeardRequest())
@@ -53,7 +53,7 @@ def check_freshness(session: Session, node: Node) -> Freshness:
 
 def warn_if_stale(session: Session) -> None:
     """Check the links, and notify the person if any is dead. Call it after showing the answer, as it may wait."""
-    if audience().is_person():
+    if current_prompter().is_person():
         with session.node() as node:
             if warning := check_freshness(session, node).warning:
                 notify(Notice(warning, is_alarm=True))

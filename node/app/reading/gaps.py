@@ -6,10 +6,10 @@ from node.api.calls.rows import Maskable, SealedCoverage, SilentNode
 from node.api.request import send
 from node.client import Node
 from node.text.access import describe_awaited_keys
-from node.text.audience import audience
 from node.text.formatting import last_heard
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.prompter import current_prompter
 from protocol import list_limits
 
 
@@ -54,7 +54,7 @@ def nothing_notice(node: Node, *, awaits_keys: bool = False) -> Notice:
 def not_found_notices(node: Node) -> list[Notice]:
     """Say that nothing was found, and which nodes are not heard from. It costs a request for the status."""
     unheard = unheard_nodes(node)
-    return [nothing_notice(node), *unheard_notices(unheard, is_brief=audience().is_person())]
+    return [nothing_notice(node), *unheard_notices(unheard, is_brief=current_prompter().is_person())]
 
 
 def unheard_nodes(node: Node) -> Sequence[SilentNode]:

@@ -20,11 +20,12 @@ from node.api.errors import not_understood
 from node.api.masking import content_rows, record_id_of
 from node.api.request import Answer, NodeRequest, Purpose, as_value, send
 from node.api.table import REQUESTS, RUNNING
-from node.app.core.interaction import ask_text, can_ask, current_prompter, notify
+from node.app.core.interaction import ask_text, can_ask, notify
 from node.app.core.session import Session
 from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.prompter import current_prompter
 from protocol.codec import Value
 from protocol.ids import EntryId
 

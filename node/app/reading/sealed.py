@@ -9,6 +9,7 @@ from keys.entropy import system_entropy
 from keys.errors import HamkorError, LocalError, PassphraseError
 from keys.keyfile import load_key_file, read_owner
 from keys.locked_memory import close_to_others
+from keys.signing import SigningKey
 from keys.translatable import translatable
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.encryption import NoWriterError, prepare, prepare_for_any_writer
@@ -21,7 +22,7 @@ from node.api.masking import entry_id_of, hide_or_collect, pop_counted_records
 from node.api.request import send
 from node.api.signed_reading import check_purpose
 from node.app.core.input_errors import as_usage_error
-from node.app.core.interaction import can_ask, current_prompter, notify
+from node.app.core.interaction import can_ask, notify
 from node.app.core.passphrase import ask_passphrase, try_passphrases
 from node.app.core.session import Session
 from node.app.reading.purpose import fetch_plain_twins
@@ -33,6 +34,7 @@ from node.requests.views.same_event import read_same
 from node.system.accounts import account_name
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
+from node.text.prompter import current_prompter
 from protocol.body import Consultation, encode_consultation, parse_record, parse_step
 from protocol.codec import Value
 from protocol.compartment import Definition, Grantee, Space, list_name
@@ -298,17 +300,32 @@ def _encrypt_and_sign(
     return sign_drafts(session, node, [*pen.drafts, *sealed])[len(pen.drafts) :]
 
 
+def fetch_and_note_reading(
+    session: Session,
+    node: Node,
+    signer: SigningKey,
+    request: Mapping[str, Value],
+    records: Collection[EntryId],
+    arrivals: Sequence[int],
+) -> None:
+    """Log the reading of marked records that were decrypted elsewhere. Their `arrivals` spare fetching all entries."""
+    decrypted = fetch(session.home, node, arrivals).open(signer)
+    note_reading(session, node, decrypted, records, str(request["command"]), str(request["why"]))
+
+
 def note_reading(
     session: Session, node: Node, mine: DecryptedView, records: Collection[EntryId], command: str, why: str
 ) -> None:
     """Log the officer's reading of marked sealed records, in entries that are sealed for the same readers.
 
-    The officer signs these entries, and they are durable when this returns.
+    The officer signs these entries, and they are durable when this returns. Records that `mine` lacks are fetched.
     """
     check_purpose(why)
     if session.is_source_untrusted:  # nothing can be signed into a bundle or a copy
         send(node, ConsultRequest(records=sorted(records), why=why, command=command))
         return
+    if not set(records) <= {arrived.entry.id for arrived in mine.sealed.entries}:
+        mine = DecryptedView(fetch(session.home, node), mine.ring)
     ids_by_space: dict[Space, list[EntryId]] = {}
     for arrived in mine.sealed.entries:
         if arrived.entry.id in records:

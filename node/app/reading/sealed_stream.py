@@ -17,9 +17,9 @@ from node.api.masking import hide_or_collect
 from node.api.request import as_value, send
 from node.app.core.session import Session
 from node.app.reading.foreign_steps import guard_foreign_steps
-from node.app.reading.sealed import note_reading
+from node.app.reading.sealed import fetch_and_note_reading
 from node.client import Node
-from node.client.sealed_access import DecryptedView, fetch
+from node.client.sealed_access import fetch
 from node.requests.sealed.index import DecryptedIndex
 from node.requests.sealed.merge import merge_answer
 from node.requests.watched_records import WatchedRecords
@@ -117,12 +117,8 @@ class _StreamDecryptor:
     def _disclose(self, rows: list[dict[str, Value]]) -> Iterator[Value]:
         """Yield the rows, after logging the reading of the marked ones or hiding them."""
         if records := hide_or_collect(self._request, [row for row in rows if "marked" in row]):
-            # A new step shows a record that may have come long ago, and the reading is sealed like that record.
             arrivals = sorted(self._arrivals[record] for record in records & self._arrivals.keys())
-            is_all_fetched = len(arrivals) == len(records)
-            sealed = fetch(self._session.home, self._node, arrivals if is_all_fetched else None)
-            command, why = str(self._request["command"]), str(self._request["why"])
-            note_reading(self._session, self._node, DecryptedView(sealed, Ring(self._signer)), records, command, why)
+            fetch_and_note_reading(self._session, self._node, self._signer, self._request, records, arrivals)
         yield from rows
 
     def _answer(self, question: Mapping[str, Value]) -> dict[str, Value]:

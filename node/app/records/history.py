@@ -11,11 +11,11 @@ from node.app.core.session import Session
 from node.app.reading.gaps import not_found_notices
 from node.app.reading.purpose import read_one
 from node.client import Node
-from node.text.audience import shows_codes
 from node.text.changes import change_lines, describe_condition_changes, describe_handover_differences, with_caveat
 from node.text.i18n import _
 from node.text.labels import GIST, code_label, describe_tag_or_link, gist, label_beside, step_sentence, value_text
 from node.text.notices import Notice
+from node.text.prompter import shows_codes
 from protocol.codec import Value
 
 AUTOMATIC_STEPS: Final = ("receipt", "read")  # the steps that nodes write by themselves; `alert list` sums them up

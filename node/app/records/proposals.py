@@ -12,8 +12,8 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.merging.list_edits import unsettled_error
 from node.app.records.write import CORRECTING_STEPS, Target, target_of, write_changes, write_step
-from node.text.audience import shows_codes
 from node.text.labels import label
+from node.text.prompter import shows_codes
 from protocol.codec import Value
 
 

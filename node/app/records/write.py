@@ -30,11 +30,11 @@ from node.app.reading.record_ids import whole_ids
 from node.app.records.addressees import ADDRESSED, check_units
 from node.client import Node
 from node.system.clock import wall_ms
-from node.text.audience import shows_codes
 from node.text.field_problems import problem_message, typing_advice
 from node.text.i18n import _, translate
 from node.text.labels import type_label
 from node.text.notices import Notice
+from node.text.prompter import shows_codes
 from node.text.record_state import state_word
 from protocol.body import encode_record, encode_step, parse_step
 from protocol.codec import Value

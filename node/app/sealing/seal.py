@@ -14,7 +14,7 @@ from ledger.records.sharing_limits import sealed_level
 from node.api.calls.members import CannotRequest
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
-from node.app.core.interaction import can_ask, confirmed, current_prompter, notify
+from node.app.core.interaction import can_ask, confirmed, notify
 from node.app.core.plain_text_rules import Readers, never_plain
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -26,6 +26,7 @@ from node.client.sealed_access import Sealed, fetch
 from node.requests.views.reader_names import list_text, reader_text
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.prompter import current_prompter
 from protocol.codec import Value
 from protocol.compartment import Definition, Grantee, definition
 from protocol.frame import Draft

@@ -16,7 +16,7 @@ from keys.translatable import translatable
 from ledger.records.imported import undo_reason
 from node.api.calls.imports import ImportedRequest
 from node.api.request import send
-from node.app.core.interaction import Prompter, Unranked, agreed, can_ask, choose, count_on, notify, progress, prompting
+from node.app.core.interaction import Unranked, agreed, can_ask, choose, count_on, notify, progress
 from node.app.core.session import Session
 from node.app.forms.fields import read_json
 from node.app.reading.purpose import to_write
@@ -58,6 +58,7 @@ from node.app.tables.sheet import Row, Sheet, sheet_of
 from node.app.tables.table_rows import ImportedRow, Table
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.prompter import Unattended, prompting
 from protocol.entry import EntryId
 from protocol.schema import type_schema
 
@@ -329,7 +330,7 @@ def _preview_and_ask(
 
 def _look_for_unclear_places(table: Table) -> None:
     """Convert every row without asking anything, which leaves the unclear places in `table.regions`."""
-    with progress(_("rows")) as bar, prompting(Prompter()):
+    with progress(_("rows")) as bar, prompting(Unattended()):
         deque(count_on(bar, table, table.rows), maxlen=0)
 
 

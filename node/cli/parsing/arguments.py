@@ -8,6 +8,7 @@ from shutil import get_terminal_size
 from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeAlias
 
 from node.text.i18n import _
+from node.text.prompter import current_prompter
 from protocol.country import LANGUAGES
 
 if TYPE_CHECKING:
@@ -56,7 +57,7 @@ class Parser(argparse.ArgumentParser):
 
     def error(self, message: str, typed: str = "") -> NoReturn:
         """Print one sentence and exit with 2. `typed` is the subcommand that was meant, if this parser has any."""
-        if message.endswith(_COMMAND) and _can_ask():
+        if message.endswith(_COMMAND) and current_prompter().is_present():
             self.exit(2, self._list_subcommands())
         if message.endswith(_COMMAND):  # then say which there are
             groups = (action.choices for action in self._actions if action.metavar == _COMMAND and action.choices)
@@ -148,7 +149,7 @@ def add_text(
 
     With `is_optional`, some options need no text, and the command itself says if it is missing.
     """
-    nargs = "*" if is_optional or _can_ask() else "+"
+    nargs = "*" if is_optional or current_prompter().is_present() else "+"
     list_of(parser, name, str, metavar, nargs=nargs, text=text or _("if omitted, you are asked for it"))
 
 
@@ -224,7 +225,9 @@ def add_id(parser: argparse.ArgumentParser, name: str = "id") -> None:
 
 def add_id_or_choice(parser: argparse.ArgumentParser) -> None:
     """Add a record's id, which may be left out at a terminal: the command then offers the records that fit."""
-    parser.add_argument("id", nargs="?" if _can_ask() else None, help=_("the first digits of the record's id"))
+    parser.add_argument(
+        "id", nargs="?" if current_prompter().is_present() else None, help=_("the first digits of the record's id")
+    )
 
 
 def add_more_fields(parser: argparse.ArgumentParser) -> None:
@@ -250,9 +253,3 @@ def add_agency_key(parser: argparse.ArgumentParser, text: str) -> None:
     parser.add_argument("--key", metavar="FILE", type=Path, required=True, help=text)
     parser.add_argument("--yes", action="store_true", help=_("do not ask before signing"))
     add_signing(parser)
-
-
-def _can_ask() -> bool:
-    from node.app.core.interaction import can_ask  # imported late: `hamkor --help` does not need it
-
-    return can_ask()

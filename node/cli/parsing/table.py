@@ -204,10 +204,10 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "commands.import_export.import_",
         noted("import a bundle, a table (CSV, xlsx, ods) or JSON; the format is detected"),
     ),
-    "copy": CommandRow("node", "commands.admin.copy", noted("copy this node's folder, without its key")),
-    "backup": CommandRow(
-        "node", "commands.admin.backup", noted("add a dated backup of this node to a folder"), main_way="copy"
+    "copy": CommandRow(
+        "node", "commands.admin.copy", noted("copy this node's folder, without its key"), main_way="backup"
     ),
+    "backup": CommandRow("node", "commands.admin.backup", noted("add a dated backup of this node to a folder")),
     "restore": CommandRow(
         "node", "commands.admin.restore", noted("create a node with a new key from a copy or backup")
     ),

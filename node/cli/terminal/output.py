@@ -17,10 +17,9 @@ from typing import TYPE_CHECKING, Final, TextIO
 
 from keys.errors import LocalError
 from node.system.clock import wall_ms
-from node.text.audience import TextAudience, set_process_audience, shows_codes
 from node.text.formatting import _one_line, bytes_as_hex, fit, safe
 from node.text.i18n import _
-from node.text.notices import Notice
+from node.text.prompter import current_prompter, shows_codes
 from protocol.zone import ZONE, ZONE_NAME
 
 if TYPE_CHECKING:
@@ -35,25 +34,6 @@ _PIPE_CHARS: Final = 1000  # the width of a line in a pipe, which scripts search
 _INVISIBLE: Final = "[\x7f-\x9f\xad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]"
 _STYLES: Final = re.compile("\x1b\\[[0-9]*m")
 _BOLD, _DIM, _RED, _END = "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[0m"
-
-
-class TerminalAudience(TextAudience):
-    """Whoever reads standard output: a person if it is a terminal, and otherwise a script."""
-
-    has_seen_time = False
-
-    def is_person(self) -> bool:
-        return sys.stdout is not None and sys.stdout.isatty()
-
-    def note_time_shown(self) -> None:
-        self.has_seen_time = True
-
-    def notify(self, notice: Notice) -> None:
-        (alarm if notice.is_alarm else note)(notice.with_advice())
-
-
-_AUDIENCE: Final = TerminalAudience()
-set_process_audience(_AUDIENCE)  # any process that loads this module writes to its standard streams
 
 
 class Styled(str):
@@ -212,9 +192,10 @@ def print_zone_note(*, quiet: bool = False) -> None:
     With `quiet`, only forget that times were shown.
     """
     local_offset = datetime.fromtimestamp(wall_ms() // 1000, UTC).astimezone().utcoffset()
-    if _AUDIENCE.has_seen_time and not quiet and local_offset != ZONE.utcoffset(None):
+    prompter = current_prompter()
+    if prompter.has_shown_time and not quiet and local_offset != ZONE.utcoffset(None):
         note(_("times that you see and type are in Uzbekistan time ({zone})").format(zone=ZONE_NAME))
-    _AUDIENCE.has_seen_time = False
+    prompter.has_shown_time = False
 
 
 def terminal_width() -> int:

@@ -9,20 +9,16 @@ from textwrap import wrap
 from typing import Final
 
 from keys.errors import UsageError
-from node.app.core.interaction import Likeliest, ProgressDisplay, Prompter, Unranked, notify, set_process_prompter
+from node.app.core.interaction import Likeliest, Unranked, notify
 from node.cli.terminal.output import alarm, flowing, note, terminal_width
 from node.cli.terminal.progress import ProgressBar
 from node.cli.terminal.prompt import is_no, line, waiting_line, yes_or_no
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.prompter import ProgressDisplay, Prompter
 
 _PASTE_S: Final = 0.05  # lines that follow faster than this were pasted
 _PASTE_END_S: Final = 0.2  # a pasted file is over when no further line comes for this long
-
-
-def use_terminal() -> None:
-    """Send the questions and notices of all actions in this process to its standard streams."""
-    set_process_prompter(TerminalPrompter())
 
 
 def print_notices(notices: Iterable[Notice]) -> None:
@@ -32,6 +28,9 @@ def print_notices(notices: Iterable[Notice]) -> None:
 
 class TerminalPrompter(Prompter):
     """Talks to the person at the terminal. Under a script it still prints notices, but nobody is present."""
+
+    def is_person(self) -> bool:
+        return sys.stdout is not None and sys.stdout.isatty()
 
     def is_present(self) -> bool:
         return sys.stdin is not None and sys.stdin.isatty() and sys.stderr.isatty()

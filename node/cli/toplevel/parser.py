@@ -11,6 +11,7 @@ from keys.errors import LocalError, UsageError
 from node.cli.parsing.arguments import Commands, Parser, add_parser
 from node.cli.parsing.reading_commands import add_source_charter
 from node.cli.parsing.table import COMMANDS
+from node.cli.terminal.startup import use_terminal
 from node.cli.toplevel.errors import Chosen, Front, alone
 from node.cli.toplevel.version_option import PrintVersion
 from node.text.dashes import dashed_words, glued_words
@@ -122,10 +123,7 @@ def build_parser(words: Sequence[str] = (), *, whole: bool = True) -> Parser:
 
     Unless `whole` is set, only the command that `words` names gets a real parser.
     """
-    if [*words] not in (["--help"], ["-h"]):  # the first page of help asks nothing, and starts faster without this
-        from node.cli.terminal.prompter import use_terminal
-
-        use_terminal()  # here, because some arguments are optional only if a person can be asked for them
+    use_terminal()  # here, because some arguments are optional only if a person can be asked for them
     parser = Front(prog="hamkor")
     parser.register("action", "parsers", Chosen)
     parser.add_argument(

@@ -23,13 +23,13 @@ from node.cli.terminal.output import (
 )
 from node.system.clock import wall_ms
 from node.text.access import reader_lines
-from node.text.audience import shows_codes
 from node.text.changes import proposal_lines
 from node.text.field_lines import lines_of
 from node.text.formatting import _one_line, entry_note, fit, format_author_unit, masked_text, shorten_ids, when, who_of
 from node.text.i18n import _
 from node.text.labels import gist, relation_label, step_sentence
 from node.text.notices import Notice
+from node.text.prompter import shows_codes
 from node.text.record_state import (
     clock_notices,
     exposure_notices,

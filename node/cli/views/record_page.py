@@ -12,11 +12,11 @@ from node.app.records.show import displayed_fields
 from node.cli.terminal.output import bold, format_field_name, hanging_lines, red, say_lines, terminal_width, wrapped
 from node.cli.terminal.row_lines import warning_lines
 from node.cli.views.entry_page import entry_faults, entry_head, entry_ties
-from node.text.audience import shows_codes
 from node.text.changes import describe_step
 from node.text.formatting import entry_note, fit, masked_text, moment, shorten_ids, who_of
 from node.text.i18n import _
 from node.text.labels import GIST, code_label, page_lines, value_text
+from node.text.prompter import shows_codes
 
 _NAME_CHARS: Final = 24
 

@@ -8,9 +8,10 @@ the exact text that was shown: if the readers of a sealed record change meanwhil
 from collections.abc import Iterable, Mapping, Sequence
 from hashlib import sha256
 
-from node.app.core.interaction import Prompter, Unranked
+from node.app.core.interaction import Unranked
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.prompter import Prompter
 
 
 class UnansweredError(Exception):
@@ -40,7 +41,16 @@ class UnansweredError(Exception):
         self.initial = initial
 
 
-class Dialogue(Prompter):
+class PagePrompter(Prompter):
+    """The officer in front of the page, who has no command line. Only a `Dialogue` can ask them anything."""
+
+    can_type_commands = False
+
+    def is_person(self) -> bool:
+        return True
+
+
+class Dialogue(PagePrompter):
     """The page's `Prompter`, for one run of an action.
 
     `tokens` are the buttons that were pressed so far. `texts` are the form's fields, among them the typed answers.

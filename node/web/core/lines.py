@@ -4,12 +4,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from keys.errors import HamkorError
-from node.app.core.interaction import prompting
 from node.app.core.session import Session
 from node.app.forms.questions import Answers, Question, questions_of
 from node.app.records.correct import current_answers
 from node.app.submission.answers import read_answer, split_line
 from node.text.notices import notice_of
+from node.text.prompter import prompting
 from node.web.core.dialogue import Dialogue, UnansweredError
 from protocol.codec import Value
 

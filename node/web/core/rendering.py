@@ -11,7 +11,6 @@ from markupsafe import Markup, escape
 
 from node.app.cases.case_file import describe_exhibit, describe_keeping
 from node.app.cases.listing import case_status, case_title
-from node.app.core.interaction import notify
 from node.app.forms.prompts import code_explained
 from node.app.records.duplicates import seizure_text
 from node.app.records.history import history_sentences, missing_entry_sentences
@@ -20,7 +19,6 @@ from node.app.teamwork.inbox import clock_of, describe_lost_steps, describe_owin
 from node.reports.html import cleaned
 from node.system.clock import wall_ms
 from node.text.access import reader_lines
-from node.text.audience import TextAudience
 from node.text.changes import (
     describe_handover_differences,
     describe_step,
@@ -41,7 +39,6 @@ from node.text.labels import (
     type_label,
     value_text,
 )
-from node.text.notices import Notice
 from node.text.record_state import (
     clock_time,
     event_and_writing_days,
@@ -60,18 +57,6 @@ _MEDIA: Final = {".css": "text/css", ".js": "text/javascript", ".svg": "image/sv
 # An id is shown with 7, 10 or 12 digits. Without a letter, only the first length is told from a phone number.
 _ID: Final = re.compile(r"(?<![\w+./-])((?=[0-9]*[a-f])(?=[a-f]*[0-9])[0-9a-f]{7,12}|[0-9]{7})(?![\w/-]|[.,][0-9])")
 _COMMON_TYPES: Final = ["seizure", "rfi", "alert", "intel", "person", "vehicle", "phone"]
-
-
-class PageAudience(TextAudience):
-    """The officer in front of the page, who has no command line."""
-
-    can_type_commands = False
-
-    def is_person(self) -> bool:
-        return True
-
-    def notify(self, notice: Notice) -> None:
-        notify(notice)
 
 
 def render(template: str, /, **values: object) -> str:

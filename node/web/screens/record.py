@@ -17,7 +17,7 @@ from node.api.signed_reading import check_purpose
 from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
 from node.app.cases.linked import load_linked
 from node.app.cases.listing import case_title
-from node.app.cases.membership import INCLUDES, PART_OF
+from node.app.cases.membership import relation_to_case
 from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts
 from node.app.records.duplicates import TwinCheck
@@ -72,7 +72,7 @@ def record(call: PageCall) -> Response:
         linked=linked,
         linked_titles={id_: case_title(row) for id_, row in linked.items() if row["type"] == "case"},
         subjects={mention.text: mention.subject for mention in mentions_in(view["fields"])},
-        case_relations=(PART_OF, INCLUDES),
+        relation_to_case=relation_to_case,
         usual_relations=USUAL_RELATIONS,
         removable_links=removable_links(view, call.shift.owner.agency),
         removable_tags=removable_tags(view, call.shift.owner.agency),

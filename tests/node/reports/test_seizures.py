@@ -125,7 +125,9 @@ def test_masses_are_told_for_people_and_exactly(grams: str, told: str) -> None:
     text = render_report({"agencies": [{"agency": "scc", "count": 1, "mass_g": grams}]}, same, "en")
     exact = f"{Decimal(grams).normalize():f} g" if told != "0 g" else "0 g"
     assert f'<strong><span title="{exact}">{told}</span></strong>' in text
-    assert f'<td class="n"><span title="{exact}">' in text
+    in_column = {"0.000001 g": "&lt; 0.001 g", "24.35 kg": "24.351 kg", "1.2 t": "1200 kg",
+                 "123456789.01 t": "123456789012.346 kg"}  # fmt: skip
+    assert f'<td class="n"><span title="{exact}">{in_column.get(told, told)}</span></td>' in text
 
 
 def test_records_stand_by_the_moment_and_not_by_its_spelling() -> None:

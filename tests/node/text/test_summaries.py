@@ -1,35 +1,35 @@
 """A record in one line, for each audience."""
 
-from node.text.audience import TextAudience, writing_for
+from node.text.prompter import Prompter, prompting
 from node.text.record_state import state_sentences
 from node.text.summaries import row_text
-from node.web.core.rendering import PageAudience
+from node.web.core.dialogue import Dialogue
 
 SEIZURE = {"type": "seizure", "summary": "heroin 2.350 kg, Termiz, 01A777BC", "fields": {"vehicles": ["01A777BC"]}}
 AUTHOR = {"unit": "oct", "agency": "mia"}
 
 
 def test_plates_come_first_and_only_a_script_gets_amounts_as_stored() -> None:
-    with writing_for(TextAudience()):
+    with prompting(Prompter()):
         assert row_text(SEIZURE) == "01A777BC, heroin 2.350 kg, Termiz"
-    with writing_for(PageAudience()):
+    with prompting(Dialogue()):
         assert row_text(SEIZURE) == "01A777BC, heroin 2 kg 350 g, Termiz"
 
 
 def test_person_gets_the_kind_of_a_record_in_words() -> None:
     operation = {"type": "operation", "summary": "controlled_delivery, Termiz"}
-    with writing_for(TextAudience()):
+    with prompting(Prompter()):
         assert row_text(operation) == "controlled_delivery, Termiz"
-    with writing_for(PageAudience()):
+    with prompting(Dialogue()):
         assert row_text(operation) == "controlled delivery, Termiz"
 
 
 def test_page_is_not_told_what_to_type_for_a_marked_text() -> None:
     masked = {"masked": True, "marked": "RED", "short": "3fa9c1d", "text": "", "time_ms": 0, "author": AUTHOR}
     cancelled = {"followed_by": [masked | {"binding": True, "relation": "cancels"}]}
-    with writing_for(TextAudience()):
+    with prompting(Prompter()):
         assert row_text(masked) == "marked RED: add --why to read it"
         assert state_sentences(cancelled, 0)[0].endswith("marked; to read it: hamkor show 3fa9c1d --why TEXT")
-    with writing_for(PageAudience()):
+    with prompting(Dialogue()):
         assert row_text(masked) == "marked RED"
         assert state_sentences(cancelled, 0)[0].endswith(": its text is marked")

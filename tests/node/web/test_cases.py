@@ -112,6 +112,18 @@ def test_secret_case_leaves_no_trace_on_its_records(units: Units, window: Window
     assert "Lochin Bek" not in window.get(window.send(f"/r/{record}/case", {"leave": case[3:], ":back": case}))
 
 
+@pytest.mark.parametrize("relation", ["part_of", "includes"])
+def test_a_link_to_a_case_reads_the_same_whichever_end_wrote_it(units: Units, window: Window, relation: str) -> None:
+    case, person = (
+        units.write("karimov", "add", "case", "title=Qarga"),
+        units.write("karimov", "add", "person", "names=Olim"),
+    )
+    ends = (person, case) if relation == "part_of" else (case, person)
+    units.write("karimov", "link", *ends, "--relation", relation)
+    assert "<dt>part of</dt>" in window.get(f"/r/{person}")
+    assert "<dt>includes</dt>" in window.get(f"/r/{case}")
+
+
 def test_marked_member_is_shown_only_for_a_purpose(units: Units, window: Window) -> None:
     case = window.send("/new/case", {"title": "Open to all"})
     window.send(

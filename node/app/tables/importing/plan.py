@@ -17,7 +17,7 @@ from typing import Final, NamedTuple, cast
 
 from keys.errors import BusyError, UsageError
 from ledger.records.document import RETRACTED
-from node.app.core.interaction import Prompter, can_ask, progress, prompting
+from node.app.core.interaction import can_ask, progress
 from node.app.core.session import Session
 from node.app.tables.column_maps import FieldSource
 from node.app.tables.importing.changed_rows import (
@@ -42,6 +42,7 @@ from node.client import Node
 from node.client.writing import resubmit
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
+from node.text.prompter import Unattended, prompting
 from protocol.codec import Value
 from protocol.frame import Draft
 
@@ -76,10 +77,11 @@ class Restoration(NamedTuple):
     draft: Draft
 
 
-class Unattended(Prompter):
+class _QuestionCounter(Unattended):
     """Stands in for a person who is to see the preview first. It counts the questions that they would be asked."""
 
     def __init__(self) -> None:
+        super().__init__()
         self.question_count = 0
 
     def choose(self, question: str, options: Sequence[str]) -> int:
@@ -125,7 +127,7 @@ class ImportPlan:
         self.may_lack_unit = False  # a refused row might be valid if its amounts had a unit
         self.has_unidentified_rows = False  # so it is not known which rows are gone
         self._rows = self._known = self._changed = self._withheld = self._hidden = self._refused = 0
-        self._unattended = Unattended() if can_ask() and not may_ask else None
+        self._unattended = _QuestionCounter() if can_ask() and not may_ask else None
         self._alike: dict[bytes, list[bytes]] = {}  # the standing records with the content of new rows, by digest
         with session.node() as node:
             if not options.dry_run:  # rows that were signed before a crash count as imported

@@ -16,11 +16,11 @@ from node.cli.parsing.arguments import Parser, add_key, add_why, runs
 from node.cli.terminal.output import format_field_name, format_field_value, format_type, note, print_json, say, say_row
 from node.cli.views.entry_page import print_competing_value
 from node.cli.views.gaps import print_masked_notice
-from node.text.audience import shows_codes
 from node.text.changes import proposal_lines
 from node.text.formatting import masked_text, when, who_of
 from node.text.i18n import _
 from node.text.labels import in_words
+from node.text.prompter import shows_codes
 from node.text.record_state import rivals_sentence
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from node.app.core.interaction import prompting
+from node.text.prompter import prompting
 from tests.support.sealed_town import REPORT, Person, Town, answering
 
 WARNING = "TLP RED is not enforced on a reader list"

@@ -7,13 +7,13 @@ import pytest
 
 from keys.errors import UsageError
 from keys.keyfile import load_key_file
-from node.app.core.interaction import Prompter, prompting
 from node.app.core.session import Session
 from node.app.tables.export_table import export_records
 from node.app.tables.import_file import import_records, retract_import
 from node.app.tables.import_rows import ImportOptions
 from node.text import i18n
 from node.text.notices import Notice, notice_of
+from node.text.prompter import Prompter, prompting
 from tests.support.office import SECRET, Office
 
 TABLE = """Дата;Область;Вещество;Вес

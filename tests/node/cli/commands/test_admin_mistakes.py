@@ -15,11 +15,11 @@ import pytest
 
 from keys.errors import PassphraseError
 from node.app.core import passphrase
-from node.app.core.interaction import prompting
 from node.app.enrolment.visit import why_not_certified
 from node.cli.terminal.prompter import TerminalPrompter
 from node.system.suggested_commands import suggesting_with
 from node.text.i18n import LANGUAGES, _, use
+from node.text.prompter import prompting
 from tests.support.shell import SECRET
 from tests.support.typed_network import Network, network
 

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from keys.keyfile import COSTS
-from node.app.core.interaction import Prompter, prompting
 from node.cli.commands.enrol.reachability import warn_if_unreachable
 from node.home import Home, open_home
 from node.home.layout import write_settings
+from node.text.prompter import Prompter, prompting
 from tests.support.cluster import CHEAP
 from tests.support.shell import SECRET, Shell
 from tests.support.typed_network import Network, network  # noqa: F401

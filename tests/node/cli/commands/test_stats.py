@@ -8,11 +8,11 @@ from contextlib import contextmanager
 import pytest
 from python_calamine import CalamineWorkbook
 
-from node.app.core.interaction import prompting
 from node.app.tables.export_i2 import write_i2, write_i2_xlsx
 from node.app.tables.own_exports import exported_rows
 from node.app.tables.sheet import sheet_of
 from node.app.tables.write_workbook import write_excel, write_xlsx
+from node.text.prompter import prompting
 from tests.support.office import Office
 from tests.support.sealed_town import Person
 

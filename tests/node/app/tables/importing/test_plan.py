@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 
 from keys.errors import BusyError
-from node.app.core.interaction import Prompter, prompting
 from node.app.core.session import Session
 from node.app.tables.importing import guards, spool
 from node.client import writing
+from node.text.prompter import Prompter, prompting
 from tests.support.clerk import Clerk, saying
 from tests.support.sealed_town import Town, prompted
 

@@ -1,0 +1,26 @@
+"""What a program and an absent person are told."""
+
+import pytest
+
+from node.text.formatting import when
+from node.text.notices import Notice
+from node.text.prompter import Prompter, Unattended, current_prompter, notice_text, prompting, shows_codes
+from node.web.core.dialogue import Dialogue
+
+NOTICE = Notice("Two are hidden", advice="add --why")
+
+
+def test_a_program_finds_notices_in_the_log(caplog: pytest.LogCaptureFixture) -> None:
+    Prompter().notify(NOTICE)
+    assert caplog.messages == ["Two are hidden; add --why"]
+
+
+def test_an_absent_person_is_shown_nothing_but_text_is_still_worded_for_them(caplog: pytest.LogCaptureFixture) -> None:
+    page = Dialogue()
+    with prompting(page), prompting(Unattended()):
+        current_prompter().notify(NOTICE)
+        when(0)
+        assert not current_prompter().is_present()
+        assert not shows_codes()
+        assert notice_text(NOTICE) == "Two are hidden"
+    assert (page.take_lines(), caplog.messages, page.has_shown_time) == ([], [], True)
