@@ -12,6 +12,7 @@ from keys.signing import SigningKey
 from ledger.entries.disk_quota import INDEX_BYTES_PER_BYTE, RESERVE_BYTES, DiskQuota
 from ledger.entries.ledger import create
 from ledger.storage.lmdb_store import open_lmdb
+from protocol.acts import Revoke
 from protocol.body import encode_record
 from protocol.entry import Place
 from protocol.frame import Run, sign_run
@@ -37,7 +38,8 @@ class Disk:
         return found
 
     def size_bytes(self) -> int:
-        return sum(self.log_bytes().values())
+        with self.world.ledger.storage.read() as view:
+            return sum(self.log_bytes().values()) + sum(len(row) for _, row in view.scan("branches"))
 
     def free_bytes(self) -> int:
         return max(0, self.bytes - self.size_bytes())
@@ -169,6 +171,25 @@ def test_texts_that_are_sent_after_their_entries_count_too(flooded: Flooded) -> 
     flooded.disk.bytes *= 4
     assert {flooded.admit(run) for run in runs} == {""}
     assert flooded.disk.size_bytes() > 40 * SIZE
+
+
+def test_a_branch_that_a_revocation_endorses_counts_too(flooded: Flooded) -> None:
+    world, key = flooded.world, flooded.flood
+    start = world.place(key.public)
+    assert flooded.write(key, size=1) == ""
+    drafts = [("record", encode_record("document", {"text": "x" * SIZE}), ())]
+    branch, place = [], start
+    for _ in range(40):
+        run, (entry_id,) = sign_run(key, world.ledger.network_id, place, drafts, world.now_ms)
+        branch.append(run)
+        place = Place(key.public, run.end, entry_id)
+    flooded.admit(branch[0])
+    world.act(world.key("mia"), Revoke(key.public, place.seq - 1, place.prev, "copied"))
+    assert "room" in {flooded.admit(run) for run in branch}
+    assert flooded.disk.size_bytes() < 4 * MIB
+    flooded.disk.bytes *= 4
+    assert {flooded.admit(run) for run in branch} == {""}
+    assert world.ledger.log(key.public).size == 40
 
 
 def test_a_larger_disk_takes_what_waited(flooded: Flooded) -> None:

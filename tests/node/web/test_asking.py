@@ -111,7 +111,7 @@ def test_the_first_screen_has_the_news_of_hits_until_they_are_seen(
     for plate in plates[1:]:
         ask(plate)
     assert (news().count("call its desk"), news("/?all=1").count("call its desk")) == (3, 4)
-    assert news().endswith("and 1 more · Show more")
+    assert news().endswith("shown: 3 of 4 · Show more")
 
     asked = requests(monkeypatch)
     assert len(window.get("/").encode()) <= 25 * 1024

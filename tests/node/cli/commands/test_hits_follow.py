@@ -167,7 +167,9 @@ def test_targets_end_with_the_cancellation_of_their_alert(net: HitNetwork) -> No
     assert hit_among(net, plate) == []
     assert "watches" not in scc(net, "hits")
     cancellation = re.findall(r"\b[0-9a-f]{10}\b", said)[0]
-    assert f"now watches: {plate}" in scc(net, "retract", cancellation, "It was another car")
+    assert "stays ended" in scc(net, "retract", cancellation, "It was another car")
+    assert hit_among(net, plate) == []
+    assert f"now watches: {plate}" in scc(net, "alert", "cancel", update, "--undo")
     assert hit_among(net, plate) == [plate]
 
 
