@@ -45,16 +45,22 @@ def judge_holes(
     standing: Mapping[PublicKey, AuditedStanding],
     findings: Findings,
     is_owner: Callable[[PublicKey, PublicKey], bool] | None = None,
+    sizes: Mapping[PublicKey, int] | None = None,
 ) -> None:
     """Note the erased bodies, and report other missing ones as faults. Even a void erasure explains a missing body.
 
     `rows` are all rows of the source. `is_owner(key, author)` returns True if `key` belongs to an agency that owns the
-    author's texts; by default their agency codes are compared. Memory: 200 bytes per entry that an erasure names.
+    author's texts; by default their agency codes are compared. `sizes` says how many entries of each log count; by
+    default all do. Memory: 200 bytes per entry that an erasure or an absent step names.
     """
     if not holes:
         return
     erasures: dict[EntryId, dict[PublicKey, Erasure]] = {}
-    for key, _, _, _, row in rows:
+    named_by_steps = {ref for hole in holes if hole.kind == "step" for ref in hole.refs}
+    is_record: dict[EntryId, bool] = {}  # for those of them that count
+    for key, seq, _, entry_id, row in rows:
+        if entry_id in named_by_steps and (sizes is None or seq < sizes[key]):
+            is_record[entry_id] = row[1:8] == b"\xa6record"
         if (
             row[1:9] == b"\xa7erasure"
             and (erasure := _parse_erasure_row(row)) is not None
@@ -66,13 +72,22 @@ def judge_holes(
     explanations = {
         hole.id: explanation
         for hole in holes
-        if (explanation := _explain_erasure(hole, erasures.get(hole.id, {}), standing, owns))
+        if hole.kind in ERASABLE
+        and (explanation := _explain_erasure(hole.key, erasures.get(hole.id, {}), standing, owns))
     }
     erased_records = {hole.id for hole in holes if hole.kind == "record" and hole.id in explanations}
+    explained_absent = {  # An entry that does not count may not be here, so any one agency is taken to own it.
+        ref: explanation
+        for ref in named_by_steps - is_record.keys()
+        for key in erasures.get(ref, ())
+        if (explanation := _explain_erasure(key, erasures[ref], standing, owns))
+    }
     for hole in holes:
         reason = explanations.get(hole.id)
         if reason is None and hole.kind == "step" and not (hole.key in standing and standing[hole.key].rank == "node"):
             reason = next((explanations[ref] for ref in hole.refs if ref in erased_records), None)
+            if reason is None and not any(map(is_record.get, hole.refs)):  # its record became void after the erasure
+                reason = next(filter(None, map(explained_absent.get, hole.refs)), None)
         if reason is None and hole.sealed:
             reason = translatable("it was erased or is withheld")
         if reason is not None:
@@ -84,18 +99,18 @@ def judge_holes(
 
 
 def _explain_erasure(
-    hole: AbsentBody,
+    author: PublicKey,
     erasures: Mapping[PublicKey, Erasure],
     standing: Mapping[PublicKey, AuditedStanding],
     is_owner: Callable[[PublicKey, PublicKey], bool],
 ) -> TranslatableMessage | None:
     """Return a message on who erased a text and why, or None unless two authorized keys have `erasures` of it."""
-    if hole.key not in standing or hole.kind not in ERASABLE:
+    if author not in standing:
         return None
     authorized_keys = [
         key
         for key in sorted(erasures)
-        if key in standing and _may_order_erasure(standing[key]) and is_owner(key, hole.key)
+        if key in standing and _may_order_erasure(standing[key]) and is_owner(key, author)
     ]
     if len(authorized_keys) < 2:
         return None

@@ -69,7 +69,18 @@ export function auditMissing(audit, ledger) {
   const holes = [...ledger.counting.values()].flat().filter(({ body, space }) => body === null && space === null);
   if (holes.length === 0) return;
   const ever = (grounds) => grounds.some((ground) => ground !== null);
-  const erased = new Set(statesOf(ledger, holes, ordersIn(ledger.everyEntry), ever).erased);
+  const orders = ordersIn(ledger.everyEntry);
+  const erased = new Set(statesOf(ledger, holes, orders, ever).erased);
+  const kinds = new Map([...ledger.counting.values()].flat().map(({ id, kind }) => [hex(id), kind]));
+  for (const step of holes.filter(({ kind, refs }) => kind === "step" && !refs.some((ref) => kinds.get(hex(ref)) === "record"))) {
+    // Its record does not count, and may not be here: whoever ordered it erased is taken for its author.
+    for (const id of step.refs.filter((ref) => !kinds.has(hex(ref)))) {
+      for (const by of [...(orders.get(hex(id))?.keys() ?? [])].filter((key) => ledger.judgement.standing.has(key))) {
+        const record = { id, key: Buffer.from(by, "hex"), kind: "record" };
+        if (statesOf(ledger, [record, step], orders, ever).erased.includes(hex(step.id))) erased.add(hex(step.id));
+      }
+    }
+  }
   for (const { id, key, seq } of holes.filter((hole) => !erased.has(hex(hole.id)))) {
     audit.fault("missing", key, seq, id, "its text is not here, and was not erased by two keys of its agency");
   }

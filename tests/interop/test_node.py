@@ -24,6 +24,7 @@ from ledger.audit.authority import HeldAct, judge
 from ledger.entries.eraser import without_body
 from ledger.entries.ledger import create
 from protocol.acts import Propose, Rekey, Revoke, encode_act, parse_act
+from protocol.body import encode_step
 from protocol.bundle import BundleWriter
 from protocol.charter import Charter, SignedCharter, encode_charter_file, sign_charter
 from protocol.checkpoint import Attested, State, draft
@@ -179,6 +180,27 @@ def test_text_that_is_missing_was_erased_by_two_keys_or_is_a_fault(keys: tuple[s
     assert found(report) == here(raw)
     explained = revoked or keys == ("mia", "admin")  # nobody asks for what does not count
     assert {one["kind"] for one in report["faults"]} == (set() if explained else {"missing"})
+
+
+@pytest.mark.parametrize("keys", [("mia", "admin"), ("mia",), ("mia", "iib")])
+@pytest.mark.parametrize("source", ["with the void record", "without it", "with a second record that counts"])
+def test_steps_on_an_erased_record_stay_erased_when_it_becomes_void(keys: tuple[str, ...], source: str) -> None:
+    world = sound_world()
+    bobur, aziza = world.log("bobur"), world.log("aziza")
+    gone = bobur.ids()[3]
+    refs = [gone, aziza.ids()[0]] if source == "with a second record that counts" else [gone]
+    body = encode_step(gone, "comment", {"text": "seen"})
+    step = sign_row(key("aziza"), NetworkId(NETWORK), aziza.place(), kind="step", body=body, time_ms=2000, refs=refs)
+    aziza.rows.append(without_body(step))
+    for name in keys:
+        world.log(name).write(encode_erasure(Erasure((gone,), "court", "by order")), kind="erasure")
+    world.log("mia").write(encode_act(Revoke(bobur.key, 0, None, "stolen")), kind="act")
+    bobur.rows[3] = without_body(bobur.rows[3])
+    raw = bundle(world, [run for run in world.runs() if run.key != bobur.key or source != "without it"])
+    (report,) = audited([raw])
+    assert found(report) == here(raw)
+    is_explained = keys == ("mia", "admin") and len(refs) == 1
+    assert {fault["kind"] for fault in report["faults"]} == (set() if is_explained else {"missing"})
 
 
 TAMPERING = (
