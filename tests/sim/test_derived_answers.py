@@ -22,7 +22,9 @@ def follow(path, ledger):
         return compute_digest(ledger, index)
 
 
-@pytest.mark.parametrize("seed", [pytest.param(seed, marks=[pytest.mark.ci] * (seed == 6)) for seed in range(1, 13)])
+@pytest.mark.parametrize(
+    "seed", [pytest.param(seed, marks=[pytest.mark.ci] * (seed in (6, 10))) for seed in range(1, 13)]
+)
 def test_indexes_that_followed_a_simulation_agree_with_derived_ones(seed, tmp_path):
     case, worlds = draw(seed, 4, 8), []
     erasing = {"erase_every_s": 60, "released": 0} if seed % 2 else {}

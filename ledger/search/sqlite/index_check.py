@@ -18,7 +18,7 @@ from protocol.entry import EntryId
 _COMPARED: Final = {  # the rows that can affect an answer, for the tables in which not all can
     "identity": "0",
     "authors": "0",  # compared through the rows that name an author
-    "state": "name IN ('cursor', 'skimmed', 'stale', 'malformed')",  # a wrong other counter only repeats work
+    "state": "name IN ('cursor', 'skimmed', 'stale')",  # a wrong other counter only repeats work
     "type_counts": "count != 0 OR retracted != 0",
     "arrival_counts": "count != 0",
     "named": "arrival IN (SELECT arrival FROM {schema}.steps)"

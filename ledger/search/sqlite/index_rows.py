@@ -81,7 +81,7 @@ class Batch:
     consultations: list[tuple[object, ...]] = field(default_factory=list)
     consulted: list[tuple[EntryId, EntryId]] = field(default_factory=list)  # record, consultation
     again: list[ForkedEntryWords] = field(default_factory=list)
-    malformed: int = 0
+    malformed: list[tuple[EntryId, int]] = field(default_factory=list)  # id, arrival
     sealed: list[tuple[int]] = field(default_factory=list)  # arrival numbers
     terms: list[tuple[object, ...]] = field(default_factory=list)
     # Steps without a body: (an id that the step names, its arrival, its id).
@@ -171,7 +171,7 @@ def _with_rebuilt_end(ledger: Ledger, row: StoredEntry) -> StoredEntry:
 def _parse_entries(rows: Iterable[StoredEntry], batch: Batch) -> Iterator[_ParsedEntry]:
     """Parse and yield the records and steps among these entries.
 
-    Consultations go straight into the batch, and malformed entries are counted there.
+    Consultations and malformed entries go straight into the batch.
     """
     searchable = [
         (row, row.body) for row in rows if row.body is not None and row.space is None and row.kind in _SEARCHED_KINDS
@@ -187,7 +187,7 @@ def _parse_entries(rows: Iterable[StoredEntry], batch: Batch) -> Iterator[_Parse
                 consultation = search_of(decoded) if row.kind == "search" else consultation_of(decoded)
                 _index_consultation(row, consultation, batch)
         except FormatError:
-            batch.malformed += 1
+            batch.malformed.append((row.id, row.arrival))
 
 
 def _index_consultation(row: StoredEntry, consultation: Consultation, batch: Batch) -> None:

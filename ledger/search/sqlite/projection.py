@@ -27,6 +27,7 @@ cannot be read is counted as malformed, and no search finds it.
 | `bare`      | an id that a step    | the step's arrival and id: its record cannot be read from its body           |
 |             | without text names   |                                                                              |
 | `imports`   | import id            | its CRC-32, by which most new rows are known to be new; see `imports.py`     |
+| `malformed` | unreadable entry     | its id and arrival: it counts once, however late or often it arrives         |
 | `identity`  | index                | a random number, by which a reader notices that it was built again           |
 | `authors`   | author and unit      | its number in the other tables; see `authors.py`                             |
 
@@ -103,7 +104,7 @@ from ledger.search.sqlite.work_rows import rewrite_work_rows
 from protocol.body import parse_record, parse_step
 from protocol.entry import Entry, EntryId
 
-SCHEMA_VERSION: Final = 27
+SCHEMA_VERSION: Final = 28
 _BATCH_BYTES_MAX: Final = 16 * 1024 * 1024  # of bodies that one call of `catch_up` holds in memory
 _RESERVED_BYTES: Final = 256 * 1024 * 1024  # of the disk, for everything but the index; at most an eighth of it
 _DISK_BYTES_PER_BYTE: Final = 2  # at most, for each byte of a body: once in SQLite's log, and once in its file
@@ -162,6 +163,7 @@ CREATE INDEX links_target ON links (target);
 CREATE VIRTUAL TABLE spots USING rtree (doc, south, north, west, east);
 CREATE TABLE named (id BLOB NOT NULL, arrival INTEGER NOT NULL, PRIMARY KEY (id, arrival)) STRICT, WITHOUT ROWID;
 CREATE TABLE sealed (arrival INTEGER PRIMARY KEY) STRICT;
+CREATE TABLE malformed (id BLOB PRIMARY KEY, arrival INTEGER NOT NULL) STRICT, WITHOUT ROWID;
 CREATE TABLE imports (crc INTEGER PRIMARY KEY) STRICT;
 CREATE TABLE bare (record BLOB NOT NULL, arrival INTEGER NOT NULL, id BLOB NOT NULL, PRIMARY KEY (record, arrival))
     STRICT, WITHOUT ROWID;
@@ -176,7 +178,7 @@ CREATE VIRTUAL TABLE words USING fts5 (
 INSERT INTO words (words, rank) VALUES ('automerge', 8);
 INSERT INTO words (words, rank) VALUES ('hashsize', 4194304);  -- a batch is one segment, which saves merging
 CREATE TABLE state (name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT;
-INSERT INTO state VALUES ('cursor', 0), ('skimmed', 0), ('stale', 0), ('malformed', 0);
+INSERT INTO state VALUES ('cursor', 0), ('skimmed', 0), ('stale', 0);
 CREATE TABLE identity (number INTEGER NOT NULL) STRICT;
 INSERT INTO identity VALUES (random());
 """
@@ -288,7 +290,6 @@ class Projection(Search):
             db.execute("DELETE FROM waiting_steps WHERE arrival < ?", (next_cursor,))
             _delete_restored_rows(db, batch)
             _insert(db, batch)
-            db.execute("UPDATE state SET value = value + ? WHERE name = 'malformed'", (batch.malformed,))
             _StepApplier(db, ledger, self._voices).take_in(batch, range(cursor, next_cursor), done)
             update_seizure_tables(db, ledger, range(cursor, next_cursor))
         if has_teams:
@@ -390,7 +391,7 @@ class Projection(Search):
             return
         has_new_postings = postings.fingerprint != _read_counter(db, "postings")
         misplaced = find_misplaced(db, postings, with_recertified=has_new_postings)
-        changed_logs = []
+        changed_logs, has_fork_changed = [], False
         for key in cuts.keys() | old_cuts.keys():
             if cuts.get(key) != old_cuts.get(key):
                 log = ledger.log(PublicKey(key))
@@ -398,6 +399,7 @@ class Projection(Search):
                 # another branch may count, up to the same place
                 if log is not None and log.forked_at is not None:
                     ends.append(log.forked_at)
+                    has_fork_changed = True
                 changed_logs.append((key, min(ends)))
         self._voices, old_voices_hash = self.voices(ledger), _read_counter(db, "voices")
         voices_hash = _hash_voices(self._voices)
@@ -413,6 +415,8 @@ class Projection(Search):
                 db.execute("INSERT OR REPLACE INTO state VALUES ('voices', ?)", (voices_hash,))
                 db.execute("INSERT OR REPLACE INTO state VALUES ('postings', ?)", (postings.fingerprint,))
                 renumber_steps(db, postings, misplaced)
+                if has_fork_changed:
+                    _delete_displaced_malformed(db, ledger)
                 db.execute("DELETE FROM cuts")
                 db.executemany("INSERT INTO cuts VALUES (?, ?, ?)", [(key, *cut) for key, cut in cuts.items()])
                 for selection, values in selections:
@@ -796,6 +800,7 @@ def _insert(db: sqlite3.Connection, batch: Batch) -> None:
     db.executemany("INSERT OR REPLACE INTO people VALUES (?, ?)", batch.people)
     db.executemany("INSERT INTO named VALUES (?, ?)", batch.named)
     db.executemany("INSERT OR IGNORE INTO sealed VALUES (?)", batch.sealed)
+    db.executemany("INSERT OR REPLACE INTO malformed VALUES (?, ?)", batch.malformed)
     db.executemany("INSERT OR IGNORE INTO imports VALUES (?)", batch.imports)
     db.executemany("INSERT OR REPLACE INTO bare VALUES (?, ?, ?)", batch.bare)
     db.executemany("INSERT OR REPLACE INTO consultations VALUES (?, ?, ?, ?)", batch.consultations)
@@ -811,6 +816,13 @@ def _delete_restored_rows(db: sqlite3.Connection, batch: Batch) -> None:
             )
             db.execute("DELETE FROM steps WHERE arrival = ?", (old_arrival,))  # then its rows in `named` have no effect
             _delete_docs(db, {old_arrival: entry_id})
+
+
+def _delete_displaced_malformed(db: sqlite3.Connection, ledger: Ledger) -> None:
+    """Stop counting the malformed entries whose places a restored branch has taken."""
+    ids = dict(db.execute("SELECT arrival, id FROM malformed ORDER BY arrival").fetchall())
+    displaced = set(ids.values()) - {row.id for row in ledger.kept_at(list(ids))}
+    db.executemany("DELETE FROM malformed WHERE id = ?", [(entry_id,) for entry_id in displaced])
 
 
 def _delete_docs(db: sqlite3.Connection, records: Mapping[int, bytes]) -> None:

@@ -298,7 +298,7 @@ class Search(BoardTables):
         sql = "SELECT type, count FROM type_counts WHERE count > 0 ORDER BY type"
         with self.connection() as db:
             counts = {str(name): int(count) for name, count in db.execute(sql)}
-            counts[""] = state_of(db, "malformed")
+            counts[""] = db.execute("SELECT count(*) FROM malformed").fetchone()[0]
         return counts
 
     def cursor(self) -> int:
