@@ -1,7 +1,8 @@
 """What the benchmark stands on: the kernel's counters, turns, and the same work for all."""
 
-import os
 import socket
+import subprocess
+import sys
 from pathlib import Path
 from statistics import mean
 
@@ -32,12 +33,28 @@ def test_the_kernel_counts_what_a_connection_carried_both_ways() -> None:
             assert tcp_bytes(port) == 5071
 
 
+GROWS_WHEN_TOLD = """
+import os, time
+while time.process_time() < 0.05:  # The kernel may count processor time in ticks of 10 ms.
+    pass
+input("ready\\n")
+block = os.urandom(32 << 20)
+input("grown\\n")
+"""
+
+
 def test_memory_and_processor_time_of_a_process_are_read() -> None:
-    before, _ = own_memory(os.getpid())
-    block = bytearray(os.urandom(32 << 20))
-    after, _ = own_memory(os.getpid())
-    assert after - before > len(block) // 2
-    assert processor_s(os.getpid()) > 0
+    """The process is new, because an old one may take the block from memory that it freed and still holds."""
+    command = [sys.executable, "-c", GROWS_WHEN_TOLD]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+        assert process.stdout.readline() == "ready\n"
+        before, _ = own_memory(process.pid)
+        print(file=process.stdin, flush=True)
+        assert process.stdout.readline() == "grown\n"
+        after, _ = own_memory(process.pid)
+        assert after - before > 16 << 20
+        assert processor_s(process.pid) > 0
+        process.communicate("\n")
 
 
 def test_works_are_taken_in_turns() -> None:
