@@ -18,6 +18,7 @@ def check_digests(officers):
         assert out, err
         reports.append(json.loads(out))
     log = "\n".join(officers.log)
-    assert [fault for report in reports for fault in report["faults"]] == [], log
+    faults = [fault for report in reports for fault in report["faults"]]
+    assert not faults, faults
     assert [report["index"] for report in reports] == [*["agrees"] * len(NODES), "none"], log
     assert len({report["answers"]["digest"] for report in reports}) == 1, log

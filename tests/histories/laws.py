@@ -166,17 +166,27 @@ class LawHistory:
         self.corrections.append(Correction(step_id, officer, seen - words_in(after)))
 
     def edit_items_apart(self, _officer):
-        """Two officers each take out a different copy of an item, and each add the same parcel in their own words."""
+        """Two officers each take out a different copy of an item. The second time, each adds the same parcel too."""
         self.heal()
         heroin, opium = "geroin 2 kg kukun", "opiy 1 kg kukun"
-        record = self.add_seizure(f"{heroin}; {opium}; {heroin}")
+        hashish, tramadol = "gashish 3 kg smola", "tramadol 4 kg kukun"
+        rest, done = f"{heroin}; {opium}; {heroin}", f"{hashish}; {tramadol}"
+        record = self.add_seizure(f"{done}; {hashish}; {rest}")
         self.carry("", "mia-hq", "imt-4")
         named = [record_id for record_id in self.read("mia-hq") if record_id.startswith(record)]
-        self.run("Karimov", f"fix {record} 'items={heroin}; {opium}; kokain 500 g kukun'", named=named)
-        self.run("Yusupov", f"fix {record} 'items={opium}; {heroin}; кокаин 0,5 кг порошок'", named=named)
-        self.heal()
-        substances = [item["substance"] for item in self.read("mia-hq")[named[0]]["fields"]["items"]]
-        assert sorted(substances) == ["cocaine", "heroin", "opium"]
+
+        def merge_apart(first_items, second_items):
+            self.run("Karimov", f"fix {record} 'items={first_items}'", named=named)
+            self.run("Yusupov", f"fix {record} 'items={second_items}'", named=named)
+            self.heal()
+            return sorted(item["substance"] for item in self.read("mia-hq")[named[0]]["fields"]["items"])
+
+        substances = merge_apart(f"{done}; {rest}", f"{tramadol}; {hashish}; {rest}")
+        assert substances == ["hashish", "heroin", "heroin", "opium", "tramadol"]
+        substances = merge_apart(
+            f"{done}; {heroin}; {opium}; kokain 500 g kukun", f"{done}; {opium}; {heroin}; кокаин 0,5 кг порошок"
+        )
+        assert substances == ["cocaine", "hashish", "heroin", "opium", "tramadol"]
 
     def comment(self, officer):
         for row in self.pick(officer, "seizure"):

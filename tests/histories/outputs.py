@@ -184,7 +184,7 @@ def check_find(outputs):
     for record, hit in outputs.expect_rows([hit for hit in hits if hit["status"] == "ok"], view.present, "find"):
         outputs.expect_fields(record, hit["fields"], "find")
         assert bool(hit["retracted"]) == record.is_retracted
-        assert any(later["binding"] for later in hit.get("followed_by", ())) == record.is_cancelled
+        assert _is_cancelled(hit) == record.is_cancelled
     allowed_stems = stems(view.allowed_words)
     for word in {word for event in view.events for word in words_in(event.value)}:
         hits = [hit for hit in outputs.ask("find", words=word)["hits"] if not hit.get("alike")]
@@ -199,6 +199,11 @@ def check_find(outputs):
             assert not outputs.ask("find", words=mixed_name)["hits"], f"{mixed_name} is two people"
     sealed = outputs.ask("sealed_records")["rows"]
     assert {row["id"] for row in sealed} == {record.id for record in view.present if record.is_sealed}
+
+
+def _is_cancelled(hit):
+    """The end is on the alert itself. The cancellation may be sealed, retracted or erased, and then is not listed."""
+    return "end" in hit or any(later["binding"] for later in hit.get("followed_by", ()))
 
 
 def _is_current_match(hit):
@@ -394,8 +399,7 @@ def check_watch(outputs):
         if not is_gone and not record.is_masked:
             outputs.expect_fields(record, line["fields"], "watch")
             assert bool(line["retracted"]) == record.is_retracted, ("watch", record.id)
-            is_cancelled = any(later["binding"] for later in line.get("followed_by", ()))
-            assert is_cancelled == record.is_cancelled or record.is_retracted, ("watch", record.id)
+            assert _is_cancelled(line) == record.is_cancelled or record.is_retracted, ("watch", record.id)
 
 
 CHECKS = {

@@ -98,7 +98,8 @@ def test_a_terminal_asks_by_itself_unless_told_not_to(net: HitNetwork, monkeypat
 def test_the_carrier_sees_the_same_for_a_hit_a_silent_one_and_nothing(net: HitNetwork) -> None:
     keep(net, "40A001AA")
     silent = net.json("scc-hq", "Karimov", "hit", "40A002AA", "--silent", "--why=a leak", *WAIT)["ids"][0]
-    assert all("hamkor hits --agree" in net.run("scc-hq", "Nazarova", "news")[1] for _ in range(2))
+    for _ in range(2):
+        assert " hits --agree" in net.run("scc-hq", "Nazarova", "news")[1]
     assert "Karimov wants to watch silently: 40A002AA" in net.run("scc-hq", "Nazarova", "hits")[1]
     assert net.run("scc-hq", "Karimov", "hits", "--agree", silent[:7])[0] == 3
     assert net.run("scc-hq", "Nazarova", "hits", "--agree", silent[:7])[0] == 0
