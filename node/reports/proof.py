@@ -228,7 +228,7 @@ def _fields_table(view: Mapping[str, Any], _: Translate) -> str:
     for field in fields:
         name = field["field"]
         for version in field["values"]:
-            value = _("removed") if version["value"] is None else page_lines(name, version["value"])
+            value = page_lines(name, version["value"])
             authors = value_authors(field, version, _)
             rows.append((escaped(label(name)), escaped(value), escaped(authors), when_of(version["time_ms"])))
     notes = [

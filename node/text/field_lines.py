@@ -9,13 +9,15 @@ if TYPE_CHECKING:
     from node.api.calls.rows import Fields
 
 
-def lines_of(value: "Value", name: str) -> list[tuple[str, str]]:
+def lines_of(value: "Value", name: str, nil_text: str = "") -> list[tuple[str, str]]:
     """Return (path, text) for each plain value inside `value`. A path begins with `name`, as in "items[0].amount"."""
     if isinstance(value, dict):
-        return [line for key, element in value.items() for line in lines_of(element, f"{name}.{key}" if name else key)]
-    if isinstance(value, list):
-        return [line for index, element in enumerate(value) for line in lines_of(element, f"{name}[{index}]")]
-    return [(name, str(value))]
+        parts = [(f"{name}.{key}" if name else key, element) for key, element in value.items()]
+    elif isinstance(value, list):
+        parts = [(f"{name}[{index}]", element) for index, element in enumerate(value)]
+    else:
+        return [(name, nil_text if value is None else str(value))]
+    return [line for path, element in parts for line in lines_of(element, path, nil_text)]
 
 
 def fields_of(row: "AnyRecordRow") -> "Fields":

@@ -517,6 +517,8 @@ def _kind_codes(type_name: str) -> tuple[str, ...]:
 
 def page_lines(field: str, value: Value) -> str:
     """Format a field's value on several lines: one for each element of a list, and for each named part of a map."""
+    if value is None:
+        return _("removed")
     if isinstance(value, list):
         return "\n".join(filter(None, (page_lines(field, element) for element in value)))
     if isinstance(value, dict):

@@ -75,7 +75,7 @@ def entry_page(entry: ShowAnswer, indent: str = "") -> None:
 
 def _print_with_fields(entry: EntryView, indent: str) -> None:
     entry_head(entry, indent)
-    for name, value in lines_of(printable_fields(entry), ""):
+    for name, value in lines_of(printable_fields(entry), "", _("removed")):
         text = value.replace("\n", f"\n{indent}    ")  # indented, so that users' lines cannot pass for ours
         say(f"{indent}  {format_field_name(name, value)}: {text}")
 
@@ -201,4 +201,4 @@ def print_competing_value(start: str, text: str, origin: str) -> None:
 
 def _list_values(value: Fields) -> list[str]:
     """Return every plain value inside a nested one, as text."""
-    return [text for _name, text in lines_of(value, "")] if value else []
+    return [text for _name, text in lines_of(value, "", _("removed"))] if value else []

@@ -74,7 +74,11 @@ def _find_linking(sources: Sources, request: KnowledgeRequest, answer: Knowledge
         return None
     linking = dict.fromkeys(source for source, _relation in sources.index.links_to(record))
     views = marked_views(sources, sources.ledger.entries_of({record: None} | linking))
-    answer["searched" if request.why else "marked_left_out"] = sources.index.marked()
+    if request.why:
+        answer["searched"] = sources.index.marked()
+    else:  # all but the record itself, since a smaller number would say which of them link to it
+        is_marked = any(view["marked"] and view["id"] == record.hex() and view["status"] == "ok" for view in views)
+        answer["marked_left_out"] = max(0, sources.index.marked() - is_marked)
     return [(view, False) for view in views if request.why or not view["marked"] or view["id"] == record.hex()]
 
 

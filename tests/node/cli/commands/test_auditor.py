@@ -371,6 +371,7 @@ def test_who_knew_takes_a_name_or_a_record(ids):
     assert ids.seizure in [record["id"] for record in ask("consultations --about Олим Рахимов")["records"]]
     assert not ask("consultations --about Rahimov Anvar --why 'audit 7'")["records"], "these are two people"
     assert [record["id"] for record in ask(f"consultations --about {ids.comment[:8]}")["records"]] == [ids.alert]
+    assert ask(f"consultations --about {ids.vehicle}")["marked_left_out"] == 0, "the only marked record is listed"
     assert "events" not in ask("consultations Saidov"), "a bare officer keeps its meaning"
 
 

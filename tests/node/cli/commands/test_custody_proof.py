@@ -25,3 +25,14 @@ def test_proof_of_an_exhibit_shows_each_handover_and_what_differs(town: Town) ->
 
     town.ok(f"prove {town.report('no-exhibit')} --partial -o other.html")
     assert "Chain of custody" not in Path("other.html").read_text()
+
+
+def test_every_output_says_that_a_field_was_removed(town: Town) -> None:  # noqa: F811
+    vehicle = town.json("add vehicle plate=01A777BC make=DAF --yes", "Karimov")["ids"][0]
+    town.ok(f"fix {vehicle} --unset make", "Karimov")
+    step = town.json("log --limit 1")["entries"][0]["id"]
+    for command in ("log --limit 1", f"show {step}", f"show {step} --all", f"history {vehicle}"):
+        assert "None" not in town.ok(command), command
+    assert "removed" in town.ok("log --limit 1")
+    town.ok(f"prove {vehicle} --partial -o proof.html")
+    assert "make: removed  (Karimov" in town.run("verify proof.html --charter charter")[1]
