@@ -5,6 +5,7 @@ import re
 import shutil
 import stat
 import subprocess
+import threading
 from collections.abc import Iterator
 from contextlib import closing
 from http.client import HTTPConnection
@@ -211,6 +212,7 @@ def test_on_a_shared_account_every_signature_asks(units: Units, page: Served, mo
 def test_page_ends_once_no_window_is_open(units: Units, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     key = tmp_path / "exercise.key"
     keyfile.create_key_file(key, seeded("tosheva"), b"", OFFICERS["tosheva"], cost=keyfile.COSTS["none"])
+    earlier_threads = set(threading.enumerate())
     with serving(units, key) as served:
         served.workplace.welcome()
         with closing(HTTPConnection(served.window.host)) as listener:
@@ -221,6 +223,10 @@ def test_page_ends_once_no_window_is_open(units: Units, monkeypatch: pytest.Monk
             assert served.thread.is_alive()
         served.thread.join(HANGS_S)
         assert not served.thread.is_alive()
+    for worker in set(threading.enumerate()) - earlier_threads:
+        if worker.name.startswith("page"):
+            worker.join(HANGS_S)
+            assert not worker.is_alive()
 
 
 def test_icon_names_home_and_key(units: Units, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
