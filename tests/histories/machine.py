@@ -89,6 +89,8 @@ class History(RuleBasedStateMachine):
     def _carry_everywhere(self):
         for source, target in (("imt-4", "scc-hq"), ("scc-hq", "mia-hq"), ("mia-hq", "scc-hq"), ("mia-hq", "imt-4")):
             self._officers.carry(source, target)
+        for officer in ("Karimov", "Tosheva"):
+            self._officers.try_to_share_red(officer)
 
     def _check(self, node, *, has_purpose):
         self._officers.log.append(f"check {node} {'with' if has_purpose else 'without'} a purpose")

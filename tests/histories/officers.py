@@ -260,18 +260,21 @@ class Officers:
     # -- who may read, and what counts ------------------------------------------------------------
 
     def tell(self, draw, officer):
-        """Share an own seizure with the other headquarters. Another agency's RED one must be refused."""
+        """Share an own seizure with the other headquarters."""
         agency, seizures = AGENCY[officer], self._readable(officer, "seizure")
         if officer in REVOCABLE:
             return
-        for record in seizures:
-            if record.agency != agency and record.slot("handling").value == "RED":
-                self.log.append(f"{officer}: tell {record.id}, which must be refused")
-                self.town.refused(f"tell {record.id} --to Yusupov --yes", officer, HOME[officer])
         private = [record for record in seizures if len(record.creation.readers) == 1 and not record.of_kind("tell")]
         for record in _one_of(draw, [record for record in private if not record.is_retracted]):
             self._type(officer, ["tell", record.id, "--to", HEADQUARTERS[OTHER_AGENCY[agency]], "--yes"], has_id=False)
             self._note(officer, record, "", "tell", value=BOTH_HEADQUARTERS)
+
+    def try_to_share_red(self, officer):
+        """Sharing a RED seizure of another agency must be refused."""
+        for record in self._readable(officer, "seizure"):
+            if record.agency != AGENCY[officer] and record.slot("handling").value == "RED":
+                self.log.append(f"{officer}: tell {record.id}, which must be refused")
+                self.town.refused(f"tell {record.id} --to Yusupov --yes", officer, HOME[officer])
 
     def erase(self, draw, _officer):
         """One order closes a text, and a second erases it."""
