@@ -22,6 +22,8 @@ from node.home.bundle_import import commit_bundle
 from tests.support.ports import free_port
 from tests.support.shell import SECRET, Shell
 
+NEVER_OPEN = str(2**31 - 1)  # a file descriptor; the test process may have any small one open
+
 pytestmark = pytest.mark.live
 
 
@@ -368,8 +370,8 @@ def shrink_store(home: Path) -> None:
         (damage_nothing, ["agency", "new", "mia", "--title", "T", "--key", "mia.key"], SECRET, 4, "exists already"),
         (damage_nothing, ["agency", "new", "x", "--title", "T", "--key", "never.key"], "", 4, "cannot be empty"),
         (damage_nothing, ["unit", "imt-4", "--title", "T", "--key", "mia.key"], None, 2, "--passphrase-fd"),
-        (damage_nothing, ["unit", "imt-4", "--title", "T", "--key", "mia.key", "--passphrase-fd", "99"], None, 2,
-         "cannot be read"),
+        (damage_nothing, ["unit", "imt-4", "--title", "T", "--key", "mia.key", "--passphrase-fd", NEVER_OPEN], None,
+         2, "cannot be read"),
         (damage_nothing, ["peers"], None, 7, "stopped"),
         (damage_nothing, ["frobnicate", "it"], None, 2, "there is no command"),
         (damage_nothing, ["find"], None, 2, "required"),

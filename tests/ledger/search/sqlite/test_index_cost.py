@@ -1,6 +1,7 @@
 """No text costs the index more than in proportion to its length."""
 
 from time import process_time
+from timeit import timeit
 
 import pytest
 
@@ -8,9 +9,9 @@ from ledger.search.index_terms import SearchText, index_words
 
 
 def cost_s(texts: list[str]) -> float:
-    before = process_time()
-    index_words([SearchText([f"{text} . x-y {number}"]) for number, text in enumerate(texts)])
-    return process_time() - before
+    """`timeit` turns the garbage collector off, whose time depends on what earlier tests have left in the process."""
+    search_texts = [SearchText([f"{text} . x-y {number}"]) for number, text in enumerate(texts)]
+    return timeit(lambda: index_words(search_texts), timer=process_time, number=1)
 
 
 @pytest.mark.parametrize("piece", ["  ", "A ", "aa", "a'", "яя"])

@@ -146,7 +146,7 @@ def test_several_files_get_their_names_only_when_all_are_synced(
 def test_several_files_of_which_the_disk_refuses_one_leave_nothing(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    write, open_before = os.write, len([*Path("/proc/self/fd").iterdir()])
+    write = os.write
 
     def until_full(descriptor: int, content: memoryview) -> int:
         if content == b"third":
@@ -157,4 +157,4 @@ def test_several_files_of_which_the_disk_refuses_one_leave_nothing(
     with pytest.raises(OSError, match="No space"):
         replace_files({f"{tmp_path}/{name}": name.encode() for name in ("first", "second", "third", "fourth")})
     assert not [*tmp_path.iterdir()]
-    assert len([*Path("/proc/self/fd").iterdir()]) == open_before
+    assert not [link for link in Path("/proc/self/fd").iterdir() if link.resolve().is_relative_to(tmp_path)]
