@@ -337,7 +337,7 @@ def step_text(step: Mapping[str, Any], _: Translate) -> str:
             before = old_values[0] if len(old_values) == 1 else " / ".join(map(value_text, old_values))
             lines += change_lines({name: before}, {name: value})
         else:
-            lines.append(f"{label(name)}: {_('removed') if value is None else page_lines(name, value)}")
+            lines.append(f"{label(name)}: {page_lines(name, value)}")
     lines += [f"{label(name)}: {page_lines(name, value)}" for name, value in step["fields"].items()]
     return "\n".join(lines)
 
