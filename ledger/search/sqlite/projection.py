@@ -50,7 +50,7 @@ from hashlib import sha256
 from pathlib import Path
 from shutil import disk_usage
 from typing import Final, cast
-from weakref import finalize
+from weakref import finalize, proxy
 
 from keys.errors import FormatError, IndexDamagedError, StorageError
 from keys.files import owned_file
@@ -194,7 +194,7 @@ class Projection(Search):
         super().__init__(path)
         self._postings: Postings | None = None  # as `_sync_authority` last saw them, with their authority
         self._voices = Voices()  # under that authority
-        self._comparison = CheckpointComparison(self)
+        self._comparison = CheckpointComparison(proxy(self))  # a cycle would keep the connections open
         with suppress(StorageError):  # each later call reports it, unless it works by then
             self._ensure_schema()
 

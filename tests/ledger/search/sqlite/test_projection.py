@@ -1,6 +1,5 @@
 """The search file: it follows the ledger, survives damage by being built again, and decides nothing."""
 
-import gc
 import sqlite3
 from dataclasses import replace
 from pathlib import Path
@@ -192,8 +191,7 @@ def test_connections_are_closed_by_close_and_with_the_last_word_about_the_index(
     assert not any(map(is_open, opened))
     assert len(find(projection, "common")) == 40  # it may be asked again
     assert any(map(is_open, opened))
-    del projection
-    gc.collect()
+    del projection  # nothing is left for the collector of cycles, which may come much later
     assert not any(map(is_open, opened))
 
 
