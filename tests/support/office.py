@@ -70,9 +70,14 @@ class Office:
         until(lambda: all(self.run(at, "show", what)[0] == 0 for at in (0, 1)), 20, f"both hold {what[:10]}")
         until(self.cluster.converged, 20, "both hold the same")
 
-    def indexed(self, at: int) -> None:
-        """Wait until a node's index has all that it holds."""
-        until(lambda: (found := self.json(at, "status"))["projected"] >= found["entries"], 60, "the index follows")
+    def settled(self) -> None:
+        """Wait until every node holds and has indexed everything. A search does not wait for a long backlog."""
+        until(self.cluster.converged, 60, "all hold the same")
+        until(lambda: all(map(self._is_indexed, range(len(self.nodes)))), 60, "the indexes follow")
+
+    def _is_indexed(self, at: int) -> bool:
+        status = self.json(at, "status")
+        return bool(status["projected"] >= status["entries"])
 
     @contextlib.contextmanager
     def apart(self) -> Iterator[None]:

@@ -636,7 +636,7 @@ def test_rows_that_were_signed_and_not_handed_in_are_not_written_twice(
         assert office.run(1, *words, by=1)[0] == 7
     answer = office.json(1, *words, by=1)
     assert (answer["known"], answer["written"]) == (1000, 200)
-    office.indexed(1)
+    office.settled()  # the later tests search at the other node
     row = office.json(1, "stats", "--by", "month", "since:2012-02", "until:2012-02")["rows"][0]
     assert row["count"] == 1200
 
@@ -661,7 +661,7 @@ def test_import_that_is_killed_goes_on_without_duplicates(office: Office, tmp_pa
     answer = office.json(1, *words, by=3)
     assert answer["written"] + answer["known"] == 4000
     assert answer["known"] > 0
-    office.indexed(1)
+    office.settled()  # the later tests search at the other node
     row = office.json(1, "stats", "--by", "month", "since:2014-01", "until:2014-01")["rows"][0]
     assert row["count"] == 4000
     assert row["mass_g"] == str(4000 * 4001 // 2)
@@ -697,7 +697,7 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
     assert "region" in (tmp_path / "i2.csv").read_text("utf-8-sig")
     assert "would be retracted; nothing" in office.ok(0, "import", "--undo", table.name, "--dry-run", by=0)
     assert office.json(0, "import", "--undo", table.name, by=0)["retracted"] == 3
-    office.indexed(0)
+    office.settled()
     assert office.run(0, "stats", "since:2015-07 until:2015-07 agency:mia")[0] == 1  # nothing to count
     assert "2 written, 0 were already imported" in office.run(0, "import", table, by=0)[1]
     for content, told in (table.read_bytes(), "2 written"), ('{"address": "Denov"}'.encode("utf-16"), ""):

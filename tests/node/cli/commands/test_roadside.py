@@ -76,7 +76,7 @@ def test_answer_is_asked_for_outlives_wrong_passphrases_and_arrives_whole(sit, o
     assert re.match(r"To unit-0, in reply to: Whose 75B443KA\?.*Your text is saved", screen)
     assert "Sent to unit-0" in sit(1, "reply", asked)
     assert not list(office.folder.glob("*.unsigned"))
-    office.indexed(0)
+    office.settled()
     for words in ((), ("75B443KA",), ("show", asked), ("handover",), ("news",)):
         assert ANSWER in sit(0, *words), words
 
@@ -102,8 +102,8 @@ def test_sent_is_said_only_when_another_node_holds_it(sit, office):
     sit(0, "news")
     assert f"Two men fled hamkor alert ack {id_in(screen)}" in sit(0)
     sit(0, "alert", "ack", id_in(screen))
+    office.settled()
     for at in (0, 1):
-        office.indexed(at)
         assert "Two men fled" not in sit(at)
     office.nodes[1].process.send_signal(signal.SIGSTOP)  # the link seems to be there
     try:
@@ -126,7 +126,7 @@ def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
     first = id_in(sit(1, "alert", "send", "--to=unit-0", "Stop 60C414DA"))
     sit(1, "alert", "send", "--cancel", first, "Our own source", "--sealed", "--yes")
     sit(1, "add", "case", "title=For your eyes", f"narrative={ANSWER}", "--to=officer 0", "--yes")
-    office.indexed(0)
+    office.settled()
     assert re.search(rf"{first} CANCELLED .*Our own source", sit(0, "60C414DA", secrets="abc"))
     assert re.search(r"\[sealed\] CANCELLATION.*your key is needed to read them\): 1", sit(0, secrets=()))
     assert "For your eyes" not in sit(0, "news", secrets=[""])
@@ -151,7 +151,7 @@ def test_correction_by_enter_alone_signs_nothing(sit):
 def test_a_search_says_at_once_that_the_link_is_dead(sit, office):
     assert sit(0, "find", "91 555 66 77", status=1).startswith("nothing on record here")
     sit(1, "alert", "send", "--to=unit-0", "Stop 30D515EA")
-    office.indexed(0)
+    office.settled()
     office.nodes[1].process.send_signal(signal.SIGSTOP)
     try:
         until(lambda: "NO CONNECTION since" in sit(0, "find", "91 555 66 77", status=1), HANGS_S, "it says so")
@@ -172,10 +172,10 @@ def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, 
     assert "erases" not in sit(1, "reply", asked, "Ours")
     sit(1, "news")
     assert sit(0, "reply", asked, "Which road?").startswith("To unit-1, in reply to:")
-    office.indexed(1)
+    office.settled()
     assert f"reply: Which road? to reply: hamkor reply {asked}" in sit(1, secrets=())
     sit(0, "reply", asked, "Our source is Vali", "--sealed", "--yes")
-    office.indexed(1)
+    office.settled()
     assert "Our source is Vali" in sit(1, "show", asked)
 
 
@@ -183,7 +183,7 @@ def test_alert_is_begun_by_questions_and_cancelled_by_its_own_command(sit, offic
     first = id_in(sit(1, "alert", typed=["unit-0", "Stop 30A111AA"]))
     assert f"to cancel it: hamkor alert cancel {first}" in sit(1, secrets=())
     sit(1, "alert", "cancel", first, "Found")
-    office.indexed(0)
+    office.settled()
     assert sit(0, "find", "30A111AA").startswith("NO LONGER IN FORCE: 1 (alert CANCELLED)")
 
 
@@ -191,7 +191,7 @@ def test_exhibit_and_people_stand_in_news_and_handover(sit, office):
     exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=7", "object=bag"))
     sit(0, "add", "seizure", "seized_at=22:40", "region=Buxoro", "items=opium 2 kg liquid", "suspects=Sobirov Anvar")
     sit(0, "evidence", "give", exhibit, "--to=Unit 1", "--seal=A1", "--mass=5")
-    office.indexed(1)
+    office.settled()
     for words in (("news",), ("handover",)):
         assert re.search(f"(?=.*Sobirov Anvar).*NOT TAKEN YET hamkor evidence take {exhibit}", sit(1, *words)), words
     assert "Sobirov Anvar · Bukhara Region to read the whole record: hamkor show" in sit(1, "find", "Собиров")
@@ -223,7 +223,7 @@ def test_who_does_not_want_all_to_read_it_seals_the_same_text(sit, office, monke
         "Every agency will read it. To seal it for these units only, answer no.*who will be able to read it: .*unit-1",
         screen,
     )
-    office.indexed(1)
+    office.settled()
     [hit] = office.json(1, "find", f'"{text}"')["hits"]
     assert hit["sealed"]
 
@@ -231,19 +231,19 @@ def test_who_does_not_want_all_to_read_it_seals_the_same_text(sit, office, monke
 def test_giver_learns_that_less_was_taken(sit, office):
     exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=8", "object=sack"))
     sit(0, "evidence", "give", exhibit, "--to=unit-1", "--seal=A1", "--mass=2350.5")
-    office.indexed(1)
+    office.settled()
     sit(1, "evidence", "take", exhibit, "--seal=A2", "--mass=2340")
-    office.indexed(0)
+    office.settled()
     for words in (("show", exhibit), ("handover",), ("news",)):
         assert "the seal differs: given A1, taken A2 10.5 g LESS" in sit(0, *words), words
 
 
 def test_what_another_agency_proposes_is_not_told_as_corrected(sit, office):
     record = id_in(sit(0, "add", "seizure", "seized_at=22:40", "region=Buxoro", "items=opium 3 kg liquid"))
-    office.indexed(1)
+    office.settled()
     office.write(1, "amend", record, "items=opium 4 kg liquid", by=1)
     office.both(office.write(1, "retract", record, "it was tea", by=1))
-    office.indexed(0)
+    office.settled()
     for words in (("show", record), ("news",)):
         screen = sit(0, *words)
         assert "[proposed] opium 3 → 4 kg" in screen
