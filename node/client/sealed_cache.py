@@ -21,7 +21,6 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from io import BufferedRWPair
 from pathlib import Path
-from select import select
 from typing import Final, cast
 
 from keys.entropy import system_entropy
@@ -41,6 +40,7 @@ from node.requests.handlers.table import load_all_handlers
 from node.requests.sealed.merge import question, sealed_subject
 from node.requests.views.same_event import InPlain, read_same
 from node.system.clock import mono_ns
+from node.system.descriptors import wait_readable
 from protocol.codec import Value
 from protocol.entry import EntryId
 
@@ -145,7 +145,7 @@ def _serve_all(keeper: socket.socket, key: SigningKey) -> None:
     caches: dict[Path, DecryptedCache] = {}
     next_check_ns = mono_ns() + _CHECK_INTERVAL_NS
     while True:
-        if select([keeper], [], [], max(0, next_check_ns - mono_ns()) / 1e9)[0]:
+        if wait_readable([keeper], (next_check_ns - mono_ns()) / 1e9):
             _, descriptors, _, _ = socket.recv_fds(keeper, 1, 1)
             if not descriptors:
                 return

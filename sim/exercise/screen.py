@@ -1,7 +1,6 @@
 """The instructor's screen: redrawn twice a second, with an input line. Without a terminal it prints lines."""
 
 import os
-import select
 import sys
 import termios
 import tty
@@ -11,6 +10,7 @@ from contextlib import contextmanager
 from shutil import get_terminal_size
 from typing import Final
 
+from node.system.descriptors import wait_readable
 from node.text.formatting import fit
 from node.text.i18n import _
 from sim.exercise.lead import Lead
@@ -36,8 +36,7 @@ def conduct(lead: Lead, tell: Callable[[str], None]) -> None:
                 for line in lead.log[printed_count:]:
                     tell(line)
                 printed_count = len(lead.log)
-            ready, _write, _error = select.select([sys.stdin], [], [], _TICK_S)
-            if not ready:
+            if not wait_readable([sys.stdin], _TICK_S):
                 continue
             raw = os.read(sys.stdin.fileno(), 4096)
             if not raw:

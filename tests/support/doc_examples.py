@@ -9,7 +9,6 @@ any text. Examples that cannot be run belong in `sh` or `text` blocks.
 import os
 import pty
 import re
-import select
 import signal
 import subprocess
 import sys
@@ -19,6 +18,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+from node.system.descriptors import wait_readable
 from tests.support.cluster import HANGS_S
 from tests.support.paths import ROOT
 
@@ -92,7 +92,7 @@ class BashSession:
         self._count += 1
         output = self._outputs / str(self._count)
         self._commands.write(f"{{ {command}\n}} >'{output}' 2>&1 </dev/null; echo $?\n".encode())
-        assert select.select([self._statuses], [], [], 2 * HANGS_S)[0], f"{command} hangs"
+        assert wait_readable([self._statuses], 2 * HANGS_S), f"{command} hangs"
         return int(self._statuses.readline()), output.read_text()
 
     def run_at_terminal(self, command: str) -> tuple[int, str]:
@@ -101,7 +101,7 @@ class BashSession:
         self._commands.write(f"{{ {command}\n}} <&{fd} >&{fd} 2>&1; echo $?; printf '\\0' >&{fd}\n".encode())
         output = b""
         while not output.endswith(b"\0"):
-            assert select.select([self._screen_fd], [], [], 2 * HANGS_S)[0], f"{command} hangs after {output!r}"
+            assert wait_readable([self._screen_fd], 2 * HANGS_S), f"{command} hangs after {output!r}"
             output += os.read(self._screen_fd, 65536)
         lines = re.sub(r"\x1b\[[0-9;]*[mK]", "", output[:-1].decode()).split("\r\n")
         # A carriage return lets the next text overwrite a progress bar.

@@ -2,12 +2,12 @@
 
 import ctypes
 import os
-import select
 import stat
 import sys
 from typing import Final
 
 from node.app.core.interaction import InputEndedError
+from node.system.descriptors import wait_readable
 from node.text.formatting import safe
 from node.text.i18n import language
 
@@ -75,7 +75,7 @@ def waiting_line() -> str:
     """
     try:
         source = sys.stdin.fileno()
-        if not stat.S_ISFIFO(os.fstat(source).st_mode) or not select.select([source], [], [], _PIPE_WAIT_S)[0]:
+        if not stat.S_ISFIFO(os.fstat(source).st_mode) or not wait_readable([source], _PIPE_WAIT_S):
             return ""
         reading_end, writing_end = os.pipe()
     except (OSError, ValueError):

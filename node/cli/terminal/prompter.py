@@ -1,7 +1,6 @@
 """The terminal's `Prompter`. Notices and questions go to standard error, so that standard output stays the result."""
 
 import os
-import select
 import sys
 from collections.abc import Iterable, Sequence
 from contextlib import AbstractContextManager, suppress
@@ -13,6 +12,7 @@ from node.app.core.interaction import Likeliest, Unranked, notify
 from node.cli.terminal.output import alarm, flowing, note, terminal_width
 from node.cli.terminal.progress import ProgressBar
 from node.cli.terminal.prompt import is_no, line, waiting_line, yes_or_no
+from node.system.descriptors import wait_readable
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import ProgressDisplay, Prompter
@@ -72,7 +72,7 @@ class TerminalPrompter(Prompter):
     def ask_text(self, question: str, initial: str = "") -> str:
         """Read a line, and any lines that were pasted with it: those would otherwise go to the next prompt."""
         lines = [line(f"{question} > ", initial)]
-        while sys.stdin.isatty() and select.select([sys.stdin], [], [], _PASTE_S)[0]:
+        while sys.stdin.isatty() and wait_readable([sys.stdin], _PASTE_S):
             lines.append(line("> "))
         return "\n".join(lines).strip()
 
@@ -122,7 +122,7 @@ def _read_paste(terminal: int, size_max: int) -> bytes:
     while chunk and len(pasted) <= size_max and not (b"END" in chunk.upper() and is_over(bytes(pasted))):
         chunk = os.read(terminal, 1 << 16)
         pasted += chunk
-    while chunk and select.select([terminal], [], [], _PASTE_END_S)[0]:
+    while chunk and wait_readable([terminal], _PASTE_END_S):
         chunk = os.read(terminal, 1 << 16)
     termios.tcflush(terminal, termios.TCIFLUSH)
     return bytes(pasted)

@@ -18,7 +18,6 @@ import signal
 import sys
 from contextlib import closing, suppress
 from pathlib import Path
-from select import select
 from typing import Final
 
 from keys.errors import DamagedError, FormatError, HamkorError, IndexDamagedError
@@ -30,6 +29,7 @@ from node.home import open_home
 from node.home.health import has_passphrase
 from node.home.quota import BoundedIndex
 from node.system.clock import wall_ms
+from node.system.descriptors import HasDescriptor, wait_readable
 from node.text.i18n import noted
 
 _NO_MEMORY: Final = noted("there is not enough memory for the search index process")
@@ -84,9 +84,10 @@ def _wait_for_work(sealed: SealedQuestionHandler | None, *, is_busy: bool) -> bo
     return True
 
 
-def _list_ready(sealed: SealedQuestionHandler | None, wait_s: float | None) -> list[object]:
+def _list_ready(sealed: SealedQuestionHandler | None, wait_s: float | None) -> list[HasDescriptor]:
     """Return those of the daemon's two channels on which something has come."""
-    return [*select([sys.stdin] if sealed is None else [sys.stdin, sealed], [], [], wait_s)[0]]
+    channels: list[HasDescriptor] = [sys.stdin] if sealed is None else [sys.stdin, sealed]
+    return wait_readable(channels, wait_s)
 
 
 def _work(index: IndexWriter, follower: Follower, sealed: SealedQuestionHandler | None) -> bool:

@@ -6,7 +6,6 @@ The two use a private socket pair, over which the daemon first sends the node's 
 
 import socket
 from collections.abc import Iterable, Mapping
-from select import select
 from typing import Final
 
 from keys.entropy import system_entropy
@@ -22,6 +21,7 @@ from node.api.request import as_value
 from node.requests.sealed.hit_desk import HitDesk
 from node.requests.sealed.reader import SealedReader
 from node.system.clock import now
+from node.system.descriptors import wait_readable
 from protocol.codec import Value
 from protocol.compartment import Space
 from protocol.entry import EntryId
@@ -54,7 +54,7 @@ class SealedQuestionHandler:
     def answer_waiting(self) -> bool:
         """Answer all waiting questions, and return whether they leave work. Raises EOFError if the daemon has gone."""
         has_restarted = False
-        while select([self], [], [], 0)[0]:
+        while wait_readable([self], 0):
             received = read_message(self._stream.recv)
             number, question = received.get("number"), received.get("question")
             has_restarted |= question == {"op": "reindex"}

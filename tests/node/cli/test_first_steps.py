@@ -52,7 +52,7 @@ def typing(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Typing:
                 patch.setattr(sys, stream, screen)
             patch.setattr("builtins.input", answer)
             patch.setattr("getpass.getpass", answer)
-            patch.setattr("select.select", lambda *_: ([], [], []))
+            patch.setattr("node.cli.terminal.prompter.wait_readable", lambda *_: [])
             assert (main(words.split()), left) == (status, []), screen.getvalue()
         return screen.getvalue()
 

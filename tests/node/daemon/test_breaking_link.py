@@ -1,6 +1,5 @@
 """Real nodes, released ones too, behind a tunnel that is throttled and breaks after every 20 KB."""
 
-import select
 import socket
 import time
 from collections.abc import Iterator
@@ -13,6 +12,7 @@ import pytest
 
 from node.files.store import FileStore
 from node.home.layout import peer_id, write_settings
+from node.system.descriptors import wait_readable
 from protocol.body import encode_record
 from tests.support.cluster import until
 from tests.support.office import Office
@@ -33,7 +33,7 @@ class Tunnel:
         """Return when a connection has carried its bytes or has become idle, and is cut."""
         with self._server.accept()[0] as near, socket.create_connection(("127.0.0.1", self._port)) as far:
             left = CONNECTION_BYTES
-            while left and (ready := select.select((near, far), (), (), 5)[0]):
+            while left and (ready := wait_readable((near, far), 5)):
                 if not (part := ready[0].recv(min(left, 1000))):
                     return
                 (far if ready[0] is near else near).sendall(part)

@@ -4,7 +4,6 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from pkgutil import resolve_name
-from select import select
 from socket import SHUT_WR, socketpair
 from threading import Event, Thread
 from types import SimpleNamespace
@@ -30,6 +29,7 @@ from node.daemon.indexer.sealed_handler import SealedQuestionHandler
 from node.requests.handlers.router import RequestRouter
 from node.requests.sealed.merge import joined_status, merge_answer, question
 from node.requests.sealed.reader import SealedReader
+from node.system.descriptors import wait_readable
 from node.text.double_counting import uncounted_notes
 from protocol.acts import Certify, Revoke
 from protocol.body import encode_record, encode_step
@@ -382,7 +382,7 @@ def test_who_stops_waiting_for_an_answer_spoils_no_other(office: Office) -> None
         may_answer.wait()
         with suppress(EOFError):
             while True:
-                select([answering], [], [])
+                wait_readable([answering])
                 answering.answer_waiting()
         answering._stream.close()
 

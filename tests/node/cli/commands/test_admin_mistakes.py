@@ -3,7 +3,6 @@
 import getpass
 import os
 import re
-import select
 import shlex
 import subprocess
 import sys
@@ -17,6 +16,7 @@ from keys.errors import PassphraseError
 from node.app.core import passphrase
 from node.app.enrolment.visit import why_not_certified
 from node.cli.terminal.prompter import TerminalPrompter
+from node.system.descriptors import wait_readable
 from node.system.suggested_commands import suggesting_with
 from node.text.i18n import LANGUAGES, _, use
 from node.text.prompter import prompting
@@ -115,7 +115,7 @@ def test_what_is_typed_while_a_passphrase_is_checked_is_neither_shown_nor_left_f
         echoes.append(bool(termios.tcgetattr(program)[3] & termios.ECHO))
         if len(echoes) == 1:
             os.write(keyboard, b"my secret\n")
-            select.select([program], [], [])  # the kernel passes it on in the background
+            wait_readable([program])  # the kernel passes it on in the background
         raise PassphraseError("wrong")
 
     monkeypatch.setattr(passphrase, "load_key_file", refuse)

@@ -5,7 +5,6 @@ import fcntl
 import os
 import pty
 import re
-import select
 import struct
 import subprocess
 import sys
@@ -20,6 +19,7 @@ import pytest
 from node.home import open_home
 from node.home.health import has_passphrase
 from node.system.accounts import machine_home
+from node.system.descriptors import wait_readable
 from protocol.card import Card, encode_card_file
 from tests.support.cluster import HANGS_S, until
 from tests.support.office import Office
@@ -63,7 +63,7 @@ class Terminal:
         give_up = time.monotonic() + HANGS_S
         while told not in self.seen[self._read :]:
             assert time.monotonic() < give_up, f"{told!r} never came: {self.seen[-2000:]}"
-            if select.select([self._ours], [], [], 0.2)[0]:
+            if wait_readable([self._ours], 0.2):
                 try:
                     self._look()
                 except OSError:
@@ -78,7 +78,7 @@ class Terminal:
 
     def ends(self, status: int = 0) -> None:
         """Wait for the end of the command."""
-        while select.select([self._ours], [], [], HANGS_S)[0]:
+        while wait_readable([self._ours], HANGS_S):
             try:
                 self._look()
             except OSError:
