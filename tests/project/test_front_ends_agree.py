@@ -123,12 +123,12 @@ TASKS = {
         ("retract", "{0}", "--undo"), "/r/{0}/step/restore", given=[CASE, ("tosheva", "retract", "{0}", "Mistaken")]
     ),
     "call two records the same": Task(
-        ("same", "{0}", "{1}"), "/r/{0}/step/same", {"other": "{1}"}, [OWN_SEIZURE, OTHERS_SEIZURE]
+        ("same", "{0}", "{1}"), "/r/{0}/step/same", {"other": "{1}", "no": "0"}, [OWN_SEIZURE, OTHERS_SEIZURE]
     ),
     "accept a correction": Task(
         ("accept", "{1}"),
         "/r/{1}/step/accept",
-        {":back": "/r/{0}"},
+        {":back": "/r/{0}", "no": "0"},
         given=[CASE, ("karimov", "amend", "{0}", "title=Burgut-2")],
     ),
     "share a sealed record": Task(
@@ -146,7 +146,9 @@ TASKS = {
     "cancel an alert": Task(
         ("alert", "cancel", "{0}", "Found"), "/r/{0}/step/cancel", {"reason": "Found"}, [OWN_ALERT]
     ),
-    "answer a request": Task(("reply", "{0}", "Nobody"), "/r/{0}/step/reply", {"answer": "Nobody"}, [QUESTION]),
+    "answer a request": Task(
+        ("reply", "{0}", "Nobody"), "/r/{0}/step/reply", {"answer": "Nobody", "sealed": "0"}, [QUESTION]
+    ),
     "refuse a request": Task(
         ("rfi", "refuse", "{0}", "Not ours"), "/r/{0}/step/refuse", {"reason": "Not ours"}, [QUESTION]
     ),

@@ -99,6 +99,15 @@ class PageCall:
             raise UsageError("{field}: this field is required", field=title or label(name))
         return text
 
+    def is_chosen(self, name: str) -> bool:
+        """Return which of a form's two buttons was pressed: the one that sends `name` as 1, or as 0.
+
+        Raises UsageError if the request names neither, or both. An outcome that is signed is never a default.
+        """
+        if (values := set(self.fields(name))) not in ({"0"}, {"1"}):
+            raise UsageError("The browser did not say which button you pressed. Reload the page and try again.")
+        return values == {"1"}
+
     def number(self, name: str) -> int:
         """Return a form field as a number, or 0 if it is not one."""
         return int(text) if re.fullmatch("[0-9]{1,18}", text := self.field(name)) else 0

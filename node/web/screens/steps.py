@@ -109,7 +109,7 @@ def _write_other_step(call: PageCall, id_: str) -> WriteResult:
 
 
 def _reply(call: PageCall, id_: str) -> WriteResult:
-    is_sealed = call.part("step") == "reply-sealed" or bool(call.field("sealed"))
+    is_sealed = call.part("step") == "reply-sealed" or call.is_chosen("sealed")
     fields = _read_fields(call, "rfi", "reply")
     return reply_to(call.session, id_, str(fields.pop("answer")), is_sealed=is_sealed, fields=fields, seen=_seen(call))
 
@@ -152,7 +152,7 @@ def _settle(call: PageCall, id_: str) -> WriteResult:
 
 
 def _review(call: PageCall, id_: str) -> WriteResult:
-    if call.field("erase"):
+    if call.is_chosen("erase"):
         return erase_texts(call.session, ids=[id_], reason=call.required("reason"))
     return keep_records(call.session, [id_], call.required("reason"))
 
@@ -164,9 +164,9 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "comment": lambda call, id_: comment(call.session, id_=id_, text=[call.required("text")]),
     "retract": lambda call, id_: retract(call.session, id_=id_, reason=[call.required("reason")], undo=False),
     "restore": lambda call, id_: retract(call.session, id_=id_, reason=[], undo=True),
-    "accept": lambda call, id_: accept(call.session, id_=id_, decline="" if call.field("no") else None),
+    "accept": lambda call, id_: accept(call.session, id_=id_, decline="" if call.is_chosen("no") else None),
     "same": lambda call, id_: declare_same_seizure(
-        call.session, id_=id_, other=call.required("other"), remove=False, no=bool(call.field("no"))
+        call.session, id_=id_, other=call.required("other"), remove=False, no=call.is_chosen("no")
     ),
     "tell": lambda call, id_: share_records(call.session, ids=[id_], to=[call.required("recipients")]),
     "ack": lambda call, id_: acknowledge(

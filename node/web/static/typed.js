@@ -8,7 +8,11 @@ export const tokens = new WeakMap(); // by which a form that is sent twice is si
 let reporting = Promise.resolve();
 
 // The fields of a form that are text. A passphrase is among them only when the form is sent.
-export const textsOf = (form, button) => [...new FormData(form, button)].filter(([, value]) => typeof value === "string");
+// The pressed button is added by hand, because older browsers ignore it as an argument of FormData.
+export function textsOf(form, button) {
+  const fields = [...new FormData(form)].filter(([, value]) => typeof value === "string");
+  return button?.name ? [...fields, [button.name, button.value]] : fields;
+}
 
 async function reportOne([key, change]) {
   const body = new URLSearchParams([...change.fields, [":once", tokens.get(change.form) ?? ""]]);

@@ -179,8 +179,8 @@ def test_proposal_and_twin_take_one_button(units: Units, window: Window) -> None
     )
     proposal = units.write("karimov", "amend", address[3:], "place=Denov")
     assert {twin, proposal} <= set(re.findall("[0-9a-f]{64}", window.get(address)))
-    window.send(f"/r/{proposal}/step/accept")
-    assert "The same seizure?" not in window.get(window.send(f"{address}/step/same", {"other": twin}))
+    window.send(f"/r/{proposal}/step/accept", {"no": "0"})
+    assert "The same seizure?" not in window.get(window.send(f"{address}/step/same", {"other": twin, "no": "0"}))
     assert shown(units, address)["fields"]["place"] == "Denov"
     assert "The same seizure?" in window.post("/new/seizure", fields).json["dialog"]
 
@@ -269,7 +269,7 @@ def test_review_keeps_or_erases_and_erasing_needs_the_passphrase(units: Units, w
         units.write("tosheva", "add", "case", f"title=old {n}", "handling.review_at=2020-01-01") for n in "ab"
     )
     assert kept in window.get("/review")
-    window.send(f"/r/{kept}/step/review", {"reason": "the case is open"})
+    window.send(f"/r/{kept}/step/review", {"reason": "the case is open", "erase": "0"})
     address, form = f"/r/{erased}/step/review", {"reason": "no ground is left", "erase": "1"}
     yes = buttons(window.post(address, form).json["dialog"])["Yes"]
     assert 'type="password"' in window.post(address, form | {":answer": yes}).json["dialog"]

@@ -92,6 +92,22 @@ def test_sealed_reply_leaves_only_a_pointer_in_plain(units: Units, window: Windo
     assert question[:7] not in waiting_ids(window.get("/"))
 
 
+def test_form_with_two_outcomes_is_refused_unless_it_names_one(units: Units, window: Window) -> None:
+    question = units.write("karimov", "ask", "imt-4", "Who owns the lorry?")
+    record = units.write("tosheva", "add", "vehicle", "plate=01A777BC", "colour=white")
+    proposal = units.write("karimov", "amend", record, "colour=silver")
+    forms = (
+        (f"/r/{question}/step/reply", {"answer": "Our source does"}, "sealed"),
+        (f"/r/{proposal}/step/accept", {}, "no"),
+        (f"/r/{record}/step/same", {"other": question}, "no"),
+        (f"/r/{record}/step/review", {"reason": "no ground is left"}, "erase"),
+    )
+    for address, fields, button in forms:
+        for choice in ({}, {button: ""}, {button: "no"}, {button: ["0", "1"]}):
+            assert "which button you pressed" in window.post(address, fields | choice).json["dialog"]
+    assert {question[:7], record[:7]} <= set(waiting_ids(window.get("/")))
+
+
 def test_alert_that_changed_after_it_was_shown_is_not_acknowledged(units: Units, window: Window) -> None:
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "Stop it")
     amendment = units.write("karimov", "amend", alert, "instruction=Let it pass")
@@ -122,7 +138,7 @@ def test_proposal_conflict_and_procedure_wait_until_they_are_settled(units: Unit
     assert {record[:7], procedure[:7]} <= set(waiting_ids(now))
     assert waiting_ids(window.get("/frame")) == waiting_ids(now)
     form = form_inputs(window.get(f"/r/{record}/correct"))
-    window.send(f"/r/{proposal}/step/accept")
+    window.send(f"/r/{proposal}/step/accept", {"no": "0"})
     window.send(f"/r/{procedure}/step/ack")
     assert {record[:7], procedure[:7]}.isdisjoint(waiting_ids(window.get("/")))
     window.send(f"/r/{record}/correct", form | {"colour": "grey"})
