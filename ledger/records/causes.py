@@ -30,6 +30,14 @@ def status_of_cause(cause: str) -> Status:
     return _STATUS_OF_CAUSE.get(cause, "gone")
 
 
+def alert_is_in_force(kind: object, cause: str) -> bool:
+    """Return whether an alert is in force, so that units must act on it. Every output takes this answer.
+
+    A cancellation only ends another alert. A dispute by another agency ends nothing, so it gives no `cause`.
+    """
+    return kind != "cancel" and not cause
+
+
 def cause_of_end(*, is_retracted: bool, relation: str, has_expired: bool, end: str = "") -> str:
     """Return why a readable record is no longer in force, or "" if it is.
 

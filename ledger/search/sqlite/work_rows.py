@@ -19,6 +19,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
+from ledger.records.causes import alert_is_in_force
 from ledger.records.document import ENDED, Document, Operation
 from ledger.records.exhibits import Receivers, compute_possession, custody, find_changes_in_custody
 from ledger.records.field_values import expiry_ms
@@ -211,8 +212,9 @@ def _outline_alert(alert: WorkRecord, receivers: Receivers) -> _Outline:
     concerns = [_Concern("alert", unit.unit, unit.acknowledged_ms is None, end_ms) for unit in units]
     if any(concern.waits for concern in concerns):
         return _Outline(WAITING, concerns, end_ms=end_ms)
-    is_cancellation = not alert.is_marked and alert.fields.get("kind") == "cancel"
-    return _Outline(QUIET if is_cancellation else NOTABLE, concerns, end_ms=end_ms)
+    # Whether it has ended is decided when the row is read. The kind of a marked alert must not affect its place.
+    may_be_in_force = alert.is_marked or alert_is_in_force(alert.fields.get("kind"), cause="")
+    return _Outline(NOTABLE if may_be_in_force else QUIET, concerns, end_ms=end_ms)
 
 
 def _outline_request(request: WorkRecord, receivers: Receivers) -> _Outline:

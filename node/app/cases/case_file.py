@@ -13,7 +13,7 @@ from node.api.calls.states import StateRow
 from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
 from node.api.request import send
 from node.api.row_duties import holder, units_owing
-from node.api.row_state import is_withdrawn
+from node.api.row_state import is_in_force, is_withdrawn
 from node.app.cases.exhibits import find_exhibits_of, load_exhibits
 from node.app.cases.linked import load_linked
 from node.app.cases.membership import ids_added_by_name, member_ids
@@ -218,7 +218,7 @@ def _message_tasks(questions: Sequence[RfiRow], records: Sequence[StateRow]) -> 
     for row in questions:
         yield CaseTask(_("no answer yet from {units}").format(units=", ".join(units_owing(row))), row["id"])
     for record in records:
-        if record["type"] == "alert" and record["state"] == "stands" and record["fields"].get("kind") != "cancel":
+        if is_in_force(record):
             yield CaseTask(_("An alert from {unit} is still in force").format(unit=sender_name(record)), record["id"])
 
 

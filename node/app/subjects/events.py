@@ -7,7 +7,7 @@ from node.api.calls.rows import EntryView, Fields
 from node.text.entities import entities_in
 from node.text.i18n import _
 from node.text.labels import code_label, describe_item, label, time_text, type_label, value_text
-from node.text.record_state import sender_name
+from node.text.record_state import is_alert_in_force, sender_name
 from node.text.summaries import people_text, row_text
 from protocol.schema import happened
 from protocol.zone import written
@@ -28,6 +28,11 @@ class RecordEvent:
     @property
     def day(self) -> str:
         return written(self.at_ms)[:10]
+
+    @property
+    def is_alert_in_force(self) -> bool:
+        """Whether the event is the sending of an alert that is known to be in force."""
+        return not self.is_step and not self.row.get("masked") and is_alert_in_force(self.row)
 
 
 def describe_event(record: EntryView) -> RecordEvent:

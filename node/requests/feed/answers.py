@@ -11,6 +11,7 @@ from node.api.arguments import Request
 from node.api.calls.changes import ChangedRecord, ChangesRequest, Page, Unchanged, Wanted, WantedRequest, WantedTarget
 from node.api.calls.states import StateRow, StatesRequest
 from node.api.request import Purpose, as_value
+from node.api.row_state import is_in_force
 from node.api.table import spec_of
 from node.requests.backend import Backend
 from node.requests.feed.reader import FeedReader
@@ -117,7 +118,7 @@ def _change_of(row: StateRow) -> ChangedRecord:
 def _list_targets(alert: StateRow) -> Iterator[WantedTarget]:
     """Yield the targets of an alert on which officers must act now. While officers disagree, all sides count."""
     fields = alert["fields"]
-    if alert["state"] != "stands" or fields.get("kind") == "cancel" or fields.get("status") in ("exercise", "test"):
+    if alert.get("masked") or not is_in_force(alert) or fields.get("status") in ("exercise", "test"):
         return
     lists = [fields.get("targets"), *(side.get("value") for side in alert["conflicts"].get("targets", ()))]
     texts = [text for targets in lists if isinstance(targets, list) for text in targets if isinstance(text, str)]

@@ -8,6 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import DamagedError
+from ledger.records.causes import alert_is_in_force
 from ledger.records.view import short_id, summary
 from ledger.search.alert_chain import earlier_alerts
 from ledger.search.best_fit import find_partial_matches
@@ -137,7 +138,7 @@ def _find_alerts_in_force(states: CurrentStates, search: Callable[[Query, int], 
     """Return the alerts that match a query by their present words, and have not ended."""
     hits = search(replace(query, unexpired_alerts=True, earlier=False), SEQ_MAX)
     alerts = [state for _entry, state in states.with_entries(hit.id for hit in hits)]
-    in_force = {alert.id for alert in alerts if not alert.cause and alert.fields.get("kind") != "cancel"}
+    in_force = {alert.id for alert in alerts if alert_is_in_force(alert.fields.get("kind"), alert.cause)}
     return [hit for hit in hits if hit.id in in_force]
 
 

@@ -82,6 +82,17 @@ def test_plate_has_its_alert_facts_events_and_associates(units: Units, window: W
 
 
 @pytest.mark.live
+def test_timeline_marks_exactly_the_alerts_in_force(units: Units, window: Window) -> None:
+    send = ("alert", "send", "--to=imt-4", "--target=10C555DE")
+    plain, disputed, ended = (units.write("karimov", *send, text) for text in ("Stop it", "Search it", "Follow it"))
+    units.write("karimov", "alert", "cancel", ended, "10C555DE was found")
+    units.write("tosheva", "alert", "send", f"--cancel={disputed}", "--yes", "We think that it left")
+    events = re.findall('(?s)<li id="hit-([0-9a-f]{7}).*?class="(mark[^"]*)', search(window, "10C555DE"))
+    assert len(events) > 3
+    assert {short for short, classes in events if "wrong" in classes} == {plain[:7], disputed[:7]}
+
+
+@pytest.mark.live
 def test_people_are_joined_by_name_and_year(units: Units, window: Window) -> None:
     born_1984 = units.write("karimov", "add", "person", "names=Саидов Рустам", "date_of_birth=1984-05-17")
     born_1961 = units.write("karimov", "add", "person", "names=Saidov Rustam", "date_of_birth=1961", "phones=907776655")
