@@ -9,6 +9,7 @@ from ledger.search.changes import Position
 
 _POSITION: Final = r"(?:[0-9a-f]{1,15}\.){6}[0-9a-f]{1,16}(?:\.[0-9a-f]{1,15})?"
 _CURSOR: Final = re.compile(rf"c1-({_POSITION})(?:-({_POSITION}))?")
+_OWN_CURSOR: Final = re.compile(rf"({_CURSOR.pattern})\+(?P<joint>[0-9a-f]{{16}})\+(?P<own>c1-{_POSITION})")
 
 
 class Cursor(NamedTuple):
@@ -35,6 +36,15 @@ def parse_cursor(text: str) -> Cursor:
 
 def format_cursor(cursor: Cursor) -> str:
     return "-".join(["c1", *(_format_position(position) for position in cursor if position)])
+
+
+def split_own_cursor(text: str) -> tuple[str, str, str]:
+    """Return the three parts of a cursor of `changes --own`. Any other text is returned as the first part.
+
+    They are the node's cursor, a digest of the officer's joint seizures, and the cursor in the officer's own index.
+    """
+    match = _OWN_CURSOR.fullmatch(text.strip())
+    return (match[1], match["joint"], match["own"]) if match else (text, "", "")
 
 
 def is_same_place(cursor: str, other: str) -> bool:

@@ -1,6 +1,6 @@
 """Reads from the rows of the boards who must still act, and who holds an exhibit."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import cast
 
 from ledger.search.language.folding import fold
@@ -59,8 +59,14 @@ def holders(registrar: Author, moves: Sequence[CustodyMove]) -> list[Author]:
 
 def holding_units(row: ExhibitRow) -> list[str]:
     """Return the unit that holds an exhibit, or the agency of an officer without one; several if it was given twice."""
-    people = row.get("held_by") or holders(row["author"], row["moves"])
-    return [*dict.fromkeys(author["unit"] or author["agency"] for author in people)]
+    if "held_by" in row:
+        return row["held_by"]
+    return [*dict.fromkeys(author["unit"] or author["agency"] for author in holders(row["author"], row["moves"]))]
+
+
+def is_awaited_by(row: ExhibitRow, takers: Collection[str]) -> bool:
+    """Return whether an exhibit is on its way to one of these names, even if its text is gone."""
+    return bool(pending_gives_to(row, takers)) or any(place in takers for place in row.get("awaited_by", ()))
 
 
 def is_held_by(row: ExhibitRow, unit: str) -> bool:

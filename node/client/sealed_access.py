@@ -32,6 +32,7 @@ from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived
 from ledger.entries.postings import Postings
 from ledger.entries.rows import StoredEntry
+from ledger.search.reviews import Term, Terms
 from node.api.arguments import Request
 from node.api.calls.members import TeamsRequest
 from node.api.calls.sealed import MENTION, ActsRequest, LogPosition, SealedRequest
@@ -61,12 +62,13 @@ _RawRow = tuple[int, bool, Entry]  # the arrival, whether the node disputes it, 
 
 
 @dataclass(frozen=True)
-class _AuthorLogs:
-    """What the node has read from the logs of the entries' authors, which a client does not fetch."""
+class _PlainFacts:
+    """What the node has read from unsealed entries, which a client does not fetch."""
 
     # For each author who has several certificates: (first seq, certificate's id, unit).
     units: dict[PublicKey, Sequence[tuple[int, bytes, str]]] = field(default_factory=dict)
     mentions: dict[PublicKey, Mapping[EntryId, int]] = field(default_factory=dict)  # see `Postings.mentions`
+    terms: dict[tuple[str, str], Term] = field(default_factory=dict)  # see `Terms.said`
 
 
 @dataclass(frozen=True)
@@ -77,7 +79,7 @@ class Sealed:
     charter: Charter
     held: Catalogue
     rows: Sequence[Arrived]  # of kinds readers, keys and sealed, in order of arrival
-    logs: _AuthorLogs = field(default_factory=_AuthorLogs)
+    logs: _PlainFacts = field(default_factory=_PlainFacts)
     # From `fetch_keys`: the entries that stand for all those under one key. They are never decrypted.
     samples: Sequence[Arrived] | None = None
     node_key: PublicKey | None = None  # rows are built from its unit's point of view, as the node's own are
@@ -104,17 +106,22 @@ class Sealed:
         """The entries of kind `sealed`."""
         return [arrived for arrived in self.rows if arrived.entry.kind == "sealed"]
 
+    def find_entry(self, entry_id: EntryId) -> Entry | None:
+        """Return one of `entries`, still encrypted."""
+        entry = self._by_id.get(entry_id)
+        return entry if entry is not None and entry.kind == "sealed" else None
+
     def author_of(self, key: PublicKey, entry_id: EntryId) -> Standing | None:
         """Return the certificate under which `key` wrote one of these entries."""
         return (
-            self.postings.at(key, self._seqs[entry_id])
+            self.postings.at(key, self._by_id[entry_id].seq)
             if key in self.logs.units
             else self.held.people.authority.of(key)
         )
 
     @cached_property
-    def _seqs(self) -> dict[EntryId, int]:
-        return {arrived.entry.id: arrived.entry.seq for arrived in self.rows}
+    def _by_id(self) -> dict[EntryId, Entry]:
+        return {arrived.entry.id: arrived.entry for arrived in self.rows}
 
     def for_key(self, key: PublicKey) -> list[Arrived]:
         """Return the entries that a key may be able to decrypt.
@@ -145,6 +152,7 @@ class Sealed:
             index = DecryptedIndex(InMemory(self.charter_file, self.charter, authority), self.node_key)
             index.viewers, index.is_lazy = frozenset([ring.public]), is_lazy
         index.ledger.authority, index.ledger.postings = authority, self.postings
+        index.terms, index.find_sealed = Terms(self.logs.terms), self.find_entry
         index.decrypt(self.held, ring, self.entries)
         return index
 
@@ -201,6 +209,15 @@ class DecryptedView:
                 joined_answer["counted"] = own["answer"]["counted"]
         return joined_answer
 
+    def count_elsewhere(self, ask_node: Below, purpose: Request) -> Mapping[bytes, bytes]:
+        """Return the report that counts for each of these whose seizure has a report that the node reads too."""
+        index = self.opened
+        index.below = ask_node
+        try:
+            return index.list_counted_as(index.join_seizures(purpose))
+        finally:
+            index.below = None
+
     def decrypted_rows(self, request: Request, answer: Value) -> list[dict[str, Value]]:
         """Return the rows of a joined answer that this key decrypted. The node has disclosed the others itself."""
         return [row for row in content_rows(str(request["op"]), answer) if self.opened.ledger.opened(entry_id_of(row))]
@@ -216,8 +233,7 @@ class DecryptedView:
     @cached_property
     def courier(self) -> KeyDistributor:
         """The helper that shares these entries' keys with other readers."""
-        entries = {arrived.entry.id: arrived.entry for arrived in self.sealed.entries}
-        return KeyDistributor(self.sealed.held, self.ring, self.opened, entries.get)
+        return KeyDistributor(self.sealed.held, self.ring, self.opened, self.sealed.find_entry)
 
     def reads(self, known: EntryId) -> bool:
         """Return whether this key is a reader of the entry `known` now, even if it cannot decrypt it yet."""
@@ -243,7 +259,7 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None, *, with_hit
     """
     charter_file, charter = home.charter_file(), home.charter()
     named_entries: list[Entry] = []
-    rows, hit_spaces, logs = [], list[Space](), _AuthorLogs()
+    rows, hit_spaces, logs = [], list[Space](), _PlainFacts()
     for arrival, is_disputed, entry in _fetch_rows(node, only, named_entries, logs, SealedRequest(but=hit_spaces)):
         if entry.kind == "readers" and only is None and not with_hits:
             hit_spaces += _defined_hit_spaces(entry, charter.network_id)
@@ -272,7 +288,7 @@ def fetch_keys(home: Home, node: Node, author: PublicKey | None = None, ids: Ite
     charter_file, charter = home.charter_file(), home.charter()
     named_entries: list[Entry] = []
     samples: list[list[_RawRow]] = []
-    logs, request = _AuthorLogs(), SealedRequest(ids=sorted(ids), samples_for=author or b"")
+    logs, request = _PlainFacts(), SealedRequest(ids=sorted(ids), samples_for=author or b"")
     rows = [*_fetch_rows(node, (), named_entries, logs, request, samples)]
     if not samples:  # the node has not been restarted since the upgrade
         return fetch(home, node, with_hits=True)
@@ -289,7 +305,7 @@ def fetch_more(sealed: Sealed, node: Node, only: Sequence[int]) -> Sealed:
     named_entries: list[Entry] = []
     fetched_arrivals = {arrived.arrival for arrived in sealed.rows}
     start = min([max(fetched_arrivals, default=-1) + 1, *only])
-    logs = _AuthorLogs(dict(sealed.logs.units), dict(sealed.logs.mentions))
+    logs = _PlainFacts(dict(sealed.logs.units), dict(sealed.logs.mentions), dict(sealed.logs.terms))
     rows = [
         row
         for row in _fetch_rows(node, only, named_entries, logs, SealedRequest(cursor=start))
@@ -384,14 +400,14 @@ def _fetch_rows(
     node: Node,
     only: Sequence[int] | None,
     named_entries: list[Entry],
-    logs: _AuthorLogs,
+    logs: _PlainFacts,
     request: SealedRequest,
     samples: list[list[_RawRow]] | None = None,
 ) -> Iterator[_RawRow]:
     """Yield every entry about compartments from the cursor of `request` on.
 
     The entries at the log positions that `keys` entries name are appended to `named_entries`; an older node sends none.
-    `logs` gets what the node says of the authors, and `samples` the samples of each page. The caller may add
+    `logs` gets what the node says of unsealed entries, and `samples` the samples of each page. The caller may add
     to the request's `but` while iterating.
     """
     wanted = sorted(only or ())
@@ -413,6 +429,7 @@ def _fetch_rows(
                     logs.units[key] = [(seq, act, unit) for _key, seq, act, unit in postings]
                 for author, packed in page.get("mentions") or ():
                     logs.mentions[PublicKey(author)] = dict(MENTION.iter_unpack(packed))
+                logs.terms.update({(agency, name): Term(*term) for agency, name, *term in page.get("terms") or ()})
                 if samples is not None and "samples" in page:
                     samples.append([*map(_parse_row, page["samples"])])
                 yield from (row for row in map(_parse_row, rows) if row[0] <= last_arrival)

@@ -113,6 +113,12 @@ def write(
     return ids
 
 
+def date_for_sealing(node: Node, key: PublicKey, drafts: Sequence[Draft]) -> Sequence[Draft]:
+    """Add the true time to drafts if the key's log has run ahead. `write` cannot do that once they are encrypted."""
+    prepared = _fetch_next_position(node, key, "sealed")
+    return dated(drafts, prepared.now_ms, prepared.time_ms)
+
+
 def _sign_batches(
     prepared: "_NextPosition", signer: SigningKey, drafts: Sequence[Draft], spaces: Sequence[bytes | None]
 ) -> Iterator[tuple[Run, list[EntryId]]]:

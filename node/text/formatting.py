@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from node.api.calls.any_row import AnyAuthoredRow
     from node.api.calls.heard import QuietLink
     from node.api.calls.rows import EntryView, Maskable, SilentNode
-    from node.api.calls.teamwork import RfiUnit
+    from node.api.calls.teamwork import ExhibitRow, RfiUnit
     from protocol.codec import Value  # help uses this module, so it must load nothing slow
 
 
@@ -124,8 +124,10 @@ def entry_note(entry: "EntryView") -> str:
 
 def masked_text(row: "Maskable") -> str:
     """Return the placeholder for a marked record's hidden content, or an erased exhibit's; otherwise ""."""
-    if state := cast("Mapping[str, object]", row).get("text_state"):
-        return _("its text is erased") if state == "erased" else _("its text is closed")
+    exhibit = cast("ExhibitRow", row)
+    if state := exhibit.get("text_state"):
+        gives = (_("given to {unit}").format(unit=place) for place in exhibit.get("awaited_by", ()))
+        return "; ".join([_("its text is erased") if state == "erased" else _("its text is closed"), *gives])
     if not row.get("masked"):
         return ""
     text = _("marked {mark}: add --why to read it") if current_prompter().can_type_commands else _("marked {mark}")

@@ -2,11 +2,13 @@
 
 import json
 import re
+import sys
 from contextlib import closing, contextmanager, nullcontext
 from pathlib import Path
 from unittest.mock import patch
 
 from keys.keyfile import load_key_file
+from node.cli import main
 from node.web.core.key_process import open_privately
 from tests.histories.officers import PASSPHRASE
 from tests.histories.page import _KeyInThisProcess
@@ -38,3 +40,8 @@ def running(home, **settings):
     finally:
         process.kill()
         process.wait()
+
+
+if __name__ == "__main__":  # for a command that never ends: the officer's name, and then the command line
+    with unlocked(sys.argv[1]):
+        sys.exit(main(sys.argv[2:]))

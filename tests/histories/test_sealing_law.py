@@ -6,12 +6,16 @@ of the product's tables is either compared or is an exception, which `docs/seali
 """
 
 import json
+import os
 import random
 import re
 import shutil
-from contextlib import chdir, contextmanager, nullcontext
+import sys
+from contextlib import chdir, contextmanager, nullcontext, suppress
+from functools import partial
 from html import unescape
 from pathlib import Path
+from subprocess import Popen
 from unittest.mock import patch
 
 import pytest
@@ -30,6 +34,7 @@ from tests.histories.protected_history import FOR_NODE, FOR_OFFICER, PLAIN, draw
 from tests.histories.shifts import running, unlocked
 from tests.support.cluster import until
 from tests.support.page_world import serving_home
+from tests.support.paths import ROOT
 from tests.support.sealed_town import Town
 
 # What is typed for each command. A line is repeated for each {word} or {record}, for the first {few} records, for those
@@ -41,6 +46,7 @@ SAME_JSON = {
     **dict.fromkeys(("show", "history"), ("{record}",)),
     "find": ("type:seizure", "type:case", "{word}", "{word} type:seizure", "{word} since:2026-03-03 region:UZ-SU"),
     "stats": ("", "--by agency", "--by region", "since:2026-03-03", "region:UZ-SU", "unit:scc-hq", "{word}"),
+    "changes": ("--own",),
     "wanted": ("--key {officer}.key",),
 }
 SAME_GIST = {  # of these, the words, ids and figures are compared, also in the files that they write
@@ -57,7 +63,6 @@ SAME_GIST = {  # of these, the words, ids and figures are compared, also in the 
 }
 AS_TEXT = {**SAME_JSON, **SAME_GIST, "history": ("{few}",), "find": ("type:case", "{word}"), "stats": ("",)}
 EXCEPTIONS = {  # only the outsider types these
-    "changes": ("",),  # a feed has what the node decrypts
     "status": ("",),  # these two describe the node
     "metrics": ("",),
     "consultations": ("",),  # these two are about marking and sealing
@@ -65,7 +70,7 @@ EXCEPTIONS = {  # only the outsider types these
     "checkpoint show": ("",),  # these count or name entries, and sealing writes more of them
     "checkpoint export": ("-o out/note",),
     "council show": (),  # there is no motion
-    "watch": (),  # it never ends. Its rows are those of `find`
+    "watch": (),  # it never ends, so `_list_gaps_in_watch` compares it with `find`
 }
 # Without a flag, files and feeds lack the records of this level and above, even though the key is unlocked.
 WITHOUT_FLAG = {
@@ -105,6 +110,7 @@ class World:
         folder.mkdir()
         with chdir(folder), patch.dict("os.environ", HAMKOR_WHY="case 7"):
             self.town.found()
+            self.town.carry("mia-hq", "scc-hq")
             Path("photo.txt").write_text("a photograph")
             for action in history.actions:
                 line = f"{action.line.format(*self.ids)} {action.protection * is_protected}"
@@ -278,6 +284,36 @@ def test_entitled_reader_gets_the_answers_of_plain_records_and_an_outsider_no_wo
     assert {op for op, row in TABLE.items() if row.join and row.answers} - asked <= UNREAD_REQUESTS
     with chdir(protected.folder):
         assert [*_list_leaks_into_files(protected), *_list_leaks_to_outsider(protected)] == []
+        assert _list_gaps_in_watch(protected) == []
+
+
+def _list_gaps_in_watch(world):
+    """Watch at another node while the history arrives there. The last line about each record must equal its match."""
+    query, output = f"type:{','.join({action.type for action in world.history.actions} - {''})}", Path("watched")
+    keys = ("fields", "retracted")
+    with patch.dict("os.environ", HAMKOR_WHY="case 7"), unlocked("Karimov"):
+        found = json.loads(world.run(f"find {query} --limit 1000 --json")[1])["hits"]
+    expected = {hit["id"]: [hit[key] for key in keys] for hit in found}
+
+    def read_lines():
+        return [json.loads(line) for line in output.read_text().split("\n")[:-1]]
+
+    def list_gaps():
+        latest = {line["id"]: [line[key] for key in keys] for line in read_lines()}
+        return [f"watch has {latest.get(id_)} for {row}" for id_, row in expected.items() if latest.get(id_) != row]
+
+    command = [sys.executable, "-m", "tests.histories.shifts", "Karimov", "--home", "scc-hq", "watch", query, "--json"]
+    env = os.environ | {"HAMKOR_WHY": "case 7", "PYTHONPATH": str(ROOT)}
+    with running("scc-hq"), output.open("w") as stream, Popen(command, stdout=stream, env=env) as watch:
+        try:
+            add_case = partial(world.town.ok, "add case title=Ready --yes", "Umarov", "scc-hq")
+            until(lambda: read_lines() or watch.poll() or not add_case(), 60, "the watch has begun", poll_s=1)
+            world.town.carry("mia-hq", "scc-hq")
+            with suppress(AssertionError):  # the gaps say more
+                until(lambda: watch.poll() or not list_gaps(), 30, "the watch has caught up")
+        finally:
+            watch.kill()
+    return list_gaps()
 
 
 def _list_leaks_into_files(world):

@@ -6,6 +6,8 @@ ever named, so the work can be interrupted and repeated at any point. `Projectio
 1. `find_affected`, `delete_words` and `delete_rows`. It then indexes those entries again, as they are now.
 2. `purge_remains`, because FTS5 notes a deletion by writing the deleted words once more.
 3. `write_copy`, because old rows stay in the unused parts of pages and in the write-ahead log.
+
+An index in memory is told which entries are gone. It begins with `find_dependent`, and ends with `compact`.
 """
 
 import json
@@ -66,6 +68,13 @@ def find_affected(db: sqlite3.Connection, ledger: Ledger) -> list[StoredEntry]:
     if ids != {row.arrival: row.id for row in rows if not row.forked}:
         raise MustRebuildError("an entry is damaged, or lies in a fork")
     return rows
+
+
+def find_dependent(db: sqlite3.Connection, ledger: Ledger, gone: Sequence[StoredEntry]) -> list[StoredEntry]:
+    """Return the entries that are still in the ledger and are steps on those that are `gone`, or their records."""
+    sql = f"SELECT arrival FROM steps WHERE doc {_LISTED} UNION SELECT doc FROM steps WHERE arrival {_LISTED}"  # noqa: S608
+    arrivals = db.execute(sql, (json.dumps([row.arrival for row in gone]),))
+    return ledger.kept_at(sorted(arrival for (arrival,) in arrivals if arrival is not None))
 
 
 def _list_named_texts(db: sqlite3.Connection, ledger: Ledger) -> None:
@@ -142,3 +151,10 @@ def write_copy(db: sqlite3.Connection, path: Path, emptied: int) -> None:
         copy.execute("INSERT OR REPLACE INTO state VALUES ('emptied', ?)", (emptied,))
         copy.execute("UPDATE identity SET number = random()")
         copy.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchone()  # unlike closing, this reports a full disk
+
+
+def compact(db: sqlite3.Connection) -> None:
+    """Leave nothing of the deleted rows in an index in memory, whose connection stays open."""
+    for table in ("probe_words", "probe", "all_words", "old_words", "old_spots"):
+        db.execute(f"DROP TABLE IF EXISTS temp.{table}")
+    db.execute("VACUUM")

@@ -5,7 +5,7 @@
 | `work`           | alert, request, exhibit or operation | its stage, its earliest deadline, and when it ends        |
 | `work_units`     | unit that one of these concerns      | whether the record waits for that unit, and until when    |
 | `successors`     | alert that ends another, or itself   | the id of the one that ends, and the agency that says so  |
-| `erasure_refs`   | id that an erasure refers to         | the erasure; a step shows who holds an erased exhibit     |
+| `erasure_refs`   | id that an erasure refers to         | the erasure; a tag says who holds an erased exhibit       |
 | `import_files`   | imported record                      | the name of its file                                      |
 | `type_counts`    | type                                 | how many records count, and how many of them are retracted |
 | `arrival_counts` | author, span of arrivals and type    | how many records count; author 0 has all, without a type  |

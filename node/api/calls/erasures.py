@@ -58,7 +58,7 @@ class ErasureAnswer(TypedDict):
     steps: int
     steps_by_others: dict[str, int]  # by agency
     sealed_steps: list[SealedStepRow]
-    custodial_steps: NotRequired[list[str]]  # of an exhibit: their writers hold it. An order refers to them
+    custody_tags: NotRequired[list[str]]  # the refs by which an order says who holds or awaits an exhibit
     links: list[LinkingRecord]
     read_by: list[PastReading]
     nodes: list[NodeErasureState]

@@ -41,6 +41,7 @@ class SealedAnswer(TypedDict):
     # [key, first seq, id of the certificate, unit] for the authors who have several certificates (SPEC.md 11.3)
     postings: NotRequired[list[list[Any]]]
     mentions: NotRequired[list[list[bytes]]]  # [key, its `MENTION`s] for the authors who are or were coordinators
+    terms: NotRequired[list[list[Any]]]  # [agency, type, months, days until closed] for the agencies' review terms
     samples: NotRequired[list[list[Any]]]  # like "rows"; present if "samples_for" was given and understood
 
 

@@ -173,7 +173,8 @@ class CustodyMove(TypedDict):
 class ExhibitRow(BoardRow):
     may_hand_on: NotRequired[list[str]]  # only if its holder is dissolved: the agencies that had officers there
     text_state: NotRequired[str]  # "closed" or "erased": the row then has no text and no moves
-    held_by: NotRequired[list[Author]]  # with "text_state": the people through whom units hold it
+    held_by: NotRequired[list[str]]  # with "text_state": the units that hold it
+    awaited_by: NotRequired[list[str]]  # with "text_state": the units or agencies to which it was on its way
     exhibit_no: FieldValue
     object: FieldValue
     seal_no: FieldValue

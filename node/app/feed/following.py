@@ -4,7 +4,9 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final, TypeVar
 
 from keys.errors import BusyError, IndexBehindError
+from ledger.search.changes import Selection
 from node.api.calls.changes import Page, Wanted
+from node.api.feed_cursor import split_own_cursor
 from node.api.incomplete import Claim
 from node.api.request import as_value
 from node.app.core.interaction import notify
@@ -21,18 +23,35 @@ _Answer = TypeVar("_Answer")
 
 
 def read_changes(
-    session: Session, since: str, types: Sequence[str], *, follow: bool, before_wait: Callable[[], None] = lambda: None
+    session: Session,
+    since: str,
+    types: Sequence[str],
+    *,
+    follow: bool,
+    with_own: bool = False,
+    before_wait: Callable[[], None] = lambda: None,
 ) -> Iterator[Page]:
     """Yield the pages that are waiting, at least one. With `follow`, go on with each page that has news.
 
-    `before_wait` is called at least every few seconds meanwhile, so that the caller can report new doubts.
+    `with_own` adds the records that only the officer's key decrypts. `before_wait` is called at least every few
+    seconds while nothing is new, so that the caller can report new doubts.
     """
     why = session.purpose().get("why", "")
+
+    def read_node_page(node: Node, since: str, wait_s: float) -> Page:
+        has_own_rows = bool(split_own_cursor(since)[2])  # they must leave the reader's table
+        return changes(node, "" if has_own_rows else since, types=types, why=why, wait_s=wait_s)
+
+    read_page = read_node_page
+    if with_own:
+        from node.app.feed.own_changes import OwnChanges  # imported late: it is slow to load
+
+        read_page = OwnChanges(session, Selection(types, marked=bool(why))).read_page
     has_more = True
     with session.node() as node:
         while has_more:
             try:
-                page = changes(node, since, types=types, why=why)
+                page = read_page(node, since, 0)
             except IndexBehindError:
                 if follow and node.running:  # alerts may still come, and the wait below gives the reason
                     break
@@ -42,7 +61,7 @@ def read_changes(
                 yield page
     while follow:
         before_wait()
-        page = _wait_for(session, lambda node: changes(node, since, types=types, why=why, wait_s=_QUIET_S))  # noqa: B023  # called at once
+        page = _wait_for(session, lambda node: read_page(node, since, _QUIET_S))  # noqa: B023  # called at once
         since = page["cursor"]
         if page["rows"] or page["reset"]:
             yield page

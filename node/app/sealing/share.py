@@ -25,6 +25,7 @@ from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error,
 from node.client import Node
 from node.client.sealed_access import DecryptedView
 from node.client.sealed_threads import complete_threads, fetch_threads, refetch_threads
+from node.client.writing import date_for_sealing
 from node.requests.views.reader_names import compartment_text
 from node.requests.views.rows import writer_row
 from node.text.formatting import who_of
@@ -201,11 +202,12 @@ def _sign_grants(
         readers: prepare_for_any_writer(catalogue, decrypted.ring, readers, system_entropy) for readers in compartments
     }
     drafts = [draft for pen in pens.values() for draft in pen.drafts]
-    for access in records:
+    names = compartment_text(catalogue, audience)
+    steps = [("step", encode_step(access.record, "tell", {"readers": names}), (access.record,)) for access in records]
+    for access, (kind, body, refs) in zip(records, date_for_sealing(node, decrypted.ring.public, steps), strict=True):
         _check_shareable(decrypted, access.record)
         _check_tlp(decrypted, access.record, audience)
-        step = encode_step(access.record, "tell", {"readers": compartment_text(catalogue, audience)})
-        drafts.append(pens[access.home].seal(contents("step", (access.record,), step)))
+        drafts.append(pens[access.home].seal(contents(kind, refs, body)))
         keys = courier.keys(courier.entries(access.record, decrypted.ring.public))
         drafts += draft_grants(pens[audience], access.record, keys)
     return sign_drafts(session, node, drafts)

@@ -36,7 +36,7 @@ async def answer_changes(node: Backend, raw_request: Request) -> Value:
         raise IndexBehindError(trouble)  # asking for more would not help
     _hide_without_purpose(node, request, rows)
     answer: Page = {
-        "rows": [_change_of(row) for row in rows],
+        "rows": [change_of(row) for row in rows],
         "cursor": page.cursor,
         "reset": page.is_reset,
         "more": has_more,
@@ -98,7 +98,8 @@ def _hide_without_purpose(node: Backend, request: ChangesRequest | WantedRequest
         node.desk.disclose({**request.as_map(), "op": StatesRequest.op}, as_value({"rows": rows}))
 
 
-def _change_of(row: StateRow) -> ChangedRecord:
+def change_of(row: StateRow) -> ChangedRecord:
+    """Return the feed's row for a record's state."""
     if row["state"] == "gone":
         return {"id": row["id"], "status": "gone", "cause": row["cause"]}
     change: ChangedRecord = {

@@ -16,7 +16,7 @@ from node.api.calls.teamwork import (
     WaitingRequest,
     WaitingRow,
 )
-from node.api.row_duties import is_held_by, pending_gives_to, units_owing
+from node.api.row_duties import is_awaited_by, is_held_by, pending_gives_to, units_owing
 from node.requests.views.boards import clamp_rows
 from node.requests.views.erased_exhibits import list_erased_exhibits
 from node.requests.views.rows import writer_row
@@ -123,7 +123,7 @@ def _add_exhibits(
         outgoing += [
             exhibit
             for exhibit in list_erased_exhibits(sources.ledger, sources.index)
-            if is_held_by(exhibit, request.unit)
+            if is_held_by(exhibit, request.unit) or is_awaited_by(exhibit, request.given)
         ]
     given_ids = sources.index.given_to({fold(name) for name in request.given if name})
     for exhibit in map(exhibit_row, boards.documents(given_ids)):

@@ -13,6 +13,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from hashlib import sha256
 from itertools import chain, islice
 from typing import Final, NamedTuple
 
@@ -88,6 +89,7 @@ class SealedReader:
         self._ring = Ring(key)
         self._search = search
         self._basis: tuple[object, Mapping[PublicKey, int]] = (None, {})  # the postings and cuts behind the catalogue
+        self._trust: object = None  # all that decides whose entries count, as of `_basis_token`
         self._catalogue: Catalogue | None = None
         self._keys_checked_for: Catalogue | None = None  # the catalogue at the last search for our keys
         self._index: DecryptedIndex | None = None
@@ -100,7 +102,7 @@ class SealedReader:
         self._hidden_spaces = frozenset[Space]()  # at a joint team's node: those that are not for the whole team
         self._visible_spaces = frozenset[Space]()
         self._cached_holders: Holders | None = None
-        self._basis_token = b""  # random; it changes on every event except the arrival of more entries
+        self._basis_token = b""  # random; it changes on every event that concerns sealed entries, except arrivals
         self._restart_scan()
 
     def _restart_scan(self) -> None:
@@ -141,7 +143,7 @@ class SealedReader:
             self._catalogue = catalogue.with_places(arrived_places)
             self._basis_token = system_entropy(16)
             return True
-        index.catalogue = catalogue
+        index.catalogue, index.ring = catalogue, self._ring
         if batch := self._decryptable[:_DECRYPT_BATCH]:
             index.decrypt(catalogue, self._ring, _load_entries(ledger, batch), self._hidden_spaces)
             self._lacks_checked_for = None
@@ -227,7 +229,8 @@ class SealedReader:
         catalogue, index, (postings, cuts) = self._catalogue, self._index, self._basis
         if catalogue is not None and index is not None and ledger.postings is postings and ledger.cuts == cuts:
             return catalogue, index
-        self._basis_token = system_entropy(16)
+        if (trust := (ledger.acts, ledger.postings.fingerprint, first_forks(ledger), ledger.cuts)) != self._trust:
+            self._trust, self._basis_token = trust, system_entropy(16)
         members = people(ledger.authority, ledger.acts, first_forks(ledger))
         if (
             catalogue is not None
@@ -239,12 +242,15 @@ class SealedReader:
             index.ledger.beside, index.ledger.authority = ledger, ledger.authority
             index.take(())  # a unit may have been corrected
             return catalogue, index
+        withheld_before, cursor_before = set(self._withheld), self._cursor
         self._restart_scan()
         catalogue = empty_catalogue(ledger.network_id, members)
         disputed: dict[EntryId, bool] = {}
         while rows := self._next_rows(ledger):
             catalogue = self._register_rows(catalogue, rows)
             disputed |= {row.id: row.disputed for row in rows if row.kind == "sealed" and row.body is not None}
+        if index is None or self._cursor < cursor_before or set(self._withheld) != withheld_before:
+            self._basis_token = system_entropy(16)  # otherwise only plain texts were erased, and no cache has those
         self._catalogue, self._index = (
             catalogue,
             self._update_disputed(ledger, disputed, find_other_agency_users(members, self._me) | {self._me}),
@@ -255,21 +261,20 @@ class SealedReader:
     def _update_disputed(
         self, ledger: Ledger, disputed: Mapping[EntryId, bool], viewers: frozenset[PublicKey]
     ) -> DecryptedIndex:
-        """Return the index of the decrypted entries, built again if any is erased, or starts or stops counting."""
+        """Return the index of the decrypted entries without the erased ones, built again if any counts differently."""
         decrypted = self._index.records.items.values() if self._index is not None else ()
-        if self._index is not None and all(disputed.get(arrived.entry.id) == arrived.disputed for arrived in decrypted):
+        kept = [arrived for arrived in decrypted if arrived.entry.id in disputed]
+        if self._index is not None and all(disputed[arrived.entry.id] == arrived.disputed for arrived in kept):
             self._index.ledger.authority, self._index.viewers = ledger.authority, viewers
             self._index.ledger.beside = ledger
+            if gone := self._index.records.items.keys() - disputed.keys():
+                self._index.forget(gone)
             self._index.take(())  # a viewer may have changed agency, which changes what is hidden
             return self._index
         memory = InMemory(ledger.charter_file, ledger.charter, ledger.authority, beside=ledger)
         index = DecryptedIndex(memory, self._me, self._search)
         index.viewers, index.is_lazy = viewers, True
-        remaining = [
-            replace(arrived, disputed=disputed[arrived.entry.id])
-            for arrived in decrypted
-            if arrived.entry.id in disputed
-        ]
+        remaining = [replace(arrived, disputed=disputed[arrived.entry.id]) for arrived in kept]
         index.take(sorted(remaining, key=lambda arrived: arrived.arrival))
         return index
 
@@ -378,7 +383,8 @@ class SealedReader:
 
     def state(self) -> dict[str, Value]:
         """Return the answer to "sealed_state", by which a cache of decrypted entries knows when to update or exit."""
-        return {"basis": self._basis_token, "progress": [self._cursor, sum(map(len, self._undecrypted.values()))]}
+        basis = self._basis_token + sha256(repr(sorted(self._search.terms().said.items())).encode()).digest()
+        return {"basis": basis, "progress": [self._cursor, sum(map(len, self._undecrypted.values()))]}
 
     def for_officer(
         self, key: PublicKey, *, brief: bool = False, about: Sequence[EntryId] = ()

@@ -11,7 +11,8 @@ from keys.translatable import translatable
 from ledger.authority.erasure_orders import KEYS_MIN, ErasureOrder, agencies_of, agreed, may_erase
 from ledger.entries.eraser import goes_with, is_erased, text_state, void_texts, words_on
 from ledger.entries.versions import versions
-from ledger.records.exhibits import Receivers, list_custodial_steps
+from ledger.records.custody_tags import PLAIN_SECRET, make_tags
+from ledger.records.exhibits import Receivers, list_custodies
 from ledger.records.view import short_id
 from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
@@ -19,7 +20,7 @@ from node.requests.views.key_lookup import best_matching_keys, key_name_error
 from node.requests.views.rows import author_row, reader_row, writer_row
 from protocol.body import parse_consultation
 from protocol.erasure import TEXTS, parse_erasure
-from protocol.limits import CLOCK_QUIET_MS, SEQ_MAX
+from protocol.limits import CLOCK_QUIET_MS, REFS_MAX, SEQ_MAX
 from protocol.version import RELEASED
 
 if TYPE_CHECKING:
@@ -75,17 +76,18 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
         "lost_nodes": list(_lost_nodes(ledger, search, text, entry)),
         "may": key is not None and may_erase(ledger.authority, PublicKey(key), agencies),
         "sealed_steps": _erased_together(ledger, entry, [order_id for _, _, order_id in text.orders]),
-        "custodial_steps": _list_custodial_steps(ledger, search, entry),
+        "custody_tags": make_custody_tags(ledger, search, entry.id, key, PLAIN_SECRET),
     }
 
 
-def _list_custodial_steps(ledger: Ledger, search: Index, entry: Entry) -> list[str]:
-    """Return what an order to erase a plain exhibit refers to (SPEC.md 11.4). Other texts have no such steps."""
-    for type_name, _entry, exhibit in list(search.documents(ledger, [entry.id] if entry.kind == "record" else [])):
+def make_custody_tags(ledger: Ledger, search: Index, record: EntryId, key: bytes | None, secret: bytes) -> list[str]:
+    """Return the refs for an order by `key` to erase a record (SPEC.md 11.4). Only an exhibit has any."""
+    for type_name, _entry, exhibit in list(search.documents(ledger, [record])):
         if type_name == "evidence":
-            steps = step_operations(ledger, search.workflow_steps_of(entry.id))
+            steps = step_operations(ledger, search.workflow_steps_of(record))
             receivers = Receivers(ledger, search.voices(ledger), fold)
-            return [step.hex() for step in list_custodial_steps(exhibit, steps, receivers)]
+            custodies = list_custodies(exhibit, steps, receivers, ledger.authority.of(PublicKey(key or b"")))
+            return [tag.hex() for tag in make_tags(secret, record, custodies[: REFS_MAX // 2])]
     return []
 
 
@@ -142,7 +144,7 @@ def _erased_together(ledger: Ledger, entry: Entry, erasure_ids: Iterable[EntryId
         return []
     rows: dict[EntryId, SealedStepRow] = {}
     for erasure_id in erasure_ids:
-        erasure = _read_erasure(ledger.entry(erasure_id))
+        erasure = read_erasure(ledger.entry(erasure_id))
         named_entries = map(ledger.entry, erasure.entries if erasure is not None else ())
         sealed_entries = [named for named in named_entries if named is not None and named.kind == "sealed"]
         people_spaces = {sealed.space for sealed in sealed_entries if not _is_by_node(ledger, sealed)}
@@ -160,7 +162,7 @@ def _is_by_node(ledger: Ledger, entry: Entry) -> bool:
     return standing is not None and standing.rank == "node"
 
 
-def _read_erasure(entry: Entry | None) -> Erasure | None:
+def read_erasure(entry: Entry | None) -> Erasure | None:
     """Parse an erasure entry. Return None if it is missing or malformed: such an entry orders nothing."""
     try:
         return None if entry is None else parse_erasure(entry.body or b"")
@@ -213,7 +215,7 @@ def _order_rows(ledger: Ledger, text: _TextState) -> list[ErasureOrderRow]:
     rows: list[ErasureOrderRow] = []
     for key, seq, order_id in text.orders:
         entry, log = ledger.entry(order_id), ledger.log(key)
-        erasure = _read_erasure(entry)
+        erasure = read_erasure(entry)
         rows.append(
             {
                 "id": order_id.hex(),
@@ -242,7 +244,7 @@ def _parse_orders(ledger: Ledger, text: _TextState) -> list[ErasureOrder]:
     return [
         ErasureOrder(key, seq, erasure)
         for key, seq, order_id in text.orders
-        if (erasure := _read_erasure(ledger.entry(order_id))) is not None
+        if (erasure := read_erasure(ledger.entry(order_id))) is not None
     ]
 
 

@@ -12,13 +12,7 @@ import pytest
 import trio
 
 from keys.errors import BusyError, StorageError, UsageError
-from keys.signing import SigningKey
-from ledger.compartments.catalogue import empty_catalogue
-from ledger.compartments.encryption import prepare
-from ledger.compartments.people import people
-from ledger.compartments.ring import Ring
 from ledger.entries.follower import Follower
-from ledger.search.sqlite.projection import Projection
 from ledger.storage.layout import PLACE
 from node.api.incomplete import Coverage
 from node.app.core.session import SessionMemory
@@ -26,8 +20,7 @@ from node.app.records.stats import double_count_notices
 from node.app.teamwork.inbox import load_inbox, mark_read
 from node.daemon.indexer.channel import IndexerChannel
 from node.daemon.indexer.sealed_handler import SealedQuestionHandler
-from node.requests.handlers.router import RequestRouter
-from node.requests.sealed.merge import joined_status, merge_answer, question
+from node.requests.sealed.merge import joined_status
 from node.requests.sealed.reader import SealedReader
 from node.system.descriptors import wait_readable
 from node.text.double_counting import uncounted_notes
@@ -36,83 +29,12 @@ from protocol.body import encode_record, encode_step
 from protocol.compartment import Grantee, Space, definition
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
-from protocol.frame import sign_run
 from protocol.schema import type_schema
-from protocol.sealed_body import contents
 from tests.support.cluster import HANGS_S
-from tests.support.ledgers import World
+from tests.support.sealed_reader import Asked, Office
 from tests.support.stripped_rows import stripped
 
 WORD = "Zarafshonlik"
-
-
-class Office(World):
-    """Officers and nodes of two agencies, and the index of the ledger that all of them hold."""
-
-    def __init__(self, folder: Path) -> None:
-        super().__init__()
-        self.projection = Projection(folder / "search.db")
-        self.drawn = 0
-        for agency in ("mia", "scc"):
-            for rank in ("officer", "node"):
-                self.join(agency, rank)
-
-    def join(self, agency: str, rank: str, name: str = "") -> SigningKey:
-        key = self.key(rank, agency, *([name] if name else []))
-        roles = ("officer",) if rank == "officer" else ()
-        who = f"{rank} {agency} {name}".strip()
-        self.act(self.key(agency), Certify(key.public, rank, who, agency, f"{agency}-1", roles))
-        return key
-
-    def entropy(self, size: int) -> bytes:
-        self.drawn += 1
-        return self.drawn.to_bytes(size, "big")
-
-    def seal(
-        self, signer: SigningKey, kind: str, body: bytes, *refs: EntryId, to: tuple[str, ...] = ("mia",)
-    ) -> EntryId:
-        """Something sealed for agencies."""
-        ledger = self.ledger
-        who = people(ledger.authority, ledger.acts)
-        held = empty_catalogue(ledger.network_id, who).with_rows(ledger.kept(0, 10_000)[0])
-        where = definition([Grantee(self.key(name).public) for name in to])
-        pen = prepare(held, Ring(signer), where, self.entropy)
-        drafts = [*pen.drafts, pen.seal(contents(kind, refs, body))]
-        return self.sign(signer, [(one.kind, one.space, one.body) for one in drafts])[-1]
-
-    def sign(self, signer: SigningKey, drafts: list[tuple[str, bytes | None, bytes]]) -> list[EntryId]:
-        self.now_ms += 1000
-        run, ids = sign_run(
-            signer, self.ledger.network_id, self.place(signer.public), [(kind, body, ()) for kind, _, body in drafts],
-            self.now_ms, [space for _, space, _ in drafts],
-        )  # fmt: skip
-        self.admit(run)
-        return ids
-
-    def follow(self, reader: SealedReader) -> None:
-        while self.projection.catch_up(self.ledger):
-            continue
-        while reader.follow(self.ledger):
-            continue
-
-
-class Asked:
-    """A node with its key, asked as the daemon asks."""
-
-    def __init__(self, office: Office, key: SigningKey) -> None:
-        self.office = office
-        self.reader = SealedReader(key, office.projection)
-        self.desk = RequestRouter(office.ledger, office.projection, key.public)
-
-    def __call__(self, op: str, **fields: object) -> dict:
-        self.office.follow(self.reader)
-        request = {"op": op, **fields}
-        plain = self.desk.look_up(request)
-        asked = question(request, plain)
-        return plain if asked is None else merge_answer(request, plain, self.reader.answer(asked))
-
-    def found(self, words: str) -> list[str]:
-        return [hit["id"] for hit in self("find", words=words)["hits"]]
 
 
 @pytest.fixture
@@ -550,3 +472,18 @@ def test_record_is_news_once_when_its_key_comes_after_the_last_look(
         if drafts := helper.help(now_ms, office.entropy)[0]:
             office.sign(office.key("node", "mia"), [tuple(draft) for draft in drafts])
     assert (look(), look()) == ([record.hex()], [])
+
+
+def test_brief_news_counts_sealed_records_instead_of_listing_them_all(
+    office: Office, at: Callable[[str], Asked]
+) -> None:
+    mine, writer = at("mia"), office.key("officer", "mia")
+    office.seal(writer, "record", encode_record("case", {"title": "old"}))
+    start = mine("news")["cursor"]
+    office.write(writer, [("record", encode_record("case", {"title": str(number)}), ()) for number in range(5)])
+    sealed = [office.seal(writer, "record", encode_record("case", {"title": str(number)})) for number in range(9)]
+    whole, brief = mine("news", after=start), mine("news", after=start, brief=True, limit=2)
+    assert brief["rows"][:2] == whole["rows"][:2]
+    assert [row["id"] for row in brief["rows"] if row.get("sealed")] == [sealed[-1].hex(), sealed[-2].hex()]
+    assert [(group["type"], group["count"]) for group in brief["groups"]] == [("case", 10)]
+    assert brief["total"] == whole["total"] == 14

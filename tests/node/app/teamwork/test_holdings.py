@@ -87,24 +87,61 @@ def test_a_retracted_exhibit_stays_with_the_unit_that_awaits_or_holds_it(
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_an_erased_exhibit_stays_on_its_holders_list_without_its_text(town: Town) -> None:
-    held, given = give_to_customs(town, "E-91"), give_to_customs(town, "E-92", is_taken=False)
-    own = write(town, "add evidence exhibit_no=E-93 object=bag seal_no=A2 net_mass_g=1")
+@pytest.mark.parametrize("readers", ["", "--to mia,scc --yes"])
+def test_an_erased_exhibit_stays_without_its_text_with_those_who_hold_or_await_it(town: Town, readers: str) -> None:
+    held, given = give_to_customs(town, "E-91", readers), give_to_customs(town, "E-92", readers, is_taken=False)
+    own, team = (
+        write(town, f"add evidence exhibit_no=E-93 object=bag seal_no=A2 net_mass_g=1 {readers}", officer)
+        for officer in ("Karimov", "Yusupov")
+    )
     for key, state in (("Karimov", "closed"), ("mia", "erased")):
-        town.ok(f"erase {held} {given} {own} --reason expired --yes", key)
+        town.ok(f"erase {held} {given} {own} {team} --reason expired --yes", key)
         town.carry("mia-hq", "scc-hq")
         rows = town.json("evidence list", at="scc-hq")["rows"]
-        assert [holding_units(find_row(rows, record)) for record in (held, given)] == [["scc-hq"], ["mia-hq"]]
+        holders = [holding_units(find_row(rows, record)) for record in (held, given, team)]
+        assert holders == [["scc-hq"], ["mia-hq"], ["imt-4"]]
         assert not find_row(rows, own)
         for command, reader in (("evidence list", ""), ("handover", "Tosheva")):
             text = town.run(command, reader, "scc-hq")[1]
             assert f"{held[:7]}  its text is {state}" in text
+            assert f"{given[:7]}  its text is {state}; given to scc-hq" in text
             assert "E-9" not in text
 
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_an_erased_sealed_exhibit_stays_with_another_agency_that_holds_it(town: Town) -> None:
+def test_only_readers_learn_who_holds_an_erased_sealed_exhibit(town: Town) -> None:
+    """The order is written at a node that is no reader."""
+    exhibit = write(
+        town, "add evidence exhibit_no=E-71 object=bag seal_no=A1 net_mass_g=3 --to Karimov --yes", "Tosheva"
+    )
+    write(town, f"evidence give {exhibit} --to Karimov --seal A1 --mass 3", "Tosheva")
+    town.ok(f"certify {town.card('Chief', 'scc', 'scc-hq', more='--role coordinator')}", "scc")
+    write(town, f"comment {exhibit} seen", "Tosheva")  # that gives the newcomer the keys
+    town.ok(f"erase {exhibit} --reason expired --yes", "Chief")
+    town.carry("mia-hq", "scc-hq", "imt-4")
+    row = find_row(town.json("evidence list", at="scc-hq")["rows"], exhibit)
+    assert (row["held_by"], row["awaited_by"]) == (["scc-hq"], ["mia-hq"])
+    assert not find_row(town.json("evidence list")["rows"], exhibit)
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_a_cancelled_order_no_longer_says_who_holds_an_exhibit(town: Town) -> None:
+    exhibit = give_to_customs(town, "E-81")
+    town.ok(f"erase {exhibit} --reason expired --yes", "Karimov")
+    town.ok(f"erase {exhibit} --undo --reason mistake --yes", "Karimov")
+    write(town, f"evidence give {exhibit} --to mia-hq --seal A1 --mass 3200", "Tosheva")
+    write(town, f"evidence take {exhibit} --seal A1 --mass 3200")
+    town.ok(f"erase {exhibit} --reason expired --yes", "Karimov")
+    assert not find_row(town.json("evidence list")["rows"], exhibit)
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_an_erased_sealed_exhibit_stays_with_its_holder_if_the_order_names_nobody(town: Town, monkeypatch) -> None:
+    """An earlier release writes such an order."""
+    monkeypatch.setattr("node.requests.sealed.index.make_custody_tags", lambda *_: [])
     held, returned = (give_to_customs(town, number, "--to mia,scc --yes") for number in ("E-61", "E-62"))
     write(town, f"evidence give {returned} --to mia-hq --seal A1 --mass 3200", "Tosheva")
     write(town, f"evidence take {returned} --seal A1 --mass 3200")

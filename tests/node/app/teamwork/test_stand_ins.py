@@ -126,6 +126,21 @@ def test_end_after_a_wrong_clock_has_the_true_time_and_cannot_be_erased(town, mo
         assert town.json(f"show {record}", at="scc-hq")["end"]["time_ms"] <= wall_ms()
 
 
+@pytest.mark.parametrize("readers", ["--sealed", "--to Karimov --to sss"])
+def test_sealed_entries_after_a_wrong_clock_have_the_true_time(town, monkeypatch, readers):
+    with monkeypatch.context() as patch:
+        patch.setattr(writing, "wall_ms", lambda: wall_ms() + 300 * DAY_MS)
+        town.ok("add vehicle plate=01B222BB --clock-is-right", "Karimov")
+    command = "alert send --to mia-hq Stop --target" if readers == "--sealed" else "add alert kind=alert status=actual"
+    fields = PLATE if readers == "--sealed" else f"to[]=mia-hq instruction=Stop targets[]={PLATE}"
+    alert = town.json(f"{command} {fields} {readers} --yes --clock-is-right", "Karimov")["ids"][0]
+    town.ok(f"tell {alert} --to Tosheva --yes --clock-is-right", "Karimov")
+    town.ok(f"alert cancel {alert} Left --yes --clock-is-right", "Karimov")
+    shown = town.json(f"show {alert}", "Karimov")
+    assert len(shown["steps"]) == 2
+    assert max(entry["time_ms"] for entry in (shown, shown["end"], *shown["steps"])) <= wall_ms()
+
+
 @pytest.mark.parametrize("writer", ["Saidov", "Karimov"])
 def test_nobody_hands_on_for_a_unit_that_has_an_officer(town, exhibit, writer):
     town.hire("Other", "mia", "imt-7")
