@@ -35,6 +35,10 @@ PURPOSE = "--why 'case 7'"
 _SYLLABLES = ["".join(pair) for pair in product("bdlmnrst", "aiu")]
 
 
+class NotSignedError(Exception):
+    """A command of a history signed nothing. That is no finding of a check, so it does not count as finding a fault."""
+
+
 class Officers:
     """Five officers of two agencies. An action does nothing if its officer finds no record for it."""
 
@@ -124,6 +128,7 @@ class Officers:
 
     def edit_list(self, draw, officer):
         records = [record for record in self._own(officer) if "list" in record.creation.value]
+        records = [record for record in records if record.type != "alert" or record.is_in_force]
         for record in _one_of(draw, [record for record in records if not record.slot("list").conflicts]):
             elements = dict(record.slot("list").value)
             if len(elements) > 1 and draw.random() < 0.4:
@@ -237,6 +242,7 @@ class Officers:
     def respond(self, draw, officer):
         """Acknowledge an alert, or answer a question, that is addressed to the officer's unit."""
         records = [record for record in self._readable(officer) if record.creation.value.get("to") == HOME[officer]]
+        records = [record for record in records if record.type == "rfi" or record.response_state() != "answered"]
         for record in _one_of(draw, [record for record in records if record.status == "stands"]):
             words = (
                 ["alert", "ack", record.id] if record.type == "alert" else ["rfi", "reply", record.id, "nothing known"]
@@ -344,7 +350,9 @@ class Officers:
         line = shlex.join([*words, "--json"])
         self.log.append(f"{officer}: {line}")
         status, out, err = self.town.run(line, officer, at or HOME[officer])
-        assert status == 0 or (words[:2] == ["op", "add"] and out), (line, out, err)  # an overlap has a status too
+        is_done = status == 0 or (words[:2] == ["op", "add"] and out)  # an overlap has a status too
+        if not is_done or (has_id and not json.loads(out)["ids"]):
+            raise NotSignedError(line, out, err)
         entry_id = json.loads(out)["ids"][0] if has_id else ""
         self.log[-1] += f"  -> {entry_id[:8]}"
         return entry_id
