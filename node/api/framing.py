@@ -9,8 +9,8 @@ from typing import Final
 
 from keys.errors import FormatError, UsageError
 from node.api.errors import not_understood
-from protocol.codec import Value, decode, encode
-from protocol.limits import DEPTH_MAX
+from protocol.codec import Value, decode, encode, overwrite_encoder
+from protocol.limits import BODY_BYTES_MAX, DEPTH_MAX
 
 REQUEST_BYTES_MAX: Final = 4 * 1024 * 1024  # 120,000 ids; each of 64 clients may make the daemon buffer this much
 ANSWER_BYTES_MAX: Final = 1024 * 1024 * 1024  # a page of 1,000 records of the largest size, with some to spare
@@ -21,6 +21,8 @@ _PREFIX_BYTES: Final = 4
 def framed(value: Mapping[str, Value], size_max: int = ANSWER_BYTES_MAX) -> bytes:
     """Encode a map as a message, with its length. Raises UsageError if the receiver would refuse its size."""
     raw = encode(dict(value), _DEPTH_MAX)
+    if len(raw) > BODY_BYTES_MAX:  # see `node/system/freed_memory.py`
+        overwrite_encoder(len(raw))
     if len(raw) > size_max:
         raise UsageError(
             "{size} bytes is too large for one request or answer (at most {size_max}); ask for less at a time",

@@ -28,6 +28,10 @@ def main(argv: Sequence[str] | None = None) -> int:
         _restart_in_utf8_mode()
     _prepare_output()
     if argv is None and (word := command_in(sys.argv[1:])) not in ("run", "demo", "sim"):
+        if word == "page":
+            from node.system.freed_memory import restart_with_wiping
+
+            restart_with_wiping()
         _reduce_garbage_collection()
         if word is not None:
             from node.cli.toplevel.hide_arguments import hide_words
