@@ -236,7 +236,7 @@ class Eraser:
             if state == RECORD:
                 record_ids.add(entry_id)
         self._pending_ids.clear()
-        for step_id in self._find_erasable_steps(record_ids, authority) if record_ids else ():
+        for step_id in [*self._find_erasable_steps(record_ids, authority)] if record_ids else ():
             if not is_erased(self._txn, step_id):
                 self._txn.put("meta", GONE + step_id, ERASED)
                 erased_ids.append(step_id)
@@ -278,25 +278,19 @@ class Eraser:
                 yield ErasureOrder(log.key, seq, erasure)
 
     def _find_erasable_steps(self, record_ids: set[bytes], authority: Authority) -> Iterator[EntryId]:
-        """Yield the ids of the steps on these records, except nodes' steps. Cost: 2 us for each entry of the ledger."""
-        erasable_by_log: dict[bytes, bool] = {}
-        for place, step_id in list(self._scan_steps(record_ids)):
-            number = place[:4]
-            if number not in erasable_by_log:
-                log = log_numbered(self._txn, PLACE.unpack(place)[0])
-                erasable_by_log[number] = log is not None and not _is_node(authority, log.key)
-            if erasable_by_log[number]:
-                yield step_id
+        """Yield the ids of the steps on these records, also on other branches, except nodes' steps.
 
-    def _scan_steps(self, record_ids: set[bytes]) -> Iterator[tuple[bytes, EntryId]]:
-        """Yield the place and id of every step on these records, including steps on other branches."""
-        for place, id_and_row in Undamaged(self._txn).scan("rows"):
-            if _is_step_on(record_ids, id_and_row[32:]):
-                yield place, EntryId(id_and_row[:32])
+        Cost: 2 us for each entry that no node wrote. Most entries are nodes' checkpoints.
+        """
+        numbers = [number for number, key in self._txn.scan("numbers") if not _is_node(authority, PublicKey(key))]
+        for number in numbers:
+            start, end = (PLACE.pack(U32.unpack(number)[0] + step, 0) for step in (0, 1))
+            rows = Undamaged(self._txn).scan("rows", start, end)
+            yield from (EntryId(row[:32]) for _place, row in rows if _is_step_on(record_ids, row[32:]))
         for entry_id, branch_entry in self._txn.scan("branches"):
             place, _, row = cast("list[bytes]", unpack_row(branch_entry))
-            if _is_step_on(record_ids, row):
-                yield place, EntryId(entry_id)
+            if _is_step_on(record_ids, row) and place[: U32.size] in numbers:
+                yield EntryId(entry_id)
 
     def drop(self, ids: Iterable[EntryId]) -> list[tuple[bytes | None, ErasedText | None]]:
         """Strip the bodies from these entries. Return each one's place (None on a branch) and former text."""

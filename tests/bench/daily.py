@@ -7,6 +7,7 @@ import subprocess
 import time
 from collections.abc import Callable
 from contextlib import closing
+from functools import partial
 from itertools import islice
 from typing import Final, NamedTuple
 
@@ -133,15 +134,17 @@ def _measure_waits(units: Units, table: Table, round_count: int) -> None:
 
 def _measure_upkeep(node: Node, history: DailyHistory) -> list[Figure]:
     """Measure the processor time of the node for both orders to erase a record, and the time of an audit."""
-    record = history.erasable.pop(0)
-    close_s, erase_s = (
-        _measure_processor_s(node, lambda key=key: _submit(node, history.order_erasure(key, [record])))
+    close_s, erase_s, close_sealed_s, erase_sealed_s = (
+        _measure_processor_s(node, partial(_submit, node, history.order_erasure(key, [record])))
+        for record in (history.erasable.pop(0), history.last_sealed)
         for key in history.coordinators
     )
     audit = [*HAMKOR, "audit", str(node.home.path), "--charter", str(node.home.path / "charter")]
     return [
         Figure("closing a record, processor time", close_s, "s"),
         Figure("erasing it, processor time", erase_s, "s"),
+        Figure("closing a sealed record, processor time", close_sealed_s, "s"),
+        Figure("erasing that, processor time", erase_sealed_s, "s"),
         Figure("hamkor audit", timed(lambda: subprocess.run(audit, check=True, capture_output=True)), "s"),
     ]
 

@@ -19,7 +19,7 @@ from ledger.entries.ledger import Ledger
 from protocol import checkpoint, merkle
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step
-from protocol.compartment import definition
+from protocol.compartment import Grantee, definition
 from protocol.entry import EntryId, Place
 from protocol.erasure import Erasure, encode_erasure
 from protocol.frame import Draft, Run, sign_run
@@ -46,10 +46,11 @@ class DailyHistory:
         self._nodes = [seeded("daily node", number) for number in range(NODES)]
         self.coordinators = self._officers[:2]
         self.erasable: list[EntryId] = []  # the plain records that are not erased, oldest first
+        self.last_sealed = EntryId(b"")
         self._certify(ledger)
         members, sealer = people(ledger.authority, ledger.acts), self._officers[0]
-        own_unit = definition([members.circles(sealer.public)[0]])
-        self._pen = prepare(empty_catalogue(self._network_id, members), Ring(sealer), own_unit, system_entropy)
+        readers = definition([Grantee(seeded("test", agency).public) for agency in ("mia", "scc")])
+        self._pen = prepare(empty_catalogue(self._network_id, members), Ring(sealer), readers, system_entropy)
         self._unwritten_keys = [*self._pen.drafts]
         logs = filter(None, (ledger.log(head.key) for head in ledger.heads))
         self._logs = {log.key: (Place(log.key, log.size, log.id), [*log.peaks]) for log in logs}
@@ -90,7 +91,8 @@ class DailyHistory:
         if is_sealed:
             sealed, self._unwritten_keys = [*self._unwritten_keys, self._pen.seal(contents("record", (), body))], []
             drafts: list[Draft] = [(draft.kind, draft.body, ()) for draft in sealed]
-            yield self._sign(author, drafts, [draft.space for draft in sealed])[0]
+            run, self.last_sealed = self._sign(author, drafts, [draft.space for draft in sealed])
+            yield run
             return
         run, record = self._sign(author, [("record", body, ())])
         self.erasable.append(record)

@@ -39,6 +39,7 @@ class RelayedNodes:
     ) -> None:
         self._own_key = me
         self._ledger = ledger
+        self._checkpoints = CheckpointRequests(ledger, index, me)
         self._index = index
         self._routes = routes
         self._linked = linked
@@ -87,7 +88,7 @@ class RelayedNodes:
         ledger, logs = self._ledger, {}
         written = {node: time_ms for node in nodes if (time_ms := self._last_written_ms(node)) is not None}
         stated = versions(ledger) if written else {}
-        backlogs = CheckpointRequests(ledger, self._index, self._own_key).lacks({node: {} for node in written})
+        backlogs = self._checkpoints.lacks({node: {} for node in written})
         for node in written.keys() & stated.keys():
             # Old entries may have only just reached it, so it is not overdue soon after an entry of its own.
             late_ms = late_from_ms(backlogs[node], stated[node].checkpoint_s, not_before_ms=written[node])

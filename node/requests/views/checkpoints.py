@@ -6,6 +6,7 @@ Verdicts come from the index (`ledger/search/sqlite/comparison.py`), and everyth
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from itertools import islice
+from typing import Final
 
 from keys.errors import FormatError, StorageError, UsageError
 from keys.moved import keep_moved_members
@@ -50,6 +51,7 @@ from protocol.limits import SEQ_MAX
 
 Held = Callable[[PublicKey], Mapping[PublicKey, int] | None]
 _Logs = Mapping[PublicKey, LogState]
+_SPAN_ENTRIES: Final = 512
 
 
 class CheckpointRequests:
@@ -64,6 +66,7 @@ class CheckpointRequests:
         self._ledger = ledger
         self._projection = projection
         self._me = me
+        self._span_counts: dict[tuple[PublicKey, int], int] = {}  # of checkpoints, by log and first seq
 
     def status(self) -> CheckpointStatus:
         """Return the alarms, and for every certified node its last checkpoint and how that compares with this node."""
@@ -95,8 +98,35 @@ class CheckpointRequests:
                 with suppress(StorageError):  # `status` reports a failed index
                     sizes = _log_sizes(self._projection.attested(node))
                 sizes |= {key: size for key, size in seen_sizes.items() if size > sizes.get(key, 0)}
-                backlogs[node] = _backlog(view, sizes, {key: log for key, log in logs.items() if key != node})
+                backlogs[node] = self._backlog(view, sizes, {key: log for key, log in logs.items() if key != node})
         return backlogs
+
+    def _backlog(self, view: Reader, sizes: Mapping[PublicKey, int], logs: _Logs) -> EntryBacklog:
+        """Count the entries beyond these log sizes that count here, except checkpoints, and date the oldest."""
+        total, first_times = 0, []
+        for key, log in logs.items():
+            size = sizes.get(key, 0)
+            missing = log.size - size - (self._count_checkpoints(view, log, size) if log.size > size else 0)
+            if missing > 0:
+                total += missing
+                first_times.append(_first_time_ms(view, log, size))
+        return {"entries": total, "since_ms": min(first_times, default=None)}
+
+    def _count_checkpoints(self, view: Reader, log: LogState, first: int) -> int:
+        """Count a log's checkpoints from seq `first` on. For a node that has attested nothing, those are all.
+
+        Whole spans are counted only once, unless the log has forked.
+        """
+        count = 0
+        for start in range(first - first % _SPAN_ENTRIES, log.size, _SPAN_ENTRIES):
+            stop = start + _SPAN_ENTRIES
+            if start < first or stop > log.size or log.forked_at is not None:
+                count += checkpoints_in(view, log, max(start, first), min(stop, log.size))
+                continue
+            if (log.key, start) not in self._span_counts:
+                self._span_counts[log.key, start] = checkpoints_in(view, log, start, stop)
+            count += self._span_counts[log.key, start]
+        return count
 
     def _certified_nodes(self) -> list[Standing]:
         authority = self._ledger.authority
@@ -117,7 +147,7 @@ class CheckpointRequests:
                 judged.id.hex() for judged in index.judged("malformed", node, list_limits.FAULTY_CHECKPOINTS)
             ],
             "held_back": self._held_back(node, state, logs),
-            "behind": _backlog(view, _log_sizes(state), logs),
+            "behind": self._backlog(view, _log_sizes(state), logs),
             "differs_since_ms": index.differs_since_ms(node),
             "otherwise": self._count_mismatch(view, state, logs, held_sizes) if last is not None else None,
         }
@@ -344,18 +374,6 @@ def _checkpoint_row(judged: JudgedCheckpoint) -> CheckpointRow:
 
 def _log_sizes(state: State) -> dict[PublicKey, int]:
     return {key: size for key, (size, _last) in state.items()}
-
-
-def _backlog(view: Reader, sizes: Mapping[PublicKey, int], logs: _Logs) -> EntryBacklog:
-    """Count the entries beyond these log sizes that count here, except checkpoints, and date the oldest."""
-    total, first_times = 0, []
-    for key, log in logs.items():
-        size = sizes.get(key, 0)
-        missing = log.size - size - (checkpoints_in(view, log, size, log.size) if log.size > size else 0)
-        if missing > 0:
-            total += missing
-            first_times.append(_first_time_ms(view, log, size))
-    return {"entries": total, "since_ms": min(first_times, default=None)}
 
 
 def _first_time_ms(view: Reader, log: LogState, seq: int) -> int:

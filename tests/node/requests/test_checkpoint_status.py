@@ -15,6 +15,7 @@ from ledger.storage.layout import decode_log
 from node.app.reading.status import sentence
 from node.requests.status.checkpoint_lines import BEHIND_MS, HELD_BACK_MS, status_rows
 from node.requests.status.facts import lines
+from node.requests.views import checkpoints as checkpoint_views
 from node.requests.views.checkpoint_writer import draft_alarms, draft_checkpoint, is_due, last_ms
 from node.requests.views.checkpoints import CheckpointRequests
 from node.system.clock import wall_ms
@@ -189,6 +190,24 @@ def test_behind_counts_what_a_node_has_not_attested_and_leaves_checkpoints_out(t
     assert wall_ms() - START_MS > BEHIND_MS
     assert labels(one).count("behind") == 2
     assert two.ledger.heads.get(OFFICERS[0].public).size == 0
+
+
+def test_backlog_of_a_node_that_attests_nothing_does_not_count_old_checkpoints_again(
+    three: list[Witness], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    one, stranger = three[0], OFFICERS[0].public
+    for number in range(9):
+        one.write(OFFICERS[1], [("record", record(str(number)))])
+        one.attest()
+    held = [{stranger: {one.key.public: size}} for size in range(5)]
+    expected = [CheckpointRequests(one.ledger, one.projection, one.key.public).lacks(sizes) for sizes in held]
+    monkeypatch.setattr(checkpoint_views, "_SPAN_ENTRIES", 2)
+    checkpoints = CheckpointRequests(one.ledger, one.projection, one.key.public)
+    assert [checkpoints.lacks(sizes) for sizes in held] == expected
+    spans, count = [], checkpoint_views.checkpoints_in
+    monkeypatch.setattr(checkpoint_views, "checkpoints_in", lambda *span: spans.append(span[2:]) or count(*span))
+    assert checkpoints.lacks(held[0]) == expected[0]
+    assert all(stop - first < 2 for first, stop in spans)
 
 
 # -- receipts -----------------------------------------------------------------------------------------
