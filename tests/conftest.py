@@ -47,6 +47,15 @@ def _english() -> None:
     use("en")
 
 
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Under `make long`, keep each file on one worker, since its tests may share nodes. Histories may go to any."""
+    if config.getoption("loadgroup", default=False):
+        for item in items:
+            if not item.get_closest_marker("history"):
+                item.add_marker(pytest.mark.xdist_group(str(item.path.relative_to(config.rootpath))))
+
+
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.TestReport]:
     report = yield

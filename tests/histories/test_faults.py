@@ -26,6 +26,7 @@ def test_the_fault_quotes_a_line_that_exists(file, right, wrong):
 
 
 @pytest.mark.slow
+@pytest.mark.history
 @pytest.mark.parametrize(("file", "right", "wrong"), list(read_faults()))
 def test_a_history_finds_the_fault(file, right, wrong, monkeypatch):
     """The long run, which passes without the fault, ends early with it."""

@@ -18,6 +18,7 @@ def test_every_output_is_compared() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.history
 @pytest.mark.ci
 @pytest.mark.live
 def test_outputs_follow_a_few_histories() -> None:
@@ -25,6 +26,7 @@ def test_outputs_follow_a_few_histories() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.history
 @pytest.mark.parametrize("seed", LONG_RUN_SEEDS)
 def test_outputs_follow_many_histories(seed: int) -> None:
     play(seed)

@@ -13,6 +13,7 @@ def _in_new_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.history
 @pytest.mark.ci
 @pytest.mark.live
 def test_past_stays_after_a_move() -> None:
@@ -20,6 +21,7 @@ def test_past_stays_after_a_move() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.history
 @pytest.mark.parametrize("number", [pytest.param(2, marks=pytest.mark.ci), *range(3, 8)])
 def test_past_stays_after_any_events(number: int) -> None:
     play(number)

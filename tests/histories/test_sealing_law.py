@@ -271,6 +271,7 @@ def test_every_reading_command_and_screen_is_compared_or_is_an_exception():
 
 
 @pytest.mark.slow
+@pytest.mark.history
 @pytest.mark.live
 @pytest.mark.parametrize("seed", [1, 2, 3, pytest.param(4, marks=pytest.mark.ci), 5, 6])
 def test_entitled_reader_gets_the_answers_of_plain_records_and_an_outsider_no_word(seed, tmp_path):

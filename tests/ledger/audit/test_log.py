@@ -6,7 +6,7 @@ from io import BytesIO
 import pytest
 
 from ledger.audit.compare import Compared, compare
-from ledger.audit.log import Logs
+from ledger.audit.log import Logs, Recount
 from ledger.audit.run import audit_bundle, audit_source, audit_storage
 from ledger.audit.source import BundleSource
 from ledger.audit.state import Options
@@ -357,3 +357,14 @@ def test_certificate_that_its_signer_may_not_give_supersedes_none(world):
         world.log("mia").certify("mia", "officer", "mia")
     report = audit(world)
     assert (report.faults, report.notes) == ((), ())
+
+
+def test_recount_verifies_only_the_last_signatures_of_a_long_log(monkeypatch):
+    verified, place, recount = [], Place(key("karimov").public, 0, None), Recount(key("karimov").public, 200, NETWORK)
+    monkeypatch.setattr("ledger.audit.log.verify", lambda *signed: verified.append(signed) or True)
+    for seq in range(200):
+        row = sign_row(key("karimov"), NETWORK, place, kind="record", body=b"text", time_ms=1000)
+        entry = open_row(row, place)
+        recount.take(seq, place.prev, entry.id, row)
+        place = entry.after
+    assert (len(verified), recount.own[:2]) == (ANCHOR, (200, place.prev))
