@@ -253,10 +253,11 @@ def check_stats(outputs):
         Counter((row["agency"], row["reported_by"]) for row in answer["credited"] for _ in range(row["count"]))
         == credited
     )
-    seizures = view.counted_seizures()
-    if not any(record.slot("items").conflicts for record in seizures):
-        for substance in ("heroin", "opium"):
-            count = sum(record.slot("items").value[0].substance == substance for record in seizures)
+    reports = [record for record in view.of_type("seizure") if not record.is_retracted]
+    if not any(record.slot("items").conflicts for record in reports):
+        for substance in ("heroin", "opium"):  # a word of either report selects a joint seizure
+            matches = (record for record in reports if record.slot("items").value[0].substance == substance)
+            count = len({view.counted_as.get(record.id, record.id) for record in matches})
             rows = outputs.ask("stats", by="region", words=substance)["rows"]
             assert sum(row["count"] for row in rows) == count, f"seizures of {substance}"
 
