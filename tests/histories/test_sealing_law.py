@@ -25,6 +25,7 @@ from node.api.table import TABLE
 from node.app.reading.reader import ReadingNode
 from node.app.tables.export_formats import FORMATS
 from node.cli.parsing.reading_commands import READING
+from node.cli.views import news_lines
 from node.home import open_home
 from node.web.app import ADDRESSES
 from node.web.core.shift import Shift
@@ -157,6 +158,7 @@ class World:
         with (
             chdir(self.folder),
             patch.dict("os.environ", HAMKOR_WHY="case 7"),
+            patch.object(news_lines, "is_set_apart", lambda _row: False),  # an exception: see the manual
             self.running_node() if is_running else nullcontext(),
             unlocked("Karimov", has_cache=is_running) as key,
         ):
@@ -178,9 +180,13 @@ class World:
         """Run Karimov's node, and a second one, since a node signs nothing before it has met a peer."""
         self.town.carry("mia-hq", "imt-4")
         with running("mia-hq", checkpoint_s=1) as addresses:
-            with running("imt-4", peers=addresses):
+            with running("imt-4", peers=addresses, checkpoint_s=1):
+                until(lambda: self.count_attesting_nodes() == 2, 60, "the checkpoints that a proof needs", poll_s=1)
                 until(lambda: self.run("as-of mia-hq {now} find type:case")[1], 60, "a checkpoint", poll_s=1)
             yield
+
+    def count_attesting_nodes(self):
+        return sum(bool(node["checkpoint"]) for node in self.town.json("status")["checkpoints"]["nodes"])
 
     def read_page(self, key, home, purpose, screens):
         """Yield the name and the text of these screens, for each record and for some plates."""

@@ -4,9 +4,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import cast
 
+from keys.signing import PublicKey
 from ledger.entries.in_memory import InMemory
-from ledger.records.document import fold_steps
-from ledger.records.view import document_view, entry_view
+from ledger.records.document import Operation, fold_steps
+from ledger.records.view import document_view, entry_view, history_view
 from ledger.records.withdrawals import find_withdrawn
 from ledger.search.index import MatchKind
 from ledger.search.operations import step_operations
@@ -73,7 +74,11 @@ class LoneSteps:
         """Return the steps on a record, with their tags, links and files."""
         operations = step_operations(self.sources.ledger, self.sources.index.steps_of(record))
         view = document_view(self.sources.ledger, fold_steps("", operations))
-        return {"steps": self._step_views(record)} | {name: view[name] for name in ("tags", "links", "files")}
+        creation = Operation(record, PublicKey(b""), "", 0, "", {}, ())  # these steps change none of its fields
+        history = cast("list[dict[str, Value]]", history_view(self.sources.ledger, creation, operations))
+        changes: Value = {str(row["id"]): row["changes"] for row in history}
+        added = {name: view[name] for name in ("tags", "links", "files")}
+        return {"steps": self._step_views(record), "changes": changes, **added}
 
     def _step_views(self, record: EntryId) -> list[Value]:
         ledger, withdrawn = cast("InMemory", self.sources.ledger), self._withdrawn(record)
