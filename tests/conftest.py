@@ -19,6 +19,7 @@ from hypothesis import HealthCheck, settings
 
 from keys import unlocked_key
 from node.cli.terminal.startup import use_terminal
+from node.system import clock
 from node.text.i18n import use
 
 pytest.register_assert_rewrite("tests.support")
@@ -28,6 +29,7 @@ os.environ["TZ"] = (
 time.tzset()
 signal.signal(signal.SIGINT, signal.default_int_handler)  # after `&` it is ignored, and commands would inherit that
 gc.set_threshold(50_000)  # each full collection walks over thousands of collected tests
+_JUNE_2026_MS = 1_780_272_000_000
 _ACCOUNT = TemporaryDirectory(prefix="hk-")  # whoever runs the tests may have a key open: that is for them alone
 os.environ["XDG_RUNTIME_DIR"] = _ACCOUNT.name
 os.environ["XDG_CACHE_HOME"] = _ACCOUNT.name
@@ -45,6 +47,13 @@ collect_ignore_glob = [] if find_spec("fastecdsa") else ["node/transport/test_*.
 def _english() -> None:
     """A command that a test ran with --lang leaves its language to whatever runs next in this process."""
     use("en")
+
+
+@pytest.fixture
+def _in_2026(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Set this process's clock to June 2026, for tests whose entries have fixed dates. They would expire otherwise."""
+    offset_ms = _JUNE_2026_MS - clock.machine_ms()
+    monkeypatch.setattr(clock, "machine_ms", lambda: time.time_ns() // 1_000_000 + offset_ms)
 
 
 @pytest.hookimpl(tryfirst=True)

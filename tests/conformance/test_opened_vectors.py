@@ -29,6 +29,8 @@ from protocol.sealed_keys import parse_keys
 from tests.conformance.bundles import CHARTER, Case, imported, name_of, valid
 from tests.support.vector_homes import new_home, officer_at, take_in
 
+pytestmark = pytest.mark.usefixtures("_in_2026")
+
 
 class Holder(NamedTuple):
     key: SigningKey

@@ -25,6 +25,7 @@ from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.conformance.bundles import Case, first_by_default, name_of
 from tests.support.vector_homes import new_home, take_in
 
+pytestmark = pytest.mark.usefixtures("_in_2026")
 unhex = bytes.fromhex
 
 

@@ -32,6 +32,7 @@ from sim.vectors.fixtures.vector_cast import CARDS, ROOTS, T0, filler
 from tests.conformance.bundles import Case, entries_in
 from tests.support.vector_cases import cases, reason_for
 
+pytestmark = pytest.mark.usefixtures("_in_2026")
 unhex = bytes.fromhex
 
 

@@ -20,6 +20,7 @@ from node.home import Home
 from node.home.addresses import peer_id
 from node.home.layout import create_home
 from node.home.settings import Settings
+from node.system.clock import wall_ms
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record
 from protocol.card import Card
@@ -238,7 +239,8 @@ class Cluster:
         prev, seq, network_id = prepared["prev"], prepared["seq"], prepared["network_id"]
         place = Place(officer.public, seq, prev)  # type: ignore[arg-type]
         assert isinstance(network_id, bytes)
-        return sign_run(network_id, officer, place, [("record", body) for body in bodies], 3)
+        time_ms = max(wall_ms(), prepared["time_ms_min"])  # an old record would be closed to searches
+        return sign_run(network_id, officer, place, [("record", body) for body in bodies], time_ms)
 
     def start(self, nodes: Sequence[Node] | None = None, *, linked: bool = True) -> None:
         """Start nodes and wait until they serve, and have links to all others that run."""

@@ -9,7 +9,7 @@ import os
 import shutil
 import subprocess
 import sys
-import tarfile
+import zipfile
 from pathlib import Path
 
 import pytest
@@ -30,15 +30,15 @@ def released_program(folder: Path, commit: str = RELEASED) -> Path:
     program = folder / f"released-{commit}"
     if program.exists():
         return program
-    command = ["git", "-C", str(ROOT), "archive", "--format=tar", commit]
+    command = ["git", "-C", str(ROOT), "archive", "--format=zip", "-0", commit]
     try:
         done = subprocess.run(command, capture_output=True, check=False)
     except FileNotFoundError:
         pytest.skip("git is not here, and with it the released program")
     if done.returncode:
         pytest.skip(f"the history has no commit {commit}, the released program: {done.stderr.decode().strip()}")
-    with tarfile.open(fileobj=io.BytesIO(done.stdout)) as archive:
-        archive.extractall(program, filter="data")
+    with zipfile.ZipFile(io.BytesIO(done.stdout)) as archive:  # Python 3.11.2 has no filter for unpacking tar files
+        archive.extractall(program)
     return program
 
 

@@ -4,7 +4,6 @@ from functools import partial
 from hashlib import sha256
 from typing import Final, cast
 
-from keys.errors import UsageError
 from ledger.search.changes import ChangeFinder, ChangePage, Selection, find_dependents
 from node.api.arguments import LIMIT_MAX, Request
 from node.api.calls.changes import ChangedRecord, Page
@@ -24,14 +23,12 @@ _WAIT_S_MAX: Final = 1  # the node does not know when the officer's own records 
 
 
 class OwnChanges:
-    """The feed as the officer reads it. Raises UsageError if it is not clear whose key is meant."""
+    """The feed as the officer reads it."""
 
     def __init__(self, session: Session, selection: Selection) -> None:
-        if (path := session.own_key()) is None:
-            raise UsageError("give the officer's key file with --key")
         self._session, self._selection = session, selection
         self._why = session.purpose().get("why", "")
-        self._key = session.signer(path)[0]
+        self._key = session.signer(session.key[0])[0]
         self._cache: DecryptedCache | None = None
 
     def read_page(self, node: Node, since: str, wait_s: float) -> Page:

@@ -22,6 +22,7 @@ from sim.machines.disk import MemoryStorage
 from sim.machines.founding import found, key_of, sign_run
 from tests.support.ledgers import ids_of
 
+pytestmark = pytest.mark.usefixtures("_in_2026")
 NAME = "signed readings"
 ROOT, NODE, OFFICER, OTHER = (key_of(NAME, name) for name in ("scc", "node", "officer", "other"))
 WHY = "case 7"

@@ -12,6 +12,7 @@ from ledger.search.language.figure_words import with_name_filters
 from node.client import Node, find, open_node
 from node.client.offline import open_direct
 from node.client.queries import read_query
+from node.system.clock import wall_ms
 from node.text.i18n import speaking
 from node.text.labels import code_label, type_label
 from node.text.notices import Notice
@@ -41,7 +42,7 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Office:
     ]
     drafts, officer = [("record", encode_record(*record), ()) for record in records], office.cluster.officers[0]
     with closing(open_direct(office.nodes[0].home)) as node:
-        run, _ids = sign_run(officer, node.ledger.network_id, Cluster.place(node.ledger, officer), drafts, 1 << 40)
+        run, _ids = sign_run(officer, node.ledger.network_id, Cluster.place(node.ledger, officer), drafts, wall_ms())
         node._apply(node.ledger.commit([(run,)]))
     return office
 

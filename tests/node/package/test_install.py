@@ -1,5 +1,6 @@
 """What `make install` does around pip. `.ci/installs` runs the whole of it."""
 
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -30,7 +31,7 @@ def prefix(tmp_path: Path) -> Path:
 @pytest.mark.parametrize("minor", [10, int(PYTHONS[-1].partition(".")[2]) + 1])
 def test_an_unsupported_python_is_named_before_anything_is_installed(tmp_path: Path, goal: str, minor: int) -> None:
     (tmp_path / "sitecustomize.py").write_text(f"import sys; sys.version_info = (3, {minor}, 0)")
-    python = f"PYTHON=PYTHONPATH={tmp_path} {sys.executable} -B"
+    python = f"PYTHON=PYTHONPATH={tmp_path} {shlex.quote(sys.executable)} -B"
     command = ["make", "-s", goal, python, f"PREFIX={tmp_path}/prefix", f"VENV={tmp_path}/venv"]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     assert f"hamkor needs Python {PYTHONS[0]} to {PYTHONS[-1]}, not 3.{minor}; " in done.stderr

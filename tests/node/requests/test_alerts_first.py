@@ -19,6 +19,7 @@ from protocol.sealed_body import Content
 from tests.support.feed_node import AMBER, FeedNode
 from tests.support.ledgers import ids_of
 
+pytestmark = pytest.mark.usefixtures("_in_2026")
 BACKLOG = 300
 PLATE, KNOWN_PLATE = "01Z777ZZ", "01K111KK"
 

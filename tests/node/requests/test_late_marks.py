@@ -16,6 +16,7 @@ from sim.machines.disk import MemoryStorage
 from sim.machines.founding import found, key_of
 from tests.support.ledgers import ids_of
 
+pytestmark = pytest.mark.usefixtures("_in_2026")
 NAME = "late marks"
 ROOT, OFFICER = key_of(NAME, "scc"), key_of(NAME, "officer")
 

@@ -22,6 +22,7 @@ from sim.machines.founding import found, key_of, sign_run
 from tests.support.changing_ledger import ChangingLedger
 from tests.support.ledgers import ids_of
 
+pytestmark = pytest.mark.usefixtures("_in_2026")
 NAME = "desk tests"
 ROOT = key_of(NAME, "scc")
 OFFICER = key_of(NAME, "officer")

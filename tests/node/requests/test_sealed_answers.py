@@ -34,6 +34,7 @@ from tests.support.cluster import HANGS_S
 from tests.support.sealed_reader import Asked, Office
 from tests.support.stripped_rows import stripped
 
+pytestmark = pytest.mark.usefixtures("_in_2026")
 WORD = "Zarafshonlik"
 
 

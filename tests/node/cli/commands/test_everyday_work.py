@@ -172,7 +172,7 @@ def test_long_record_is_written_and_amended_in_an_editor(
         "path.write_text(text.replace('\"title\": \"\"', '\"title\": \"Uzun\"').replace('Uzun', 'Uzun ish', 1)"
         " if 'Uzun' not in text else text.replace('Uzun ish', 'Uzunroq ish'))\n"
     )
-    monkeypatch.setenv("EDITOR", f"{sys.executable} {editor}")
+    monkeypatch.setenv("EDITOR", shlex.join([sys.executable, str(editor)]))
     record = office.write(0, "add", "case", "--edit", by=0)
     assert office.json(0, "show", record)["fields"]["title"] == "Uzun ish"
     office.ok(0, "amend", record, "--edit", by=0)
@@ -190,7 +190,7 @@ def test_long_record_is_written_and_amended_in_an_editor(
         f'if \'{typed}\' not in path.read_text(): path.write_text(\'{{"title": "x" "narrative": "{typed}"}}\')\n'
         "else: path.write_text(path.read_text().replace('\"x\" ', '\"x\", '))\n"
     )
-    monkeypatch.setenv("EDITOR", f"{sys.executable} {editor}")
+    monkeypatch.setenv("EDITOR", shlex.join([sys.executable, str(editor)]))
     status, _, err = office.run(0, "add", "case", "--edit", by=0)
     assert (status, "your text is saved" in err) == (2, True)
     (kept,) = [path for path in place.iterdir() if path.is_file() and typed in path.read_text(errors="replace")
