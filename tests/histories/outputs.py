@@ -316,10 +316,13 @@ def check_custody(outputs):
         for listed in (moves, rows[record.id]["moves"]):
             assert {move["give"]["id"] for move in listed} == {give.id for give in record.of_kind("give")}
             assert {move["give"]["id"] for move in listed if move["take"]} == record.completed_gives()
-        owner = HOME[record.creation.author]
-        own_gives = {give.id for give in record.of_kind("give") if HOME[give.author] == owner}
-        if len(own_gives) > 1 and not any(give.slot == owner for give in record.of_kind("give")):
-            assert all(move["doubt"] for move in moves if move["give"]["id"] in own_gives), "given twice"
+        for unit in set(HOME.values()):
+            own_gives = {give.id for give in record.of_kind("give") if HOME[give.author] == unit}
+            received_max = (unit == HOME[record.creation.author]) + sum(
+                give.slot == unit for give in record.of_kind("give")
+            )
+            if len(own_gives) > received_max:
+                assert all(move["doubt"] for move in moves if move["give"]["id"] in own_gives), "given too often"
 
 
 def check_operations(outputs):

@@ -15,22 +15,29 @@ def read_faults():
         if line.startswith("["):
             file = line.strip("[]")
         elif line and not line.startswith("#"):
-            name, right, wrong = line.split("  ::  ")
-            yield pytest.param(file, right, wrong, id=name)
+            name, seed, right, wrong = line.split("  ::  ")
+            yield pytest.param(file, int(seed), right, wrong, id=name)
 
 
-@pytest.mark.parametrize(("file", "right", "wrong"), list(read_faults()))
-def test_the_fault_quotes_a_line_that_exists(file, right, wrong):
+@pytest.mark.parametrize(("file", "seed", "right", "wrong"), list(read_faults()))
+def test_the_fault_quotes_a_line_that_exists(file, seed, right, wrong):
+    assert seed in LONG_RUN_SEEDS
     assert right in (ROOT / file).read_text()
     assert right != wrong
 
 
 @pytest.mark.slow
 @pytest.mark.history
-@pytest.mark.parametrize(("file", "right", "wrong"), list(read_faults()))
-def test_a_history_finds_the_fault(file, right, wrong, monkeypatch):
-    """The long run, which passes without the fault, ends early with it."""
+@pytest.mark.parametrize(("file", "seed", "right", "wrong"), list(read_faults()))
+def test_a_history_finds_the_fault(file, seed, right, wrong, monkeypatch):
+    """A history of the long run, which passes without the fault, fails with it.
+
+    Keys are random, so conflicts may fall the other way; and new actions change what a seed plays. The other seeds are
+    then tried. If that happens in every run, record the one that is named.
+    """
     plant(file, right, wrong, monkeypatch)
     with pytest.raises(AssertionError):  # noqa: PT012  # the first history that fails ends the run
-        for seed in LONG_RUN_SEEDS:
-            play(seed)
+        for tried in dict.fromkeys([seed, *LONG_RUN_SEEDS]):
+            play(tried)
+    if tried != seed:
+        pytest.xfail(f"seed {tried} finds it, but not the recorded seed {seed}")
