@@ -106,6 +106,7 @@ def test_an_erased_exhibit_stays_without_its_text_with_those_who_hold_or_await_i
             assert f"{held[:7]}  its text is {state}" in text
             assert f"{given[:7]}  its text is {state}; given to scc-hq" in text
             assert "E-9" not in text
+    assert town.json("audit scc-hq --charter charter --answers")["faults"] == []
 
 
 @pytest.mark.slow

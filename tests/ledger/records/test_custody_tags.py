@@ -1,0 +1,20 @@
+"""The tags in an order to erase an exhibit (SPEC.md 11.4)."""
+
+from hashlib import blake2b, sha256
+
+from ledger.records.custody_tags import PLAIN_SECRET, Custody, TagReader, make_tags
+
+EXHIBIT, SECRET = bytes(range(32)), b"s" * 32
+CUSTODIES = [Custody("awaited", "scc"), Custody("held", "imt-4")]
+
+
+def test_tag_has_the_bytes_that_the_specification_gives():
+    mask = blake2b(b"hamkor/custody/1\x00" + EXHIBIT + b"\x01", key=bytes(32), digest_size=32).digest()
+    expected = bytes(left ^ right for left, right in zip(sha256(b"held imt-4").digest(), mask, strict=True))
+    assert make_tags(PLAIN_SECRET, EXHIBIT, CUSTODIES)[1] == expected
+
+
+def test_tags_are_read_in_any_order_among_other_refs_and_only_with_their_secret_and_exhibit():
+    reader, refs = TagReader(["imt-4", "scc", "mia"]), [bytes(32), *reversed(make_tags(SECRET, EXHIBIT, CUSTODIES))]
+    assert reader.read(SECRET, EXHIBIT, refs) == CUSTODIES
+    assert reader.read(PLAIN_SECRET, EXHIBIT, refs) == reader.read(SECRET, bytes(32), refs) == []
