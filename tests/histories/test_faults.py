@@ -6,7 +6,7 @@ import pytest
 
 from tests.histories.machine import LONG_RUN_SEEDS, play
 from tests.support.paths import ROOT
-from tests.support.planting import plant
+from tests.support.planting import expect_failure, plant
 
 
 def read_faults():
@@ -30,14 +30,6 @@ def test_the_fault_quotes_a_line_that_exists(file, seed, right, wrong):
 @pytest.mark.history
 @pytest.mark.parametrize(("file", "seed", "right", "wrong"), list(read_faults()))
 def test_a_history_finds_the_fault(file, seed, right, wrong, monkeypatch):
-    """A history of the long run, which passes without the fault, fails with it.
-
-    Keys are random, so conflicts may fall the other way; and new actions change what a seed plays. The other seeds are
-    then tried. If that happens in every run, record the one that is named.
-    """
+    """A history of the long run, which passes without the fault, fails with it."""
     plant(file, right, wrong, monkeypatch)
-    with pytest.raises(AssertionError):  # noqa: PT012  # the first history that fails ends the run
-        for tried in dict.fromkeys([seed, *LONG_RUN_SEEDS]):
-            play(tried)
-    if tried != seed:
-        pytest.xfail(f"seed {tried} finds it, but not the recorded seed {seed}")
+    expect_failure(play, seed, LONG_RUN_SEEDS)

@@ -4,7 +4,7 @@ import pytest
 
 from tests.histories.laws import LONG_RUN_SEEDS, play_laws
 from tests.support.paths import ROOT
-from tests.support.planting import plant
+from tests.support.planting import expect_failure, plant
 
 FAULTS = {
     "an update drops the targets": (
@@ -69,6 +69,7 @@ FAULTS = {
         "()",
     ),
 }
+FINDING_SEEDS = {}  # for the faults that seed 1 does not find
 
 
 @pytest.mark.parametrize("fault", FAULTS)
@@ -93,8 +94,6 @@ def test_nothing_returns_and_nothing_else_changes(seed):
 @pytest.mark.parametrize("fault", FAULTS)
 def test_the_laws_find_the_fault(fault, monkeypatch):
     plant(*FAULTS[fault], monkeypatch)
-    with pytest.raises(AssertionError) as failure:  # noqa: PT012  # the first history that fails ends the run
-        for seed in LONG_RUN_SEEDS:
-            play_laws(seed)
+    failure = expect_failure(play_laws, FINDING_SEEDS.get(fault, 1), LONG_RUN_SEEDS)
     assert failure.traceback[-1].path.name == "laws.py", "a check must find it, and not the set-up"
     assert "may_refuse" not in str(failure.traceback[-1].statement), "a check must find it, and not a refused command"

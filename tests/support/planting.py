@@ -1,6 +1,6 @@
 """Puts a fault into the product for the length of one test, to see whether other checks find it."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import reduce
 from importlib import import_module
 from inspect import CO_OPTIMIZED, unwrap
@@ -18,6 +18,20 @@ def plant(file: str, right: str, wrong: str, patch: pytest.MonkeyPatch) -> None:
     [code] = [faulty for correct, faulty in zip(*versions, strict=True) if correct != faulty]
     module = import_module(file.removesuffix(".py").removesuffix("/__init__").replace("/", "."))
     patch.setattr(unwrap(reduce(getattr, code.co_qualname.split("."), module)), "__code__", code)
+
+
+def expect_failure(play: Callable[[int], None], seed: int, seeds: Iterable[int]) -> pytest.ExceptionInfo:
+    """Check that a check fails in the history of the recorded `seed`, and return that failure.
+
+    Keys are random, so conflicts may fall the other way, and new actions change what a seed plays. The other `seeds`
+    are then tried, and the summary names the one that finds the fault. If it does so in every run, record that one.
+    """
+    with pytest.raises(AssertionError) as failure:  # noqa: PT012  # the first history that fails ends the run
+        for tried in dict.fromkeys([seed, *seeds]):
+            play(tried)
+    if tried != seed:
+        pytest.xfail(f"seed {tried} finds the fault, but not the recorded seed {seed}")
+    return failure
 
 
 def _list_functions(code: CodeType) -> Iterator[CodeType]:
