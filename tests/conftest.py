@@ -58,7 +58,7 @@ def _in_2026(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Under `make long`, keep each file on one worker, since its tests may share nodes. Histories may go to any."""
+    """Under `make long` and `make medium`, keep each file on one worker, since its tests may share nodes."""
     if config.getoption("loadgroup", default=False):
         for item in items:
             if not item.get_closest_marker("history"):

@@ -69,7 +69,16 @@ FAULTS = {
         "()",
     ),
 }
-FINDING_SEEDS = {}  # for the faults that seed 1 does not find
+FINDING_SEEDS = {  # for the faults that seed 1 does not find
+    "an update drops the mark": 2,
+    "a sealed cancellation leaves the plate wanted": 2,
+    "erasing a cancellation revives its alert": 3,
+    "retracting an update revives its alert": 3,
+    "a step replaces only what it names": 5,
+    "a step sees only its own log": 9,
+    "the handover waits for all addressees": 9,
+    "a list shows one side of a conflict": 2,
+}
 
 
 @pytest.mark.parametrize("fault", FAULTS)

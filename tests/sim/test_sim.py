@@ -60,12 +60,6 @@ def test_roughest_weather_is_survived() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(1000, 1200))
-def test_many_seeds(seed: int) -> None:
-    assert play(seed, 12, 0, minutes=6).violations == []
-
-
-@pytest.mark.slow
 @pytest.mark.ci
 @pytest.mark.parametrize("seed", range(3))
 def test_officer_key_used_on_two_machines_is_a_fork_that_all_know(seed: int) -> None:

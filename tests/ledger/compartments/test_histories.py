@@ -154,8 +154,10 @@ def test_whoever_should_read_reads_and_nobody_else(seed: int) -> None:
 
 
 @pytest.mark.slow
-def test_whoever_should_read_reads_and_nobody_else_in_many_worlds() -> None:
-    for seed in range(100, 600):
+@pytest.mark.history
+@pytest.mark.parametrize("first_seed", range(100, 600, 100))
+def test_whoever_should_read_reads_and_nobody_else_in_many_worlds(first_seed: int) -> None:
+    for seed in range(first_seed, first_seed + 100):
         check(play(seed, 40))
 
 
