@@ -56,15 +56,6 @@ def _in_2026(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(clock, "machine_ms", lambda: time.time_ns() // 1_000_000 + offset_ms)
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Under `make long` and `make medium`, keep each file on one worker, since its tests may share nodes."""
-    if config.getoption("loadgroup", default=False):
-        for item in items:
-            if not item.get_closest_marker("history"):
-                item.add_marker(pytest.mark.xdist_group(str(item.path.relative_to(config.rootpath))))
-
-
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.TestReport]:
     report = yield

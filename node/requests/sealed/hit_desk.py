@@ -183,7 +183,7 @@ class HitDesk:
         """Give the newly decrypted entries to the clerk of this node's agency and return it; None if it has no desk."""
         members, desks = reach.catalogue.people, self._current_desks(reach)
         standing = members.authority.of(reach.ring.public)
-        basis = reach.decrypted, members, desks
+        basis = reach.decrypted.records, members, desks  # the first is replaced when a text is erased
         if self._clerk is None or self._clerk[0] != basis:  # nothing of an erased text may stay in the caches
             self._records, self._unopened_by = SourceRecords(lambda: reach.decrypted), {}
         if standing is None or standing.agency not in desks:
