@@ -229,6 +229,20 @@ class Officers:
             has_said_yes = any(event.value for event in first.standing(slot))
             self._set(officer, first, slot, not has_said_yes, ["same", first.id, second.id, *["--no"] * has_said_yes])
 
+    def report_jointly(self, draw):
+        """Have both headquarters report a seizure and call it the same. Return the report that counts."""
+        for officer in ("Karimov", "Tosheva"):
+            self.add_seizure(draw, officer, readers=NODES)
+        self.carry("mia-hq", "scc-hq")
+        first, second = self._readable("Tosheva", "seizure")[-2:]
+        for officer, other_home in (("Tosheva", "mia-hq"), ("Karimov", "scc-hq")):
+            self._set(officer, first, f"same:{AGENCY[officer]}:{second.id}", True, ["same", first.id, second.id])
+            self.carry(HOME[officer], other_home)
+        return first if second.id in self.view("mia-hq").counted_as else second
+
+    def retract_by_author(self, record):
+        self._set(record.creation.author, record, "retracted", True, ["retract", record.id, "a mistake"])
+
     def comment(self, draw, officer):
         """At the headquarters, a comment on a plain record may be sealed."""
         for record in _one_of(draw, self._readable(officer)):

@@ -47,6 +47,10 @@ class Outputs:
                 assert not arguments or not words_of(self.ask(op, **arguments[0])), op
         check_watch(self)
 
+    def check_feed(self):
+        with open_node(open_home(Path(self.view.node))) as self.node:
+            check_changes(self)
+
     def check_commands(self):
         for format_name, check in EXPORT_CHECKS.items():
             path = Path("table.xlsx" if format_name == "xlsx" else "table")

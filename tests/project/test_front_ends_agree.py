@@ -47,13 +47,13 @@ SEIZURE = {"seized_at": "14.03.2025 22:40", "place": "Termiz", "items": "geroin 
 INTEL = {"narrative": "Lochin says Friday", "report_no": "7", "source_grade": "A", "info_grade": "1"}
 OPERATION = {
     "kind": "search",
-    "window.from": "01.05.2031 10:00",
-    "window.to": "01.05.2031 12:00",
+    "window.from": "01.05.2099 10:00",
+    "window.to": "01.05.2099 12:00",
     "area.point.latitude": "38.41",
     "area.point.longitude": "67.96",
     "area.radius_m": "2000",
 }
-OPERATION_OPTIONS = ("--kind=search", "--from=01.05.2031 10:00", "--to=01.05.2031 12:00", "--at=38.41,67.96")
+OPERATION_OPTIONS = ("--kind=search", "--from=01.05.2099 10:00", "--to=01.05.2099 12:00", "--at=38.41,67.96")
 CASE = ("tosheva", "add", "case", "title=Burgut")
 OTHERS_CASE = ("karimov", "add", "case", "title=Lochin")
 SEALED_CASE = (*CASE, "--to=oct", "--yes")
@@ -264,7 +264,7 @@ def describe(units: Units, entry: Any) -> str:
 def comparable(text: str) -> str:
     """Blank out what differs between the two networks: ids, and the time at which the test runs."""
     text = re.sub(r"\b(?=[0-9a-f]*[0-9])[0-9a-f]{7,64}\b|\b[a-f]{7,64}\b", "ID", text)
-    return re.sub(r"(?<!2025-03-14.)(?<!2031-05-01.)(?<![\d:+])\d\d:\d\d(:\d\d)?", "TIME", text)
+    return re.sub(r"(?<!2025-03-14.)(?<!2099-05-01.)(?<![\d:+])\d\d:\d\d(:\d\d)?", "TIME", text)
 
 
 def is_about_delivery(line: str) -> bool:

@@ -192,8 +192,11 @@ class Cluster:
             cluster.nodes.append(Node(f"node-{number}", home, key, port))
         return cluster
 
-    def fill(self, node: Node, count: int) -> None:
-        """Write `count` seizures, spread over the officers, into the store of a node that is not running."""
+    def fill(self, node: Node, count: int, time_ms: int = 2) -> None:
+        """Write `count` seizures, spread over the officers, into the store of a node that is not running.
+
+        A test that searches them must give the present time, since old records are closed to searches.
+        """
         with closing(open_lmdb(node.home.store_path)) as storage:
             ledger = load(storage)
             for number, officer in enumerate(self.officers):
@@ -201,7 +204,7 @@ class Cluster:
                 place = self.place(ledger, officer)
                 for start in range(0, len(share), 1000):
                     drafts = [("record", seizure(item)) for item in share[start : start + 1000]]
-                    run = sign_run(ledger.network_id, officer, place, drafts, 2)
+                    run = sign_run(ledger.network_id, officer, place, drafts, time_ms)
                     result = ledger.commit([(run,)])
                     assert result.outcomes[0].refused is None
                     ledger.apply(result)

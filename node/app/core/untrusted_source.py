@@ -12,6 +12,7 @@ from node.home import Home
 from node.home.copies import newest_backup
 from node.home.derived import is_incomplete, open_derived
 from node.home.layout import refuse_past
+from node.system.clock import CLOCK_FILE, follow_clock_file
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -31,6 +32,8 @@ def open_untrusted(source: Path, charter: Path | None) -> Iterator[Home]:
     with ExitStack() as stack:
         with progress(_("entries")) as bar:
             home = stack.enter_context(open_derived(source, charter_file, bar.count))
+        if home.exercise:  # as for its nodes; by this machine's clock, its records may be closed long since
+            follow_clock_file(source.resolve().parent / CLOCK_FILE)
         if is_incomplete(home):
             text = _("{path} lacks entries or texts, so this answer may be incomplete").format(path=source)
             notify(Notice(text, _("hamkor audit lists all its faults"), is_alarm=True))

@@ -11,6 +11,7 @@ import pytest
 
 from node.home.addresses import peer_id
 from node.home.layout import write_settings
+from node.system.clock import wall_ms
 from tests.support.cluster import until
 from tests.support.office import Office
 
@@ -30,7 +31,7 @@ def forward(source: socket.socket, sink: socket.socket, fast: threading.Event) -
 def test_a_newcomer_says_how_much_is_here_and_only_find_ends_otherwise(tmp_path: Path) -> None:
     office, fast = Office(tmp_path), threading.Event()
     full, newcomer = office.nodes
-    office.cluster.fill(full, 2000)
+    office.cluster.fill(full, 2000, wall_ms())
     with socket.create_server(("127.0.0.1", 0)) as modem:
         address = f"/ip4/127.0.0.1/tcp/{modem.getsockname()[1]}/p2p/{peer_id(full.key.public)}"
         write_settings(replace(newcomer.home, settings=replace(newcomer.home.settings, listen=(), peers=(address,))))

@@ -148,8 +148,10 @@ def test_peers_shows_what_each_node_lacks_and_what_is_wrong_with_it(three: Clust
 
     away.stop()
     until(lambda: not seen(node, away)["up"], 30, "the link ends")
+    written_ms = time.time_ns() // 10**6
     three.write(node, three.officers[0], [seizure(2), seizure(3)])
-    assert seen(node, away)["lacks"] == {"entries": 2, "since_ms": 3}
+    lacks = seen(node, away)["lacks"]
+    assert (lacks["entries"], written_ms <= lacks["since_ms"] <= time.time_ns() // 10**6) == (2, True)
     assert "node-2, when last heard from: its key cannot sign" in typed(node, "peers")[1]
     assert not seen(node, away)["refused"]
 

@@ -16,6 +16,7 @@ from ledger.entries.rows import log_of
 from ledger.storage.layout import PLACE
 from ledger.storage.lmdb_store import open_lmdb
 from node.cli import main
+from node.system.clock import wall_ms
 from protocol.body import encode_step
 from tests.support.cluster import Cluster, Node, seizure, sign_run, until
 
@@ -27,7 +28,7 @@ EACH = 600  # entries of each officer
 def two(tmp_path: Path) -> Iterator[Cluster]:
     """Two nodes, not running; the first holds the logs of two officers."""
     cluster = Cluster.found(tmp_path, nodes=2, officers=2, checkpoint_s=0)
-    cluster.fill(cluster.nodes[0], 2 * EACH)
+    cluster.fill(cluster.nodes[0], 2 * EACH, wall_ms())
     yield cluster
     cluster.stop()
 
@@ -71,7 +72,7 @@ def test_node_with_a_damaged_block_serves_and_finds_all_else(two: Cluster) -> No
         ledger = load(storage)
         ((_, lost),) = ledger.ids_at(hurt, [EACH // 2])
         comment = ("step", encode_step(lost, "comment", {"text": "on what will be lost"}))
-        step = sign_run(ledger.network_id, two.officers[1], two.place(ledger, two.officers[1]), [comment], 3)
+        step = sign_run(ledger.network_id, two.officers[1], two.place(ledger, two.officers[1]), [comment], wall_ms())
     start = damage(first, hurt, EACH // 2)
     two.start()
     first.ask("submit", key=step.key, seq=step.seq, prev=step.prev, rows=list(step.rows))
@@ -111,7 +112,7 @@ def test_run_that_joins_what_cannot_be_read_is_set_aside_and_the_next_is_taken(t
     damage(first, hurt.public, EACH // 2 - 1)
     with closing(open_lmdb(first.home.store_path)) as storage:
         ledger = load(storage)
-        more = sign_run(ledger.network_id, sound, two.place(ledger, sound), [("record", seizure(1))], 3)
+        more = sign_run(ledger.network_id, sound, two.place(ledger, sound), [("record", seizure(1))], wall_ms())
         (outcome,) = ledger.commit([(again, more)]).outcomes
     assert (outcome.refused, outcome.set_aside) == (None, [SetAside(hurt.public, 10, "damaged")])
     assert outcome.new == [LogSpan(sound.public, EACH, 1)]

@@ -25,6 +25,7 @@ from node.home.layout import write_settings
 from node.home.lost_store import renew
 from node.home.restart import mark_unreadable
 from node.home.store_repair import repair_store
+from node.system.clock import wall_ms
 from tests.support.cluster import Cluster, Node, seizure, until
 from tests.support.small_disk import small  # noqa: F401
 
@@ -56,7 +57,7 @@ def test_what_is_on_a_full_disk_or_a_read_only_one_is_read(
 ) -> None:
     cluster = made(Cluster.found(small, nodes=1, officers=1, checkpoint_s=0))
     node = cluster.nodes[0]
-    cluster.fill(node, 10)
+    cluster.fill(node, 10, wall_ms())
     home = str(node.home.path)
 
     def run(*words: str) -> tuple[int, str, str]:

@@ -35,7 +35,7 @@ from tests.support.past import DAY_MS, FIRST_MS, Past
 
 SEIZURE = tuple(word for word in WHOLE if not word.startswith("region"))
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.usefixtures("_in_2026")]
 WORD, OTHER = "Zarafshonlik", "Nurafshonlik"
 CODES = {
     "kind",
