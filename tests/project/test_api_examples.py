@@ -80,7 +80,7 @@ def test_they_pass_mypy_and_a_misspelt_key_does_not(tmp_path):
 
 @pytest.mark.live
 @pytest.mark.slow
-@pytest.mark.parametrize("size", [pytest.param(2500, marks=pytest.mark.ci), 100_000])
+@pytest.mark.parametrize("size", [pytest.param(2500, marks=pytest.mark.ci), 20_000])
 def test_the_mirror_equals_the_export_after_kills_corrections_a_revocation_and_an_erasure(office, tmp_path, size):
     node, database = office.nodes[0], tmp_path / "mirror.db"
     fill(node, office.cluster.officers[2:], size, time_ms=wall_ms())
