@@ -143,7 +143,7 @@ class SealedReader:
             self._catalogue = catalogue.with_places(arrived_places)
             self._basis_token = system_entropy(16)
             return True
-        index.catalogue, index.ring = catalogue, self._ring
+        index.catalogue, index.ring, index.hidden_spaces = catalogue, self._ring, self._hidden_spaces
         if batch := self._decryptable[:_DECRYPT_BATCH]:
             index.decrypt(catalogue, self._ring, _load_entries(ledger, batch), self._hidden_spaces)
             self._lacks_checked_for = None

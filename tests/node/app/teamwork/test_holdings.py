@@ -152,3 +152,15 @@ def test_an_erased_sealed_exhibit_stays_with_its_holder_if_the_order_names_nobod
         assert (holding_units(find_row(board["rows"], held)), find_row(board["rows"], returned)) == (["scc-hq"], {})
         assert board["total"] == len(board["rows"])
         assert f"{held[:7]}  its text is {state}" in town.run("handover", "Tosheva")[1]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_a_joint_teams_node_does_not_list_an_erased_exhibit_that_is_sealed_for_one_agency(town: Town) -> None:
+    exhibit = write(town, "add evidence exhibit_no=E-51 object=bag seal_no=A1 net_mass_g=3 --to scc-hq --yes", "Aliyev")
+    write(town, f"evidence give {exhibit} --to scc-hq --seal A1 --mass 3", "Aliyev")
+    town.carry("mia-hq", "scc-hq")
+    town.ok(f"erase {exhibit} --reason expired --yes", "scc", "scc-hq")
+    town.carry("scc-hq", "imt-4", "mia-hq")
+    assert find_row(town.json("evidence list", at="scc-hq")["rows"], exhibit)["held_by"] == ["imt-4"]
+    assert not find_row(town.json("evidence list", at="imt-4")["rows"], exhibit)
