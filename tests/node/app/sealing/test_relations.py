@@ -119,6 +119,15 @@ def test_script_needs_no_passphrase_because_records_are_sealed_for_its_key(town:
     assert [town.run(f"{line.format('after')} --json")[0] for line in lines] == before
 
 
+def test_list_with_a_locked_key_counts_the_officers_entries_without_fetching_them(town: Town, monkeypatch) -> None:
+    for title in ("Termiz", "Denov"):
+        write(town, f"add case title={title} {FOR_KARIMOV}")
+    monkeypatch.setenv("HAMKOR_KEY", "Karimov.key")
+    monkeypatch.delattr("node.app.reading.sealed.join_own_records")
+    for line in ("find type:case", "alert list", "stats"):
+        assert "for you that were not opened: 2;" in " ".join("".join(town.run(line)[1:]).split())
+
+
 @pytest.mark.live
 def test_page_decrypts_nothing_itself_even_if_a_newcomer_lacks_the_keys(town: Town, monkeypatch) -> None:
     case = write(town, "add case title=Termiz --to scc-hq")
