@@ -7,6 +7,7 @@ import subprocess
 import time
 from collections.abc import Callable
 from contextlib import closing
+from dataclasses import replace
 from functools import partial
 from itertools import islice
 from typing import Final, NamedTuple
@@ -22,7 +23,7 @@ from tests.bench.local import HAMKOR, Bench
 from tests.bench.pair import WAIT_S, Pair, holding, number
 from tests.bench.table import Row, Table, timed
 from tests.bench.wire import folder_bytes, own_memory, processor_s
-from tests.bench.years import Desk, measure_commands, measure_screens
+from tests.bench.years import Desk, measure_commands, measure_first_look, measure_screens
 from tests.support.cluster import Node, until
 from tests.support.page_world import PASSPHRASE, Units
 
@@ -59,6 +60,7 @@ def _measure(bench: Bench, count: int) -> list[Figure]:
     try:
         units.cluster.start([pair.first], linked=False)
         _wait_for_rest(pair.first)
+        assert pair.first.ask("show", prefix=history.last_sealed.hex())["kind"] == "record", "it reads what is sealed"
         figures = [*_measure_first_sync(pair), *_measure_traffic(pair, history)]
         assert pair.second.stop() == 0
         _measure_waits(units, bench.table, bench.rounds)
@@ -71,13 +73,14 @@ def write_history(node: Node, count: int) -> DailyHistory:
     """Write so many records, up to today, into the store of a node that is not running."""
     with closing(open_lmdb(node.home.store_path)) as storage:
         ledger = load(storage)
-        history = DailyHistory(ledger, seed=count)
+        history = DailyHistory(ledger, node.key, seed=count)
         records = history.write_records(count, int(time.time()))
         while frames := [(run,) for runs in islice(records, _RECORDS_PER_COMMIT) for run in runs]:
             result = ledger.commit(frames)
             assert all(outcome.refused is None for outcome in result.outcomes)
             ledger.apply(result)
         scrub(node.home, ledger)
+    history.release_own_node()
     return history
 
 
@@ -125,9 +128,12 @@ def _measure_traffic(pair: Pair, history: DailyHistory) -> list[Figure]:
 
 
 def _measure_waits(units: Units, table: Table, round_count: int) -> None:
+    """Measure an officer who has never read the news, and then one who last read it a day ago."""
     node = units.nodes["tosheva"]
     _wait_for_rest(node)
     desk = Desk(units.folder, node.home, _pid(node), units.key("tosheva"), PASSPHRASE)
+    measure_first_look(desk, table, round_count)
+    desk = replace(desk, seen_arrival=desk.ask("news", since="1d", limit=1)["start"])
     measure_screens(desk, table, round_count)
     measure_commands(desk, table, round_count)
 

@@ -2,6 +2,9 @@
 
 Sixteen officers write. Half the records get a comment, tag or correction, and alerts and requests get their answers. A
 tenth of the records are sealed, and a twentieth are marked. Every month, two coordinators erase a few older records.
+
+Two in three sealed records are for the two units, so a joint team's node reads them. The rest are for two agencies as a
+whole, which at such a node only an officer's own key decrypts.
 """
 
 from collections.abc import Iterator, Sequence
@@ -38,20 +41,30 @@ _ERASED_A_MONTH: Final = 3
 
 
 class DailyHistory:
-    """Certifies its officers and nodes in `ledger`, and then signs their entries without reading it again."""
+    """Certifies its officers and nodes in `ledger`, and then signs their entries without reading it again.
 
-    def __init__(self, ledger: Ledger, seed: int) -> None:
+    `own_node` is certified already. Its checkpoints are signed here too, until `release_own_node`.
+    """
+
+    def __init__(self, ledger: Ledger, own_node: SigningKey, seed: int) -> None:
         self._network_id, self._rng, self._source = ledger.network_id, Random(seed), RecordSource(seed)
         self._officers = [seeded("daily officer", number) for number in range(16)]
-        self._nodes = [seeded("daily node", number) for number in range(NODES)]
+        self._nodes = [seeded("daily node", number) for number in range(NODES - 1)]
         self.coordinators = self._officers[:2]
         self.erasable: list[EntryId] = []  # the plain records that are not erased, oldest first
-        self.last_sealed = EntryId(b"")
+        self.last_sealed = EntryId(b"")  # the latest record that is sealed for the units
         self._certify(ledger)
-        members, sealer = people(ledger.authority, ledger.acts), self._officers[0]
-        readers = definition([Grantee(seeded("test", agency).public) for agency in ("mia", "scc")])
-        self._pen = prepare(empty_catalogue(self._network_id, members), Ring(sealer), readers, system_entropy)
-        self._unwritten_keys = [*self._pen.drafts]
+        self._nodes.append(own_node)
+        mia, scc = (seeded("test", agency).public for agency in ("mia", "scc"))
+        catalogue = empty_catalogue(self._network_id, people(ledger.authority, ledger.acts))
+        self._units_pen, self._agencies_pen = (
+            prepare(catalogue, Ring(self._officers[0]), definition(readers), system_entropy)
+            for readers in (
+                [Grantee(scc, _UNITS[0]), *(Grantee(mia, unit) for unit in _UNITS)],
+                [Grantee(mia), Grantee(scc)],
+            )
+        )
+        self._unwritten_keys = [*self._units_pen.drafts, *self._agencies_pen.drafts]
         logs = filter(None, (ledger.log(head.key) for head in ledger.heads))
         self._logs = {log.key: (Place(log.key, log.size, log.id), [*log.peaks]) for log in logs}
         self._attested: dict[PublicKey, tuple[int, EntryId]] = {}
@@ -77,6 +90,10 @@ class DailyHistory:
                 runs += [self.order_erasure(coordinator, ids) for coordinator in self.coordinators]
             yield [*runs, *self._write_checkpoints()]
 
+    def release_own_node(self) -> None:
+        """Sign nothing more for the node that is about to run. It would fork the node's log."""
+        self._nodes.pop()
+
     def order_erasure(self, coordinator: SigningKey, ids: Sequence[EntryId]) -> Run:
         erasure = Erasure(tuple(sorted(ids)), "expired", "the monthly review")
         return self._sign(coordinator, [("erasure", encode_erasure(erasure), ())])[0]
@@ -89,9 +106,12 @@ class DailyHistory:
         type_name, fields = self._source.make_record(self._now_s, unit, other_unit)
         body = encode_record(type_name, fields)
         if is_sealed:
-            sealed, self._unwritten_keys = [*self._unwritten_keys, self._pen.seal(contents("record", (), body))], []
+            pen = self._rng.choice((self._units_pen, self._units_pen, self._agencies_pen))
+            sealed, self._unwritten_keys = [*self._unwritten_keys, pen.seal(contents("record", (), body))], []
             drafts: list[Draft] = [(draft.kind, draft.body, ()) for draft in sealed]
-            run, self.last_sealed = self._sign(author, drafts, [draft.space for draft in sealed])
+            run, record = self._sign(author, drafts, [draft.space for draft in sealed])
+            if pen is self._units_pen:
+                self.last_sealed = record
             yield run
             return
         run, record = self._sign(author, [("record", body, ())])

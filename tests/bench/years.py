@@ -3,12 +3,15 @@
 Commands are held against `hamkor status`, and screens against the screen of one record.
 """
 
+import json
 import os
 import pty
+import socket
+import struct
 import subprocess
 import time
-from collections.abc import Sequence
-from contextlib import closing, suppress
+from collections.abc import Iterator, Sequence
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import partial
@@ -17,6 +20,7 @@ from random import Random
 from typing import Any, Final
 
 from keys.keyfile import read_owner
+from keys.unlocked_key import SOCKET
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.client.connection import request
@@ -31,7 +35,6 @@ from tests.bench.work import admit, plate, word
 from tests.support.cluster import Cluster, seeded, sign_run, until
 from tests.support.page_world import PASSPHRASE, Units, Window, account_page
 
-_SIGNED: Final = "--passphrase-fd 0"
 _REPORT: Final = "report last month -o report.html"
 _WHOLE_REPORT: Final = "/picture/report"  # the file that the command writes, so it has the command's goal
 _COMMAND_GOALS: Final = {  # for each command line, the most that it may cost
@@ -40,7 +43,7 @@ _COMMAND_GOALS: Final = {  # for each command line, the most that it may cost
     "stats": 3, "stats last month": 3, "stats --by region": 3, _REPORT: 3,
     "PLATE": 3, "find NAME": 3, "find heroin": 3, "show ID": 3, "history ID": 3,
     "same": 3, "review": 3, "conflicts": 3, "log": 3, "peers": 3,
-    f"comment ID seen {_SIGNED}": 4, f"add vehicle plate=PLATE --yes {_SIGNED}": 4,
+    "comment ID seen": 4, "add vehicle plate=PLATE --yes": 4,
 }  # fmt: skip
 _SCREEN_GOAL: Final = 3
 _SCREENS: Final = (
@@ -65,9 +68,15 @@ class Desk:
     node_pid: int
     key: Path
     passphrase: str
+    seen_arrival: int = -1  # each command and screen finds the news after this unread
 
     def ask(self, op: str, **fields: Any) -> Any:
         return request(self.home.socket_path, {"op": op, **fields})
+
+    def rewind_news(self) -> None:
+        """Undo what the last command or screen has marked as read."""
+        name, last_look = read_owner(self.home.key_path).public.hex()[:16], [self.seen_arrival, 0]
+        self.key.with_name(f"{self.key.name}.seen").write_text(json.dumps({name: last_look, f"{name} own": last_look}))
 
 
 def years(bench: Bench) -> None:
@@ -87,16 +96,40 @@ def years(bench: Bench) -> None:
 
 
 def measure_commands(desk: Desk, table: Table, round_count: int) -> None:
-    """Add a row for each command, run at a terminal."""
+    """Add a row for each command, run at a terminal while the officer's key is unlocked."""
     examples = _find_examples(desk)
-    works = {
-        line: partial(_measure_command_s, desk, _fill_in(line, examples).split())
-        for line in ("status", *_COMMAND_GOALS)
-    }
-    seconds = rounds(round_count, **works)
+    with _unlock_key(desk) as keeper_pid:
+        works = {
+            line: partial(_measure_command_s, desk, _fill_in(line, examples).split(), [keeper_pid])
+            for line in ("status", *_COMMAND_GOALS)
+        }
+        seconds = rounds(round_count, **works)
     for line, goal in _COMMAND_GOALS.items():
-        name = f"hamkor {line.removesuffix(_SIGNED).partition(' -o')[0]}".strip()
+        name = f"hamkor {line.partition(' -o')[0]}".strip()
         table.add(_build_row(desk, name, seconds[line], "status", seconds["status"], goal))
+
+
+def measure_first_look(desk: Desk, table: Table, round_count: int) -> None:
+    """Add rows for the news of an officer whose key is locked, and who has read none of it."""
+    works = {line: partial(_measure_command_s, desk, line.split()) for line in ("status", "", "news")}
+    seconds = rounds(round_count, **works)
+    for line in ("", "news"):
+        name = f"hamkor {line}".strip() + ", all unread"
+        table.add(_build_row(desk, name, seconds[line], "status", seconds["status"], _COMMAND_GOALS[line]))
+
+
+@contextmanager
+def _unlock_key(desk: Desk) -> Iterator[int]:
+    """Unlock the officer's key for a shift, and yield the process id of its keeper."""
+    _measure_command_s(desk, ["unlock", "--passphrase-fd", "0"])
+    try:
+        _measure_command_s(desk, ["find", "type:case"])  # fills the keeper's cache
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as keeper:
+            keeper.connect(str(desk.folder / "hamkor" / SOCKET))
+            pid, _uid, _gid = struct.unpack("3i", keeper.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
+        yield pid
+    finally:
+        _measure_command_s(desk, ["lock"])
 
 
 def measure_screens(desk: Desk, table: Table, round_count: int) -> None:
@@ -113,10 +146,8 @@ def measure_screens(desk: Desk, table: Table, round_count: int) -> None:
         paths |= _list_further_screens(window, examples, paths)
         for path in paths.values():
             window.get(path)  # the first request compiles the templates
-        works = {
-            name: partial(_measure_screen_s, window, path, (page_pid, desk.node_pid)) for name, path in paths.items()
-        }
-        works[_WHOLE_REPORT] = partial(_measure_screen_s, window, _WHOLE_REPORT, (page_pid, desk.node_pid))
+        paths[_WHOLE_REPORT] = _WHOLE_REPORT
+        works = {name: partial(_measure_screen_s, desk, window, path, page_pid) for name, path in paths.items()}
         seconds = rounds(round_count, **works, status=partial(_measure_command_s, desk, ["status"]))
     record_s, report_s, status_s = (seconds.pop(name) for name in ("/r/ID", _WHOLE_REPORT, "status"))
     table.add(_build_row(desk, f"page {_WHOLE_REPORT}", report_s, "status", status_s, _COMMAND_GOALS[_REPORT]))
@@ -143,8 +174,9 @@ def _build_row(desk: Desk, name: str, cost_s: float, limit_name: str, limit_s: f
 
 
 def _find_examples(desk: Desk) -> dict[str, str]:
-    """Return the id of the latest seizure, and a plate and a name in it."""
-    seizure = desk.ask("find", words="type:seizure", limit=1)["hits"][0]
+    """Return the id of the latest seizure that is neither marked nor sealed, and a plate and a name in it."""
+    matches = desk.ask("find", words="type:seizure", limit=20)["hits"]
+    seizure = next(match for match in matches if not match["marked"] and not match.get("sealed"))
     return {"ID": seizure["id"], "PLATE": seizure["fields"]["vehicles"][0], "NAME": seizure["fields"]["suspects"][0]}
 
 
@@ -194,19 +226,24 @@ def _make_fields(type_name: str, serial: int, at_s: int, unit: str, other_unit: 
     return fields_by_type[type_name]
 
 
-def _measure_screen_s(window: Window, path: str, pids: Sequence[int]) -> float:
-    """Return the processor time that these processes take for one screen."""
+def _measure_screen_s(desk: Desk, window: Window, path: str, page_pid: int) -> float:
+    """Return the processor time that the page and the node take for one screen."""
+    pids = page_pid, desk.node_pid
     before_s = sum(map(processor_s, pids))
     for _ in range(_SCREEN_REPEATS):
+        desk.rewind_news()
         window.get(path)
     return (sum(map(processor_s, pids)) - before_s) / _SCREEN_REPEATS
 
 
-def _measure_command_s(desk: Desk, words: Sequence[str]) -> float:
-    """Run a command at a terminal of 80 by 24, and return the processor time that it and the node took."""
+def _measure_command_s(desk: Desk, words: Sequence[str], helper_pids: Sequence[int] = ()) -> float:
+    """Run a command at a terminal of 80 by 24. Return the processor time that it, the node and the helpers took."""
     (desk.folder / "report.html").unlink(missing_ok=True)
+    desk.rewind_news()
     own = {"HAMKOR_HOME": str(desk.home.path), "HAMKOR_KEY": str(desk.key), "COLUMNS": "80", "LINES": "24"}
-    node_before_s = processor_s(desk.node_pid)
+    own["XDG_RUNTIME_DIR"] = str(desk.folder)
+    pids = desk.node_pid, *helper_pids
+    before_s = sum(map(processor_s, pids))
     screen, terminal = pty.openpty()
     with subprocess.Popen(
         [*HAMKOR, *words],
@@ -227,4 +264,4 @@ def _measure_command_s(desk: Desk, words: Sequence[str]) -> float:
         _pid, status, usage = os.wait4(command.pid, 0)
     os.close(screen)
     assert os.waitstatus_to_exitcode(status) in (0, 1), output.decode()
-    return usage.ru_utime + usage.ru_stime + processor_s(desk.node_pid) - node_before_s
+    return usage.ru_utime + usage.ru_stime + sum(map(processor_s, pids)) - before_s
