@@ -43,7 +43,7 @@ from node.client.connection import Node
 from node.home import Home
 from node.requests.elsewhere import add_elsewhere
 from node.requests.handlers.router import RequestRouter
-from node.requests.sealed.index import DecryptedIndex
+from node.requests.sealed.index import DecryptedIndex, DecryptionKeys
 from node.requests.sealed.joint_seizures import Below
 from node.requests.sealed.key_sharing import KeyDistributor
 from node.requests.sealed.merge import merge_answer, question
@@ -153,7 +153,8 @@ class Sealed:
             index.viewers, index.is_lazy = frozenset([ring.public]), is_lazy
         index.ledger.authority, index.ledger.postings = authority, self.postings
         index.terms, index.find_sealed = Terms(self.logs.terms), self.find_entry
-        index.decrypt(self.held, ring, self.entries)
+        index.keys = DecryptionKeys(self.held, ring, hidden_spaces=())
+        index.decrypt(self.entries)
         return index
 
 

@@ -43,7 +43,7 @@ from ledger.search.index import Index
 from ledger.search.sqlite.index_rows import SEALING
 from node.api.calls.sealed import UnreadForAnswer
 from node.api.request import as_value
-from node.requests.sealed.index import DecryptedIndex
+from node.requests.sealed.index import DecryptedIndex, DecryptionKeys
 from node.requests.sealed.key_reports import (
     awaited_view,
     crossings_view,
@@ -143,9 +143,9 @@ class SealedReader:
             self._catalogue = catalogue.with_places(arrived_places)
             self._basis_token = system_entropy(16)
             return True
-        index.catalogue, index.ring, index.hidden_spaces = catalogue, self._ring, self._hidden_spaces
+        index.keys = DecryptionKeys(catalogue, self._ring, self._hidden_spaces)
         if batch := self._decryptable[:_DECRYPT_BATCH]:
-            index.decrypt(catalogue, self._ring, _load_entries(ledger, batch), self._hidden_spaces)
+            index.decrypt(_load_entries(ledger, batch))
             self._lacks_checked_for = None
             del self._decryptable[: len(batch)]  # only now, so that a batch that fails is tried again
         return bool(self._decryptable) or index.index_some()
@@ -229,9 +229,10 @@ class SealedReader:
         catalogue, index, (postings, cuts) = self._catalogue, self._index, self._basis
         if catalogue is not None and index is not None and ledger.postings is postings and ledger.cuts == cuts:
             return catalogue, index
-        if (trust := (ledger.acts, ledger.postings.fingerprint, first_forks(ledger), ledger.cuts)) != self._trust:
+        forks = first_forks(ledger)
+        if (trust := (ledger.acts, ledger.postings.fingerprint, forks, ledger.cuts)) != self._trust:
             self._trust, self._basis_token = trust, system_entropy(16)
-        members = people(ledger.authority, ledger.acts, first_forks(ledger))
+        members = people(ledger.authority, ledger.acts, forks)
         if (
             catalogue is not None
             and index is not None
