@@ -138,11 +138,7 @@ class Reader:
         self.raw, self.at = raw, 0
 
     def take(self, size: int) -> bytes:
-        """Return the next `size` bytes.
-
-        ...
-        Read the next `size` bytes.
-        """
+        """Return the next `size` bytes."""
         start, self.at = self.at, self.at + size
         if self.at > len(self.raw):
             raise Malformed

@@ -51,11 +51,7 @@ class FleetSummary:
 
 
 def is_metered(links: int) -> bool:
-    """Return whether a node with this setting pays for each byte.
-
-    ...
-    Return whether a node that is set to open `links` links is taken to pay for each byte.
-    """
+    """Return whether a node that is set to open `links` links is taken to pay for each byte."""
     return 0 < links <= METERED_LINKS_MAX
 
 
