@@ -17,6 +17,7 @@ from ledger.storage.lmdb_store import open_lmdb
 from node.api.submit import run_request
 from node.client.connection import request
 from node.home.scrub import scrub
+from node.home.settings import format_settings
 from protocol.frame import Run
 from tests.bench.daily_history import DailyHistory
 from tests.bench.local import HAMKOR, Bench
@@ -29,8 +30,7 @@ from tests.support.page_world import PASSPHRASE, Units
 
 _GROWTH: Final = 10
 _RECORDS_PER_COMMIT: Final = 20  # so few entries are stored in the same way as single ones
-_LIVE_RECORDS: Final = 10
-_IDLE_S: Final = 30
+_LIVE_RECORDS: Final = 32
 _REST_S: Final = 0.5
 
 
@@ -110,21 +110,20 @@ def _measure_first_sync(pair: Pair) -> list[Figure]:
 
 
 def _measure_traffic(pair: Pair, history: DailyHistory) -> list[Figure]:
-    """Measure the bytes on one link, both ways: while nobody writes, and for a record with its checkpoints."""
+    """Make the second node a metered one, and measure the bytes both ways for a record with its checkpoints."""
+    node = pair.second
+    assert node.stop() == 0
+    node.home.settings_path.write_text(format_settings(replace(node.home.settings, links=1)))
+    pair.cluster.start([node], linked=False)
     pair.settle()
-    before, started = pair.wire_bytes(), time.perf_counter()
-    time.sleep(_IDLE_S)
-    idle_bytes_per_s = (pair.wire_bytes() - before) / (time.perf_counter() - started)
-    before, started = pair.wire_bytes(), time.perf_counter()
+    _wait_for_rest(node)
+    before = pair.wire_bytes()
     for runs in history.write_records(_LIVE_RECORDS, int(time.time()), gap_s=0):
         for run in runs:
             _submit(pair.first, run)
-            until(lambda: number(pair.second, "entries") >= number(pair.first, "entries"), WAIT_S, "the entry")
-    record_bytes = pair.wire_bytes() - before - idle_bytes_per_s * (time.perf_counter() - started)
-    return [
-        Figure("an idle link", idle_bytes_per_s * 86_400 / 1e6, "MB/day", 1),
-        Figure("a new record with its checkpoints", record_bytes / _LIVE_RECORDS / 1e3, "KB", 1),
-    ]
+            until(lambda: number(node, "entries") >= number(pair.first, "entries"), WAIT_S, "the entry")
+    record_bytes = (pair.wire_bytes() - before) / _LIVE_RECORDS
+    return [Figure("a new record with its checkpoints, metered", record_bytes / 1e3, "KB", 1)]
 
 
 def _measure_waits(units: Units, table: Table, round_count: int) -> None:

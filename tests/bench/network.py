@@ -128,8 +128,8 @@ def _show_sync(bench: Bench, ours: Sequence[Synced], others: dict[str, Figures],
     fewer = ", ".join(f"{name} {found.count:,}" for name, found in others.items() if found.count < bench.size)
     table.add(Row(
         "sync", f"full sync of {bench.size:,}, two processes, durable", rate, "records/s", verifies,
-        "one core verifies", beside(lambda one: one.rate), "9 x hypercore",
-        None if hyper is None else rate >= 9 * hyper.rate, f"fewer records: {fewer}" if fewer else "",
+        "one core verifies", beside(lambda one: one.rate), "10 x hypercore",
+        None if hyper is None else rate >= 10 * hyper.rate, f"fewer records: {fewer}" if fewer else "",
     ))  # fmt: skip
     table.add(Row(
         "sync", "full sync, processor time of both ends", middle(lambda one: one.processor_us), "us/record",
