@@ -11,19 +11,16 @@ from io import StringIO
 from pathlib import Path
 from unittest.mock import patch
 
-from keys.keyfile import load_key_file
 from ledger.entries.ledger import create, load
 from ledger.storage.lmdb_store import open_lmdb
 from node.cli.views import news_lines
 from node.home import open_home
 from node.text.cut_list import CutList
-from node.web.core.shift import Shift
 from protocol.bundle import BundleWriter, read_bundle
 from protocol.frame import decode_frame, encode_frame
 from protocol.message import Frame
 from tests.histories.officers import PASSPHRASE
-from tests.histories.page import _KeyInThisProcess
-from tests.support.page_world import serving_home
+from tests.support.page_world import serving_officer
 
 # Their JSON is complete, so all of it is compared, apart from the order of its lists.
 JSON_COMMANDS = (
@@ -69,10 +66,7 @@ def read_screens(town, node, officer, **words):
             status, out, err = town.run(line.format(**words), _who(line, officer), node)
         screens[line] = _describe(status, out + err, totals)
     screens[""].figures += _count_news(screens[""].text)
-    key_path = Path(f"{officer}.key").resolve()
-    with serving_home(open_home(Path(node).resolve()), key_path, Path.cwd()) as served:
-        signer, owner = load_key_file(key_path, PASSPHRASE)
-        served.workplace.shift = Shift(key_path, owner, _KeyInThisProcess(signer))
+    with serving_officer(node, officer, PASSPHRASE) as served:
         addresses = {page: page.format(**words) for page in PAGES}
         addresses["a plate"] = served.window.send("/find", {"words": words["plate"]})
         addresses["a table"] = served.window.send("/find", {"words": "type:seizure"})

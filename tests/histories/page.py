@@ -1,16 +1,12 @@
 """Opens every screen of the page that shows records, and compares it with the model's view."""
 
 import re
-from pathlib import Path
 
-from keys.keyfile import load_key_file
-from node.home import open_home
 from node.web.app import ADDRESSES
-from node.web.core.shift import Shift
 from tests.histories.model import HOME
 from tests.histories.officers import PASSPHRASE, REVOCABLE
 from tests.histories.outputs import stems, words_of
-from tests.support.page_world import serving_home
+from tests.support.page_world import serving_officer
 
 # These screens show only what records say now. The others also show corrections, remarks and proposals.
 CURRENT_SCREENS = ("/custody", "/cases", "/picture", "/picture/preview", "/picture/report", "/network", "/review")
@@ -38,10 +34,7 @@ def check_page(outputs):
     """Look at the page as an officer of the node who gives no purpose."""
     view = outputs.view
     officer = next(name for name, home in HOME.items() if home == view.node and name not in REVOCABLE)
-    key_path = Path(f"{officer}.key").resolve()
-    with serving_home(open_home(Path(view.node).resolve()), key_path, Path.cwd()) as served:
-        signer, owner = load_key_file(key_path, PASSPHRASE)
-        served.workplace.shift = Shift(key_path, owner, _KeyInThisProcess(signer))
+    with serving_officer(view.node, officer, PASSPHRASE) as served:
         window = served.window
 
         def read(path):
@@ -84,16 +77,3 @@ def _check_subject(outputs, window, read, word):
     has_label = "retracted" in chart.lower()
     facts = {other for record in outputs.view.shown if has_label or not record.is_retracted for other in record.words}
     assert words_of(chart) <= stems({*facts, word}), "the chart ties something that no record says"
-
-
-class _KeyInThisProcess:
-    """Saves the process in which the page would keep the officer's key."""
-
-    def __init__(self, signer):
-        self._signer = signer
-
-    def __getattr__(self, name):
-        return getattr(self._signer, name)
-
-    def forget(self):
-        self._signer = None

@@ -11,9 +11,9 @@ from keys.keyfile import load_key_file
 from node.cli import main
 from node.web.core.key_process import open_privately
 from tests.histories.officers import PASSPHRASE
-from tests.histories.page import _KeyInThisProcess
 from tests.support.cluster import until
 from tests.support.forked import Forked
+from tests.support.page_world import KeyInThisProcess
 
 
 @contextmanager
@@ -21,7 +21,7 @@ def unlocked(officer, *, has_cache=False):
     """Stand in for `hamkor unlock`. With `has_cache`, a process holds the key and what it decrypts, as it does then."""
     path = Path(f"{officer}.key").resolve()
     signer, owner = load_key_file(path, PASSPHRASE)
-    key = open_privately(path, PASSPHRASE) if has_cache else _KeyInThisProcess(signer)
+    key = open_privately(path, PASSPHRASE) if has_cache else KeyInThisProcess(signer)
     key.path, key.owner = path, owner
     with patch("node.app.core.session.find_unlocked_key", lambda: key), closing(key) if has_cache else nullcontext():
         yield key

@@ -12,16 +12,14 @@ from ledger.storage.lmdb_store import open_lmdb
 from node.app.reading.prior_records import describe_prior_records
 from node.home import open_home
 from node.system.clock import wall_ms
-from node.web.core.shift import Shift
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.frame import sign_run
 from tests.bench.work import admit
 from tests.histories.officers import PASSPHRASE
-from tests.histories.page import _KeyInThisProcess
 from tests.support.cluster import Cluster, seeded
 from tests.support.ledgers import ids_of
-from tests.support.page_world import serving_home
+from tests.support.page_world import serving_officer
 from tests.support.sealed_town import town
 
 __all__ = ["town"]
@@ -64,10 +62,7 @@ def seizure(number, grams=1000, **fields):
 
 @contextmanager
 def open_page():
-    key_path = Path("Karimov.key").resolve()
-    with serving_home(open_home(Path("mia-hq").resolve()), key_path, Path.cwd()) as served:
-        signer, owner = load_key_file(key_path, PASSPHRASE)
-        served.workplace.shift = Shift(key_path, owner, _KeyInThisProcess(signer))
+    with serving_officer("mia-hq", "Karimov", PASSPHRASE) as served:
         yield served
 
 

@@ -21,17 +21,18 @@ from threading import Thread
 from typing import Any
 from urllib.parse import urlencode, urlsplit
 
-from keys.keyfile import KeyOwner, create_key_file
+from keys.keyfile import KeyOwner, create_key_file, load_key_file
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.app.core.session import Session
 from node.cli.parsing.adapter import session_of
 from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.parser import parse
+from node.home import open_home
 from node.home.layout import Home, is_alive, socket_address
 from node.system.clock import wall_ms
 from node.system.subprocesses import python
-from node.web.core.shift import Workplace
+from node.web.core.shift import Shift, Workplace
 from node.web.server import PageServer
 from protocol.acts import Certify, encode_act
 from protocol.zone import written
@@ -243,6 +244,29 @@ def serving_home(home: Home, key: Path | None, folder: Path) -> Iterator[Served]
         server.stop()
         thread.join()
         workplace.close()
+
+
+class KeyInThisProcess:
+    """Saves the process in which the page would keep the officer's key."""
+
+    def __init__(self, signer):
+        self._signer = signer
+
+    def __getattr__(self, name):
+        return getattr(self._signer, name)
+
+    def forget(self):
+        self._signer = None
+
+
+@contextmanager
+def serving_officer(node: str, officer: str, passphrase: bytes) -> Iterator[Served]:
+    """The page of a home in the current folder, which an officer whose key is there too has entered."""
+    key_path = Path(f"{officer}.key").resolve()
+    with serving_home(open_home(Path(node).resolve()), key_path, Path.cwd()) as served:
+        signer, owner = load_key_file(key_path, passphrase)
+        served.workplace.shift = Shift(key_path, owner, KeyInThisProcess(signer))
+        yield served
 
 
 @contextmanager

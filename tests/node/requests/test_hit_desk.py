@@ -13,7 +13,7 @@ from node.requests.sealed.hit_desk import HitDesk
 from node.requests.sealed.reader import SealedReader
 from node.system.clock import wall_ms
 from protocol.frame import sign_run
-from tests.support.cluster import Cluster, seeded
+from tests.support.cluster import Cluster, seeded, until
 from tests.support.hit_network import HitNetwork
 
 pytestmark = pytest.mark.live
@@ -60,3 +60,27 @@ def test_a_desk_goes_on_after_each_start_and_floods_nothing_when_its_clock_is_se
     assert net.run("scc-hq", "Nazarova", "hit", "01 A 777 BC", "--why=a stop", "--clock-is-right")[0] == 9
     assert work(net, now_ms) == 3, "question, heard, and a round: by the log, this target is two days old"
     assert "call its desk, +998 71 120 76 00" in net.run("scc-hq", "Nazarova", "news")[1]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_a_running_desk_forgets_an_erased_target_and_learns_of_the_next(tmp_path: Path) -> None:
+    net = HitNetwork(tmp_path)
+    assert net.run("scc-hq", "scc", "desk", "--phone=+998 71 120 76 00", "--yes")[0] == 0
+    node = net.nodes["scc-hq"]
+
+    def list_targets() -> dict[str, str]:
+        answer = node.ask("hits", settle=True)
+        return {row["why"]: row["id"] for row in answer.get("rows", ())}
+
+    net.cluster.start([node], linked=False)
+    try:
+        net.run("scc-hq", "Nazarova", "hit", "01A777BC", "--keep", "--why=case 12")
+        until(list_targets, 30, "the target")
+        target = list_targets()["case 12"]
+        status, said = net.run("scc-hq", "Nazarova", "erase", target, "--reason=a mistake", "--yes")
+        assert status == 0, said
+        net.run("scc-hq", "Nazarova", "hit", "30B111CD", "--keep", "--why=case 13")
+        until(lambda: [*list_targets()] == ["case 13"], 30, "only the second target")
+    finally:
+        net.cluster.stop()

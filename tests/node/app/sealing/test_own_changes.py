@@ -52,6 +52,16 @@ def test_only_the_flag_adds_the_officers_own_records_and_each_change_comes_once(
     assert "is not a cursor" in town.refused("changes --since garbage+x")
 
 
+def test_with_a_locked_key_the_flag_gives_no_page_at_all(town, monkeypatch):
+    """A mirror would store the page's cursor, and never get the officer's records from before it."""
+    write(town, "add case title=Open")
+    write(town, f"add case title=Termiz {OWN}")
+    monkeypatch.setenv("HAMKOR_KEY", "Karimov.key")
+    status, out, err = town.run("changes --own")
+    assert (status != 0, out) == (True, "")
+    assert "passphrase" in err
+
+
 @pytest.mark.slow
 @pytest.mark.ci
 def test_own_report_comes_again_when_a_plain_entry_changes_what_counts(town):

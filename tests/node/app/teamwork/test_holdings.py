@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 
 from node.api.row_duties import holding_units
+from tests.histories.officers import PASSPHRASE
+from tests.support.page_world import serving_officer
 from tests.support.sealed_town import Town
 
 
@@ -106,6 +108,11 @@ def test_an_erased_exhibit_stays_without_its_text_with_those_who_hold_or_await_i
             assert f"{held[:7]}  its text is {state}" in text
             assert f"{given[:7]}  its text is {state}; given to scc-hq" in text
             assert "E-9" not in text
+        with serving_officer("scc-hq", "Tosheva", PASSPHRASE) as served:
+            screen = served.window.get("/custody")
+        assert (held[:7] in screen, given[:7] in screen) == (True, True)
+        assert f"its text is {state}; given to scc-hq" in screen
+        assert "E-9" not in screen
     assert town.json("audit scc-hq --charter charter --answers")["faults"] == []
 
 
