@@ -61,6 +61,7 @@ def _measure(bench: Bench, count: int) -> list[Figure]:
         units.cluster.start([pair.first], linked=False)
         _wait_for_rest(pair.first)
         assert pair.first.ask("show", prefix=history.last_sealed.hex())["kind"] == "record", "it reads what is sealed"
+        assert "not written" not in pair.first.home.log_path.read_text(), "it signs receipts and checkpoints"
         figures = [*_measure_first_sync(pair), *_measure_traffic(pair, history)]
         assert pair.second.stop() == 0
         _measure_waits(units, bench.table, bench.rounds)
@@ -80,6 +81,8 @@ def write_history(node: Node, count: int) -> DailyHistory:
             assert all(outcome.refused is None for outcome in result.outcomes)
             ledger.apply(result)
         scrub(node.home, ledger)
+        head = ledger.heads.get(node.key.public)
+    node.home.open_mark(node.key.public).adopt(head.size, head.id)  # or the node would take its key for a copy
     history.release_own_node()
     return history
 
