@@ -237,6 +237,9 @@ class Indexing:
 
     async def ask(self, question: Mapping[str, Value]) -> dict[str, Value]:
         """Ask the indexer about sealed entries (`channel.py`). Raises BusyError if it does not answer."""
+        with trio.move_on_after(_WAIT_S):
+            while self._channel is None and self._key is not None and not self.failure:  # the indexer is starting
+                await self.indexed.next.wait()
         if self._channel is None:
             raise BusyError(self.failure or SILENT)
         return await self._channel.ask(question)

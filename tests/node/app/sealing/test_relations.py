@@ -1,5 +1,6 @@
 """Relations between plain records, those that the node decrypts, and those that only the officer's key does."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -126,6 +127,17 @@ def test_list_with_a_locked_key_counts_the_officers_entries_without_fetching_the
     monkeypatch.delattr("node.app.reading.sealed.join_own_records")
     for line in ("find type:case", "alert list", "stats"):
         assert "for you that were not opened: 2;" in " ".join("".join(town.run(line)[1:]).split())
+
+
+@pytest.mark.live
+def test_node_with_sealed_records_starts_without_a_warning_about_its_indexer(town: Town) -> None:
+    write(town, f"add case title=Termiz {FOR_NODE}")
+    town.ok("find type:case")  # so that the index is complete before the node starts
+    with running("mia-hq"):
+        assert "Termiz" in town.ok("find type:case")
+        assert town.json("status")["running"]
+    lines = [*map(json.loads, Path("mia-hq/hamkor.log").read_text().splitlines())]
+    assert {line["level"] for line in lines} == {"info"}, lines
 
 
 @pytest.mark.live
