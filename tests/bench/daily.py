@@ -23,7 +23,7 @@ from tests.bench.daily_history import DailyHistory
 from tests.bench.local import HAMKOR, Bench
 from tests.bench.pair import WAIT_S, Pair, holding, number
 from tests.bench.table import Row, Table, timed
-from tests.bench.wire import folder_bytes, own_memory, processor_s
+from tests.bench.wire import folder_bytes, own_memory, own_processor_s, processor_s
 from tests.bench.years import Desk, measure_commands, measure_first_look, measure_screens
 from tests.support.cluster import Node, until
 from tests.support.page_world import PASSPHRASE, Units
@@ -93,16 +93,20 @@ def _measure_first_sync(pair: Pair) -> list[Figure]:
     node.start()
     until(lambda: pair.connected, 60, "a connection", poll_s=0.001)
     started = time.perf_counter()
+    pids = _pid(pair.first), _pid(node)
+    before_s = sum(map(own_processor_s, pids))
     pair.cluster.ready(node)
     with holding(node, entries) as holds:
         until(holds, WAIT_S, "the first sync", poll_s=0.005)
     sync_s, wire_bytes = time.perf_counter() - started, pair.wire_bytes()
+    spent_s = sum(map(own_processor_s, pids)) - before_s
     until(lambda: number(node, "projected") >= entries, WAIT_S, "the index", poll_s=0.1)
     searchable_s = time.perf_counter() - started
     _wait_for_rest(node)
     index_bytes = sum(path.stat().st_size for path in node.home.path.glob("search.db*"))
     return [
         Figure("first sync", sync_s, "s"),
+        Figure("  processor time of both nodes, without indexing", spent_s, "s"),
         Figure("  until searchable", searchable_s, "s"),
         Figure("  until all checkpoints are compared", time.perf_counter() - started - _REST_S, "s"),
         Figure("  on the wire", wire_bytes / 1e6, "MB"),

@@ -66,7 +66,7 @@ def own_memory(pid: int) -> tuple[int, int]:
 
 def processor_s(pid: int) -> float:
     """Seconds on the processor that a process and its children have used, those still running included."""
-    return _spent(pid) + sum(processor_s(child) for child in _children(pid))
+    return own_processor_s(pid) + sum(processor_s(child) for child in _children(pid))
 
 
 def _children(pid: int) -> list[int]:
@@ -74,7 +74,8 @@ def _children(pid: int) -> list[int]:
     return [int(child) for thread in threads for child in thread.read_text().split()]
 
 
-def _spent(pid: int) -> float:
+def own_processor_s(pid: int) -> float:
+    """Seconds on the processor without those of the children that still run, such as a node's indexer."""
     fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     return sum(map(int, fields[11:15])) / _TICKS
 
