@@ -226,6 +226,7 @@ class Indexing:
         self, space: bytes, kind: str, body: bytes, refs: Sequence[EntryId] = ()
     ) -> list[tuple[str, bytes | None, bytes]]:
         """Return the (kind, space, body) drafts that this node must sign to seal an entry for a compartment."""
+        await self.caught_up(patient=False)  # or the indexer would miss the keys that it has just made, and make more
         answer = await self.ask({"op": "seal", "space": space, "kind": kind, "body": body, "refs": [*refs]})
         return cast("list[tuple[str, bytes | None, bytes]]", answer["drafts"])
 

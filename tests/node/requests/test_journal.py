@@ -295,3 +295,19 @@ def test_readings_sealed_to_a_lost_key_do_not_stop_those_after_them(tmp_path: Pa
     renewed = ReadingJournal(path, ledger, NEXT.public, unseal=NEXT.unseal)
     assert renewed.next() == noted(0)
     assert renewed.pending() == [noted(0), noted(2)]
+
+
+def test_writing_a_long_journal_reads_each_written_entry_once(tmp_path: Path, monkeypatch) -> None:
+    node = Node(tmp_path / "journal", a_ledger())
+    node.journal.add([noted(number) for number in range(1, 41)])
+    log_entries, page_sizes = Ledger.log_entries, []
+
+    def count_entries(*arguments):
+        page = log_entries(*arguments)
+        page_sizes.append(len(page))
+        return page
+
+    monkeypatch.setattr(Ledger, "log_entries", count_entries)
+    while node.write_next():
+        continue
+    assert (node.ledger.log(NODE.public).size, sum(page_sizes)) == (40, 40)
