@@ -7,7 +7,6 @@ import json
 import os
 import pty
 import socket
-import struct
 import subprocess
 import time
 from collections.abc import Iterator, Sequence
@@ -32,7 +31,7 @@ from tests.bench.pair import number
 from tests.bench.table import Row, Table, rounds
 from tests.bench.wire import processor_s
 from tests.bench.work import admit, plate, word
-from tests.support.cluster import Cluster, seeded, sign_run, until
+from tests.support.cluster import Cluster, peer_pid, seeded, sign_run, until
 from tests.support.page_world import PASSPHRASE, Units, Window, account_page
 
 _REPORT: Final = "report last month -o report.html"
@@ -126,7 +125,7 @@ def _unlock_key(desk: Desk) -> Iterator[int]:
         _measure_command_s(desk, ["find", "type:case"])  # fills the keeper's cache
         with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as keeper:
             keeper.connect(str(desk.folder / "hamkor" / SOCKET))
-            pid, _uid, _gid = struct.unpack("3i", keeper.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
+            pid = peer_pid(keeper)
         yield pid
     finally:
         _measure_command_s(desk, ["lock"])

@@ -2,6 +2,8 @@
 
 import os
 import signal
+import socket
+import struct
 import subprocess
 import sys
 import time
@@ -278,6 +280,11 @@ class Cluster:
         """End all processes."""
         for node in self.nodes:
             node.kill()
+
+
+def peer_pid(stream: socket.socket) -> int:
+    """The process at the other end of a connected Unix socket."""
+    return int(struct.unpack("3i", stream.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i")))[0])
 
 
 def until(true: Callable[[], bool], wait_s: float, what: str, poll_s: float = 0.02) -> float:

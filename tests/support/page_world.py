@@ -8,7 +8,6 @@ import random
 import re
 import signal
 import socket
-import struct
 import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager, redirect_stdout
@@ -36,7 +35,7 @@ from node.web.core.shift import Shift, Workplace
 from node.web.server import PageServer
 from protocol.acts import Certify, encode_act
 from protocol.zone import written
-from tests.support.cluster import CHEAP, HANGS_S, Cluster, seeded, sign_run, until
+from tests.support.cluster import CHEAP, HANGS_S, Cluster, peer_pid, seeded, sign_run, until
 
 PASSPHRASE = "kuzatuv posti 7"
 OFFICERS = {
@@ -134,9 +133,7 @@ def stop_node(home: Home) -> None:
     """Stop the node that a page has started in this home, if it runs. The kernel says which process that is."""
     with socket.socket(socket.AF_UNIX) as stream, socket_address(home.socket_path) as address:
         if stream.connect_ex(address) == 0:
-            os.kill(
-                struct.unpack("3i", stream.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0], signal.SIGTERM
-            )
+            os.kill(peer_pid(stream), signal.SIGTERM)
     until(lambda: not is_alive(home), 60, "the node has stopped")
 
 

@@ -8,7 +8,6 @@ import os
 import re
 import signal
 import socket
-import struct
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -24,7 +23,7 @@ from node.api.framing import framed
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.web.core.key_process import open_privately
-from tests.support.cluster import until
+from tests.support.cluster import peer_pid, until
 from tests.support.erasures import certify_chiefs
 from tests.support.office import SECRET, SEIZURE, Office
 from tests.support.sealed_nodes import files_with, has_indexed, write
@@ -71,7 +70,7 @@ def settle(office: Office) -> None:
 def keeper() -> int:
     with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as stream:
         stream.connect(str(own_folder() / SOCKET))
-        return int(struct.unpack("3i", stream.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0])
+        return peer_pid(stream)
 
 
 def living() -> dict[int, int]:
