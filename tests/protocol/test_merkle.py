@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 
 from protocol.merkle import (
     EMPTY_ROOT,
+    KeyedTree,
     append,
     consistency_proof,
     inclusion_proof,
@@ -19,6 +20,7 @@ from protocol.merkle import (
     is_included,
     is_included_in_subtree,
     root,
+    shrink,
     tree_root,
 )
 from tests.support.paths import ROOT
@@ -207,3 +209,24 @@ def test_published_roots_of_the_rfc_6962_tree() -> None:
                 assert tree_root(leaves[:size]) == base64.b64decode(published), case["case"]
                 seen.add(size)
     assert len(seen) >= 4
+
+
+def test_a_shrunk_range_is_the_range_of_the_longest_prefix_that_ends_with_a_peak() -> None:
+    leaves = [leaf(number) for number in range(40)]
+    for size in range(40):
+        peaks = append((), 0, leaves[:size])
+        peak_ends = {size >> bits << bits for bits in range(8)}
+        for most in range(42):
+            expected = max(end for end in peak_ends if end <= most)
+            assert shrink(peaks, size, most) == (expected, append((), 0, leaves[:expected]))
+
+
+@given(st.lists(st.dictionaries(st.integers(0, 12), st.none() | st.integers(0, 99), max_size=9), max_size=8))
+def test_a_keyed_tree_has_the_naive_root_after_any_updates(updates: list[dict[int, int | None]]) -> None:
+    tree = KeyedTree()
+    expected: dict[bytes, bytes | None] = {}
+    for update in updates:
+        changes = {bytes([key]): None if number is None else leaf(number) for key, number in update.items()}
+        tree.update(changes)
+        expected |= changes
+        assert tree.root() == naive([value for _, value in sorted(expected.items()) if value is not None])
