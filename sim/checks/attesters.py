@@ -10,9 +10,9 @@ from hashlib import sha256
 from typing import Final
 
 from keys.signing import PublicKey
-from ledger.entries.checkpoint_store import KIND, PastRoots, draft_next, is_due, stated
+from ledger.entries.checkpoint_store import KIND, PastRoots, draft_next, is_due, latest, stated
 from protocol.charter import Charter
-from protocol.checkpoint import CheckpointChain, parse_checkpoint
+from protocol.checkpoint import CheckpointChain, State, parse_checkpoint
 from protocol.entry import EntryId
 from protocol.frame import Draft
 from sim.actors.writers import Writers, Written
@@ -21,7 +21,7 @@ from sim.machines.stage import Machine, Stage
 
 CALM_S: Final = 4  # between a machine's checks of whether to attest, once the faults have stopped
 # how many of a world's checkpoints are compared with the machine's disk, which is the costliest check
-JUDGED: Final = 6
+JUDGED: Final = 8
 
 
 class Attesters:
@@ -101,6 +101,10 @@ class Attesters:
         model = judge_world(self._charter, self._writers.signed, (), [machine])
         counted = {key: ids for key, ids in model.counted.items() if ids}
         checkpoint = parse_checkpoint(bodies[0])
+        with machine.storage.read() as view:
+            previous = latest(view, machine.key.public)
+        if previous is not None and not checkpoint.full:
+            counted = self._leave_out_lagging(machine.key.public, previous.state, counted)
         sizes = sum(map(len, counted.values()))
         if (checkpoint.logs, checkpoint.entries, checkpoint.root) != (
             len(counted),
@@ -109,8 +113,25 @@ class Attesters:
         ):
             self._stage.problems.append(
                 f"invariant 3: machine {machine.number} attests {checkpoint.entries} entries in {checkpoint.logs} logs,"
-                f" of what is on its disk {sizes} count in {len(counted)}"
+                f" of what is on its disk it must attest {sizes} in {len(counted)}"
             )
+
+    def _leave_out_lagging(
+        self, node: PublicKey, before: State, counted: dict[PublicKey, list[EntryId]]
+    ) -> dict[PublicKey, list[EntryId]]:
+        """Return the entries that a checkpoint of `node` must attest, if it is not full and follows `before`."""
+        keys = sorted(counted)
+        lags: dict[PublicKey, int] = {}  # in the order of the ring
+        for key in [key for key in keys if key > node] + [key for key in keys if key < node]:
+            size, last_id = before.get(key, (0, None))
+            new_kinds = {self._writers.signed[entry_id].kind for entry_id in counted[key][size:]}
+            if size and new_kinds == {KIND} and counted[key][size - 1] == last_id:
+                lags[key] = len(counted[key]) - size
+        if lags:
+            del lags[next(iter(lags))]
+        if lags:
+            del lags[max(lags, key=lags.__getitem__)]
+        return {key: ids[: len(ids) - lags.get(key, 0)] for key, ids in counted.items()}
 
 
 def check_attested(stage: Stage, writers: Writers) -> list[str]:

@@ -1,13 +1,17 @@
 """Nodes of the released program and of today's in one network."""
 
+import subprocess
+import sys
 from collections.abc import Iterator
 from contextlib import closing
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 from keys.signing import SigningKey
+from ledger.entries.checkpoint_store import latest
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.home import Home
@@ -19,7 +23,7 @@ from protocol.entry import NetworkId, Place, sign_row
 from protocol.frame import Run
 from protocol.version import RELEASED, THIS
 from sim.actors.hostile import without_body
-from tests.support.cluster import Cluster, seeded, seizure, sign_run, until
+from tests.support.cluster import Cluster, Node, seeded, seizure, sign_run, until
 from tests.support.ledgers import ids_of
 from tests.support.released import RELEASES, released_program, released_store
 from tests.support.released_bundles import bundle, certified
@@ -205,3 +209,43 @@ def test_released_node_that_reads_void_certificates_is_to_be_upgraded(two: Clust
     assert "node-0 and node-1" in out
     assert "the logs that differ: officer 0" in out
     assert "node-1 runs hamkor 0.1, which accepts void certificates: upgrade it" in out
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_released_node_agrees_with_checkpoints_that_leave_logs_behind(tmp_path: Path, tmp_path_factory) -> None:
+    cluster = Cluster.found(tmp_path, nodes=5, checkpoint_s=1)
+    new, old = cluster.nodes[0], cluster.nodes[-1]
+    old.program = released_program(tmp_path_factory.getbasetemp(), RELEASES[-1])
+
+    def is_receipted_by_all(node: Node, record: bytes) -> bool:
+        (row,) = node.ask("receipts", prefix=record.hex()) or [{"nodes": [{"checkpoint": None}]}]
+        return all(receipt["checkpoint"] and receipt["checkpoint"]["verdict"] == "agrees" for receipt in row["nodes"])
+
+    def has_left_a_log_behind() -> bool:
+        """Return whether the last checkpoint lacks entries that its node held before the last record."""
+        with closing(open_lmdb(new.home.store_path, readonly=True)) as storage, storage.read() as view:
+            state = latest(view, new.key.public).state
+        return any(state.get(key, (size,))[0] < size for key, size in held_sizes.items())
+
+    try:
+        cluster.start()
+        for number in range(3):
+            until(cluster.converged, 30, "one ledger")
+            with closing(open_lmdb(new.home.store_path, readonly=True)) as storage:
+                held_sizes = {head.key: head.size for head in load(storage).heads}
+            (record,) = cluster.write_ids(new, cluster.officers[0], [seizure(number)])
+            for node in (new, old):
+                until(partial(is_receipted_by_all, node, record), 30, "receipts")
+        assert has_left_a_log_behind()
+        for node in (new, old):
+            rows = node.status()["checkpoints"]["nodes"]
+            assert [(row["behind"]["entries"], row["differing"], row["otherwise"]) for row in rows] == [
+                (0, [], None)
+            ] * 5
+        until(cluster.converged, 30, "one ledger")
+    finally:
+        cluster.stop()
+    audit = [sys.executable, "-m", "node.cli", "audit", str(new.home.path), "--charter", str(new.home.path / "charter")]
+    done = subprocess.run(audit, cwd=old.program, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr

@@ -91,8 +91,21 @@ class Node {
     const state = [...others, ...this.log.filter(([kind]) => kind !== "checkpoint")];
     const at = Math.max(from, this.attestedAt + (this.isAwaited ? 10 : INTERVAL));
     if (state.join() === this.attested?.join() || at > until) return;
-    this.log.push(["checkpoint", counting.length]);
+    const isFull = this.log.filter(([kind]) => kind === "checkpoint").length % 64 === 0;
+    this.heads = new Map([...this.ledger.counting, ...(isFull ? [] : this.staying())]);
+    this.log.push(["checkpoint", [...this.heads.values()].flat().length]);
     Object.assign(this, { attested: state, attestedAt: at, isAwaited: false });
+  }
+
+  /** The logs that stay as the checkpoint before had them: those that lag, but for two. */
+  staying() {
+    const own = ownKey(this.ledger);
+    const gained = ([key, old]) => (this.ledger.counting.get(key) ?? []).slice(old.length);
+    const continues = ([key, old]) => old.length > 0 && same(this.ledger.counting.get(key)?.[old.length - 1]?.id ?? null, old.at(-1).id);
+    const lags = (log) => continues(log) && gained(log).length > 0 && gained(log).every(({ kind }) => kind === "checkpoint");
+    const lagging = [...this.heads].filter(lags).sort(([a], [b]) => (a < b ? -1 : 1));
+    const ring = [...lagging.filter(([key]) => key > own), ...lagging.filter(([key]) => key < own)];
+    return ring.slice(1).sort((a, b) => gained(b).length - gained(a).length).slice(1);
   }
 }
 

@@ -220,6 +220,11 @@ def test_checkpoint_that_leaves_out_a_log_is_found(monkeypatch: pytest.MonkeyPat
     assert "of what is on its disk" in violations(ATTESTED)
 
 
+def test_checkpoint_that_advances_every_log_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(attest, "_thin_out", lambda _reader, _me, _before, found: found)
+    assert "of what is on its disk" in violations(ATTESTED)
+
+
 @pytest.mark.slow
 @pytest.mark.ci
 def test_checkpoints_that_answer_one_another_are_found(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -12,6 +12,7 @@ from protocol.codec import encode
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
 from protocol.merkle import tree_root
+from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.proof_cast import ProofScript
 from sim.vectors.fixtures.story import Story
 from sim.vectors.fixtures.vector_cast import Case, filler, founded
@@ -159,6 +160,53 @@ def _make_checkpoint_cases() -> Iterator[Case]:
         day.records("ali", 1)
         day.add_step(["checkpoint", count], wait_s=_INTERVAL_S)
     yield day.to_case("of 64 checkpoints in a row one is full")
+
+
+def _start_fleet() -> tuple[_NodeDay, list[str]]:
+    """Return a day on which N has attested a checkpoint of each of five nodes, and those in the ring of keys from N."""
+    day, nodes = _NodeDay("checkpoint"), [f"post {number}" for number in range(50, 55)]
+    for node in nodes:
+        day.hire("scc", node, "node", "scc")
+        day.attest(node)
+    day.start_node(["checkpoint", 14])
+    own_key = signer("N").public
+    ring = sorted(nodes, key=lambda node: (signer(node).public < own_key, signer(node).public))
+    assert signer(ring[-1]).public < own_key < signer(ring[0]).public, "the ring must pass the highest key"
+    return day, ring
+
+
+def _make_lagging_cases() -> Iterator[Case]:
+    """Yield cases about the logs that have grown by checkpoints alone. Each step has one record of ali."""
+
+    def add_round(day: _NodeDay, new_checkpoints: dict[str, int], attested_entries: int) -> None:
+        for node, count in new_checkpoints.items():
+            for _ in range(count):
+                day.attest(node)
+        day.records("ali", 1)
+        day.add_step(["checkpoint", attested_entries], wait_s=_INTERVAL_S)
+
+    day, ring = _start_fleet()
+    add_round(day, dict(zip(ring, (1, 2, 6, 3, 4), strict=True)), 14 + 1 + 1 + 6)
+    yield day.to_case("of the logs that lag, the next in the ring and the one that lags most advance")
+    add_round(day, {}, 22 + 1 + 2 + 4)
+    add_round(day, {}, 29 + 1 + 3)
+    yield day.to_case("logs that lag advance with later checkpoints, though they have not grown again")
+
+    day, ring = _start_fleet()
+    add_round(day, dict(zip(ring, (1, 2, 1, 1, 2), strict=True)), 14 + 1 + 1 + 2)
+    add_round(day, {ring[4]: 1}, 18 + 1 + 1 + 3)
+    yield day.to_case("of two logs that lag as much, the first in the ring advances")
+
+    day, ring = _start_fleet()
+    day.write(ring[3], "unheard-of", b"\x80")
+    add_round(day, dict(zip(ring, (1, 1, 4, 2, 1), strict=True)), 14 + 1 + 1 + 4 + 3)
+    yield day.to_case("a log that has gained any other entry advances, with its checkpoints")
+
+    day, ring = _start_fleet()
+    for entries in range(15, 78):
+        add_round(day, {}, entries)
+    add_round(day, dict.fromkeys(ring, 1), 77 + 1 + 5)
+    yield day.to_case("a full checkpoint advances every log")
 
 
 def _make_early_checkpoint_cases() -> Iterator[Case]:
@@ -352,6 +400,7 @@ def make_duty_vectors() -> tuple[str, list[Case], list[Case]]:
     groups = (
         _make_version_and_address_cases,
         _make_checkpoint_cases,
+        _make_lagging_cases,
         _make_early_checkpoint_cases,
         _make_alarm_cases,
         _make_unknown_act_cases,
