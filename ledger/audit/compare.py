@@ -59,7 +59,11 @@ class _Divergence:
 
 
 def compare(sources: Sequence[Compared]) -> Comparison:
-    """Compare audited sources, and return the entries that one lacks and the forks that none shows alone."""
+    """Compare audited sources, and return the entries that one lacks and the forks that none shows alone.
+
+    An altered source is left out, because its ids may accuse an author of a fork.
+    """
+    sources = _drop_altered(sources)
     findings = Findings()
     divergences: list[_Divergence] = []
     for longest, others in _group_by_longest(sources).values():
@@ -81,12 +85,17 @@ def compare(sources: Sequence[Compared]) -> Comparison:
 
 def count_missing(sources: Sequence[Compared]) -> dict[str, int]:
     """Return how many entries each source lacks that another has. Complete sources are left out."""
+    sources = _drop_altered(sources)
     missing = dict.fromkeys((source.name for source in sources), 0)
     for key in {key for source in sources for key in source.audited.held}:
         sizes = {source.name: _get_verified_log(source, key).size for source in sources}
         for name, size in sizes.items():
             missing[name] += max(sizes.values()) - size
     return {name: count for name, count in missing.items() if count}
+
+
+def _drop_altered(sources: Sequence[Compared]) -> list[Compared]:
+    return [source for source in sources if not source.audited.report.altered]
 
 
 def _group_by_longest(

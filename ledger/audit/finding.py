@@ -5,12 +5,15 @@ The texts of a finding are translatable: English in JSON, the user's language el
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
-from typing import Final, TypeAlias
+from typing import Final, Literal, TypeAlias
 
 from keys.translatable import TranslatableMessage, translatable
+from ledger.audit.reach import AgencyReach
 
 LISTED_MAX: Final = 10_000  # the most faults that are listed, and the most notes; further ones are only counted
 
+# "altered": it shows that the source was changed after it was signed. "follows": that change may be its only cause.
+FindingCause: TypeAlias = Literal["altered", "follows"]
 Owners: TypeAlias = "Callable[[bytes | None], tuple[str | None, str | None]]"  # key -> name and agency
 
 
@@ -28,6 +31,7 @@ class Finding:
     owner: str | None = None  # the name in the certificate, or for a root key the agency's title
     agency: str | None = None
     source: str | None = None  # which of several files or homes; None if it concerns all, or there is only one
+    cause: FindingCause | None = None  # if it is set, the finding is no evidence against the owner of the log
 
     @property
     def detail(self) -> str:
@@ -53,6 +57,7 @@ class Finding:
             "means": self.means,
             "detail": self.detail,
             "source": self.source,
+            "cause": self.cause,
         }
 
 
@@ -73,6 +78,8 @@ class Report:
     note_count: int
     # the inventory of sealed entries and their readers; None if nothing is sealed
     sealed: Mapping[str, object] | None = None
+    altered: bool = False  # the source was changed after its entries were signed
+    reach: tuple[AgencyReach, ...] | None = None  # None if the source is altered, or of another network
 
     @property
     def sound(self) -> bool:
@@ -93,6 +100,8 @@ class Report:
             "fault_count": self.fault_count,
             "notes": [note.to_json() for note in self.notes],
             "note_count": self.note_count,
+            "altered": self.altered,
+            "reach": None if self.reach is None else [agency.to_json() for agency in self.reach],
         } | ({} if self.sealed is None else {"sealed": self.sealed})
 
 
@@ -104,6 +113,13 @@ class Findings:
         self.notes: list[Finding] = []
         self.fault_count = 0
         self.note_count = 0
+        self.is_other_network = False  # then no signature holds, although nothing was altered
+        self._altered_logs: set[bytes | None] = set()
+
+    @property
+    def is_altered(self) -> bool:
+        """True if the source holds something that no node would have admitted, or lacks something in between."""
+        return bool(self._altered_logs) and not self.is_other_network
 
     def fault(
         self,
@@ -121,6 +137,25 @@ class Findings:
         self.fault_count += 1
         if len(self.faults) < LISTED_MAX:
             self.faults.append(Finding(kind, key, seq, known, found, expected, means, source=source))
+
+    def alteration(
+        self,
+        kind: str,
+        key: bytes | None,
+        seq: int | None,
+        known: bytes | None,
+        found: str,
+        expected: str,
+        means: str,
+    ) -> None:
+        """Record a fault which shows that the source itself was changed. The first one is listed in any case."""
+        if not self._altered_logs:
+            del self.faults[LISTED_MAX - 1 :]
+        self._altered_logs.add(key)
+        self.fault_count += 1
+        if len(self.faults) < LISTED_MAX:
+            cause: FindingCause | None = None if self.is_other_network else "altered"
+            self.faults.append(Finding(kind, key, seq, known, found, expected, means, cause=cause))
 
     def note(
         self,
@@ -141,6 +176,28 @@ class Findings:
     def more_faults(self, count: int) -> None:
         """Add `count` faults to the total without listing them."""
         self.fault_count += count
+
+    def blame_alterations(self) -> None:
+        """If the source is altered, list that first, and charge no key with what may only follow from it.
+
+        One changed certificate leaves honest officers uncertified, and one changed id makes true checkpoints false.
+        Only a fork still stands, because two valid signatures prove it. Call this after all checks.
+        """
+        if not self.is_altered:
+            return
+        means = translatable("this may only follow from the change to this copy, so it is no evidence against anybody")
+
+        def excuse(finding: Finding) -> Finding:
+            if finding.cause is not None or finding.kind == "fork":
+                return finding
+            return replace(finding, means=means, cause="follows")
+
+        self.faults = sorted(map(excuse, self.faults), key=lambda fault: fault.cause != "altered")
+        self.notes = [excuse(note) if self._may_follow(note) else note for note in self.notes]
+
+    def _may_follow(self, note: Finding) -> bool:
+        """Return whether a note is about an altered log, or may rest on a certificate or checkpoint in one."""
+        return note.key in self._altered_logs or note.kind not in ("erased", "void", "since")
 
     def named(self, owners: Owners) -> tuple[tuple[Finding, ...], tuple[Finding, ...]]:
         """Return the faults and the notes, with the owner and agency of each filled in from `owners`."""

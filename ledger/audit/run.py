@@ -37,7 +37,11 @@ the checks in the order in which they run, each under the kind of fault that it 
                    (`hit_checks.py`). Without a key, `desk_traffic.py` counts the questions.
 
 `authority.py` derives standing and cutoffs from the authentic acts. What counts of each log, and the ledger root,
-follow from them (SPEC.md 4.4.4). `compare.py` compares several sources.
+follow from them (SPEC.md 4.4.4). `reach.py` says until when each agency's nodes attest the source, and `compare.py`
+compares several sources.
+
+A fault that no node would have admitted shows that the source itself is altered. Such faults are listed first, and the
+others are then charged to nobody (`Findings.blame_alterations`).
 
 Notes are not faults. They report erased or withheld bodies (`erased`), bodies that do not parse (`malformed`), stored
 entries that do not count (`void`, `disputed`, `uncertified`), settled forks (`fork`), checkpoints that attest entries

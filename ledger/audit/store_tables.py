@@ -45,6 +45,7 @@ class IndexAudit:
     def __init__(self, view: Undamaged, findings: Findings) -> None:
         self._view = view
         self._report_fault = findings.fault
+        self._report_alteration = findings.alteration
         self.keys: dict[int, PublicKey] = {}  # a log's number -> its key
         self._states: dict[PublicKey, LogState] = {}
         self._row_count = 0
@@ -118,7 +119,7 @@ class IndexAudit:
                 observed = translatable(
                     "a block of rows, from {place} on, is damaged and cannot be read", place=first.hex()[:64]
                 )
-                self._report_fault(
+                self._report_alteration(
                     "format",
                     None,
                     None,
@@ -139,7 +140,7 @@ class IndexAudit:
                 "the block that holds {which} of the log is damaged and cannot be read", which=description
             )
             means = translatable("they are lost from this store; other nodes may have them")
-            self._report_fault(
+            self._report_alteration(
                 "format", key, seq, None, observed, translatable("an intact block with a correct checksum"), means
             )
 

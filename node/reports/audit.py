@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from node.reports.audit_desks import hit_sections
+from node.reports.audit_reach import REACH_LIMIT, REACH_TITLE, describe_agency_reach, describe_node_reach
 from node.text.formatting import safe, when
 from node.text.i18n import _, language, noted, translate
 from protocol.ledger_size import ledger_size
@@ -63,6 +64,7 @@ _INDEX_STATES: Final = {
     "differs": noted("DIFFERS from the entries"),
     "outdated": noted("not compared: this version would build it again"),
 }
+_FAULTS_OF_THE_COPY: Final = frozenset({"held-back", "gap", "missing", "index", "answers"})  # in any source
 _DIGEST_DIGITS: Final = 32  # that are read out over the telephone
 _COLUMNS: Final = ("source", "class", "kind", "owner", "agency", "key", "seq", "id", "found", "expected", "means")
 _SENTENCE_COLUMNS: Final = ("found", "expected", "means")
@@ -91,6 +93,14 @@ class AuditPart(NamedTuple):
     report: Mapping[str, Any]
 
 
+class FindingSection(NamedTuple):
+    """Findings under one heading. `total` includes those that are not listed."""
+
+    title: str
+    findings: Sequence[Mapping[str, Any]]
+    total: int
+
+
 def audit_csv(found: Mapping[str, Any]) -> bytes:
     """Return CSV with a line for each finding, in UTF-8 with the byte order mark that spreadsheets look for."""
     out = io.StringIO()
@@ -117,7 +127,7 @@ def audit_csv(found: Mapping[str, Any]) -> bytes:
 
 def audit_page(found: Mapping[str, Any], network: str, explanation: Sequence[str] = ()) -> bytes:
     """Return the audit as an HTML page, with the lines of `explanation` below its verdict. Cost: O(findings)."""
-    parts = [_section(part, network) for part in audit_parts(found)]
+    parts = [_section(part, network, is_compared="sources" in found) for part in audit_parts(found)]
     title = _("Audit of {network}").format(network=network)
     footer = _("Created by hamkor audit, which recomputes everything and trusts only the charter.")
     body = [
@@ -151,6 +161,38 @@ def verdict_text(report: Mapping[str, Any]) -> str:
     if _needs_upgrade(report):
         return _("NO VERDICT: upgrade hamkor")
     return _("SOUND") if report["verdict"] == "sound" else _("FAULTY")
+
+
+def headline(report: Mapping[str, Any]) -> str:
+    """Return the verdict on one source, which says at once if the copy itself is at fault."""
+    if is_altered(report):
+        return _("{verdict}: this copy was altered").format(verdict=verdict_text(report))
+    return verdict_text(report)
+
+
+def is_altered(report: Mapping[str, Any]) -> bool:
+    """Return whether a source was changed, and no innocent cause of that is known."""
+    return bool(report.get("altered")) and "damaged" not in report
+
+
+def alteration_lines(report: Mapping[str, Any], *, is_compared: bool) -> list[str]:
+    """Say what it means that a source is altered, and what to do. Return [] for any other source."""
+    if not is_altered(report):
+        return []
+    lines = [
+        _(
+            "A person or a failing disk changed this copy after its entries were signed. That is no evidence against "
+            "their authors. Find out who made and kept the copy, and audit one from another node."
+        )
+    ]
+    if is_compared:
+        lines.append(_("It is not compared with the other sources."))
+    return lines
+
+
+def is_about_copy(finding: Mapping[str, Any]) -> bool:
+    """Return whether a finding is about this copy of a log, and not about what the log's owner did."""
+    return finding.get("cause") is not None or finding["kind"] in _FAULTS_OF_THE_COPY
 
 
 def explain_older_sources(found: Mapping[str, Any], missing: Mapping[str, int], charter: Path) -> list[str]:
@@ -195,7 +237,10 @@ def _summary_html(audit: Mapping[str, Any]) -> str:
     faults = sum(int(source["fault_count"]) for source in sources if "damaged" not in source)
     faults += int(audit["fault_count"]) if "sources" in audit else 0
     damaged = [str(source["source"]) for source in sources if "damaged" in source]
-    reasons = [f"{_('faults')}: {faults}"] if faults else []
+    altered = [str(source["source"]) for source in sources if is_altered(source)]
+    reasons = [_("altered after signing: {names}").format(names=", ".join(altered))] if altered else []
+    if faults:
+        reasons.append(f"{_('faults')}: {faults}")
     if damaged:
         reasons.append(_("damaged in transit, get new copies: {names}").format(names=", ".join(damaged)))
     reasons = reasons or [_("No fault was found.")]
@@ -256,11 +301,30 @@ def compartment_lines(report: Mapping[str, Any]) -> list[str]:
     ]
 
 
-def faults_and_notes(report: Mapping[str, Any]) -> Iterator[tuple[str, Sequence[Mapping[str, Any]], int]]:
-    """Yield the title, findings and total count of the faults, then of the notes, if there are any."""
-    for title, key, count_key in ((_("faults"), "faults", "fault_count"), (_("notes"), "notes", "note_count")):
-        if report[key]:
-            yield title, report[key], int(report[count_key])
+def finding_sections(report: Mapping[str, Any]) -> list[FindingSection]:
+    """Return the sections that have findings: what was altered, the other faults, the notes, and what may follow."""
+
+    def select(key: str, cause: str | None) -> list[Mapping[str, Any]]:
+        return [finding for finding in report[key] if finding.get("cause") == cause]
+
+    altered, faults, notes = select("faults", "altered"), select("faults", None), select("notes", None)
+    following = [*select("faults", "follows"), *select("notes", "follows")]
+    unlisted_faults = int(report["fault_count"]) - len(report["faults"])
+    unlisted_notes = int(report["note_count"]) - len(report["notes"])
+    sections = [
+        FindingSection(_("changes to this copy"), altered, len(altered) + unlisted_faults),
+        FindingSection(_("faults"), faults, len(faults) + (0 if altered else unlisted_faults)),
+        FindingSection(_("notes"), notes, len(notes) + unlisted_notes),
+        FindingSection(_("findings that may only follow from those changes"), following, len(following)),
+    ]
+    return [section for section in sections if section.findings]
+
+
+def kind_title(finding: Mapping[str, Any]) -> str:
+    """Return what a finding's kind is called."""
+    if finding["kind"] == "fork" and finding.get("cause") == "altered":
+        return _("false proof of a fork")
+    return _(KINDS.get(finding["kind"], finding["kind"]))
 
 
 def group_by_kind(findings: Sequence[Mapping[str, Any]]) -> list[tuple[str, list[Mapping[str, Any]]]]:
@@ -285,17 +349,19 @@ def _escaped(value: object) -> str:
     return escape(safe("" if value is None else str(value)))
 
 
-def _section(part: AuditPart, network: str) -> str:
+def _section(part: AuditPart, network: str, *, is_compared: bool) -> str:
     """Return the HTML for one source or for the comparison; "" if the comparison found nothing."""
     rows: list[str] = []
     if part.name is not None:
-        rows.append(f"<section><h2>{_escaped(part.name)}: {_escaped(verdict_text(part.report))}</h2>")
+        rows.append(f"<section><h2>{_escaped(part.name)}: {_escaped(headline(part.report))}</h2>")
+        rows += [f"<p>{_escaped(line)}</p>" for line in alteration_lines(part.report, is_compared=is_compared)]
         facts = "".join(
             f"<dt>{_escaped(name)}</dt><dd>{_escaped(value)}</dd>" for name, value in audit_facts(part.report, network)
         )
         rows.append(f"<dl>{facts}</dl>")
         sealed = "".join(f"<li>{_escaped(line)}</li>" for line in compartment_lines(part.report))
         rows.append(f"<ul>{sealed}</ul>" if sealed else "")
+        rows += _reach_html(part.report)
         for title, lines in hit_sections(part.report):
             rows.append(f"<h3>{_escaped(title)}</h3><ul>{''.join(f'<li>{_escaped(line)}</li>' for line in lines)}</ul>")
         if "damaged" in part.report:
@@ -304,12 +370,24 @@ def _section(part: AuditPart, network: str) -> str:
         rows.append(f"<section><h2>{_escaped(_('Comparison of the sources:').rstrip(':'))}</h2>")
     else:
         return ""
-    for title, findings, count in faults_and_notes(part.report):
+    for title, findings, count in finding_sections(part.report):
         rows.append(f"<h3>{_escaped(title)}: {count}</h3>")
         rows.append(_table(findings))
     if part.name is not None and not part.report["faults"]:
         rows.append(f"<p>{_escaped(_('No fault was found.'))}</p>")
     return "\n".join([*rows, "</section>"])
+
+
+def _reach_html(report: Mapping[str, Any]) -> list[str]:
+    """Return the paragraphs that say until when each agency, and each of its nodes, attests a source."""
+    if report.get("reach") is None:
+        return []
+    items = []
+    for agency in report["reach"]:
+        nodes = "".join(f"<li>{_escaped(describe_node_reach(node))}</li>" for node in agency["nodes"])
+        nodes_list = f"<ul>{nodes}</ul>" if nodes else ""
+        items.append(f"<li>{_escaped(describe_agency_reach(agency))}{nodes_list}</li>")
+    return [f"<h3>{_escaped(_(REACH_TITLE))}</h3>", f"<ul>{''.join(items)}</ul>", f"<p>{_escaped(_(REACH_LIMIT))}</p>"]
 
 
 def _table(findings: Sequence[Mapping[str, Any]]) -> str:
@@ -322,8 +400,11 @@ def _table(findings: Sequence[Mapping[str, Any]]) -> str:
             owner = _escaped(finding["owner"])
             agency = f" ({_escaped(finding['agency'])})" if finding["agency"] else ""
             who = f"{owner}{agency}<br><code>{_escaped(str(finding['key'] or '')[:12])}</code>"
+            if finding["key"] and is_about_copy(finding):
+                who = _escaped(_("this copy of the log of {who}")).format(who=who)
+            title = "" if finding.get("cause") == "follows" else f"{_escaped(kind_title(finding))}<br>"
             rows.append(
-                f"<tr><td>{_escaped(_(KINDS.get(kind, kind)))}<br><code>{_escaped(kind)}</code></td><td>{who}</td>"
+                f"<tr><td>{title}<code>{_escaped(kind)}</code></td><td>{who}</td>"
                 f'<td class="n">{_escaped(finding["seq"])}</td>'
                 f"<td><code>{_escaped(str(finding['id'] or '')[:12])}</code></td>"
                 + "".join(f"<td>{_escaped(translate(finding[column]))}</td>" for column in _SENTENCE_COLUMNS)

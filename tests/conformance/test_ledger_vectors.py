@@ -55,5 +55,9 @@ def test_what_an_audit_finds(case: Case) -> None:
     key = SigningKey(bytes.fromhex(case["reader"])) if "reader" in case else None
     source = audited(case["hex"], Options(since=case.get("since"), key=key))
     assert case == case | {"root": source.audited.report.root.hex()} | kinds(source.audited.report)
+    report = source.audited.report
+    assert report.altered == case.get("altered", False)
+    if "reach" in case:
+        assert case["reach"] == (report.reach and {agency.agency: agency.until_ms for agency in report.reach})
     if beside := case.get("beside"):
         assert beside == beside | kinds(compare([source, audited(beside["hex"], Options())]))

@@ -65,6 +65,7 @@ export function auditCheckpoints(audit, { judgement, endorsed }, counting) {
     found.push(...readChain(chain, malformed));
   }
   const roots = logRoots(audit, found);
+  const agreed = new Map(); // node -> the date of its last checkpoint that agrees
   const said = new Set(); // logs of which something was said
   const known = new Map(); // id -> root of its state here, where all of it is held
   for (const { entry, body, state } of found) {
@@ -88,10 +89,23 @@ export function auditCheckpoints(audit, { judgement, endorsed }, counting) {
     const root = treeRoot(leaves);
     known.set(hex(entry.id), { root, agrees: same(root, body.root) });
     if (!same(root, body.root)) say("differs", "its state has another root");
+    else agreed.set(hex(entry.key), entry.time);
   }
   for (const [name, chain] of counting) {
     if (judgement.standing.get(name)?.rank === "node") auditAlarms(audit, chain, known);
   }
+  audit.reach = reachOf(judgement, agreed);
+}
+
+/** Agency -> until when its nodes attest the bundle, or null (17). */
+function reachOf({ members, standing }, agreed) {
+  const reach = Object.fromEntries([...members.keys()].map((agency) => [agency, null]));
+  for (const [name, { rank, agency }] of standing) {
+    if (rank !== "node") continue;
+    const dates = [reach[agency] ?? null, agreed.get(name) ?? null].filter((date) => date !== null);
+    reach[agency] = dates.length ? Math.max(...dates) : null;
+  }
+  return reach;
 }
 
 function auditAlarms(audit, chain, known) {

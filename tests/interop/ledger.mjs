@@ -97,12 +97,19 @@ class Audit {
     this.charter = charter;
     this.logs = new Map();
     this.faults = [];
+    this.altered = false;
     this.entries = 0;
     this.signatures = 0;
   }
 
   fault(kind, key, seq, id, detail) {
     this.faults.push({ kind, key: key && hex(key), seq, id: id && hex(id), detail });
+  }
+
+  /** A fault that no node would have admitted (17). */
+  alteration(...fault) {
+    this.fault(...fault);
+    this.altered = true;
   }
 
   log(key) {
@@ -120,7 +127,7 @@ class Audit {
     const sides = attempt(() => readFork(message, this.charter.network), (reason) => {
       const [, key, seq] = attempt(() => decode(message[1][0]), () => []);
       const named = isBytes(key, 32) && isInt(seq);
-      this.fault("fork", named ? key : null, named ? seq : null, null, `a message proves no fork: ${reason}`);
+      this.alteration("fork", named ? key : null, named ? seq : null, null, `a message proves no fork: ${reason}`);
       return null;
     });
     if (sides === null) return;
@@ -136,6 +143,7 @@ class Audit {
     let branch = seq >= log.end && prev !== null && log.aside.has(hex(prev));
     if (!branch && !log.lost && seq > log.end) {
       this.fault("gap", key, log.end, null, `entries ${log.end} to ${seq - 1} are left out`);
+      if (log.end > 0) this.altered = true;
     }
     if (!branch && seq === log.end && !log.lost && seq > 0 && !same(prev, log.last)) {
       this.fault("link", key, seq, null, "the run does not start from the entry before it");
@@ -148,7 +156,7 @@ class Audit {
     let before = prev;
     for (let i = 0, at = seq; i < rows.length; i++, at++) {
       const entry = attempt(() => readRow(rows[i], key, at, before), (reason) => {
-        this.fault("format", key, at, null, `a row that is no entry: ${reason}`);
+        this.alteration("format", key, at, null, `a row that is no entry: ${reason}`);
         this.end(log);
         log.lost = true;
         return null;
@@ -190,7 +198,7 @@ class Audit {
   end(log) {
     const [first] = log.unproved;
     if (first) {
-      this.fault("signature", first.key, first.seq, first.id, `${log.unproved.length} entries that nothing proves`);
+      this.alteration("signature", first.key, first.seq, first.id, `${log.unproved.length} entries that nothing proves`);
     }
     log.unproved = [];
     log.segment++;
@@ -209,7 +217,7 @@ class Audit {
       if (entry.signed) continue;
       if (entry.authentic) this.fault("signature", entry.key, entry.seq, entry.id, "it fails; a later one of the branch holds");
       else if (!log.follows(entry) || log.aside.get(hex(entry.prev)).authentic) {
-        this.fault("signature", entry.key, entry.seq, entry.id, "another version of an entry, which nothing proves");
+        this.alteration("signature", entry.key, entry.seq, entry.id, "another version of an entry, which nothing proves");
       }
     }
     for (const entry of all) if (!entry.authentic) log.aside.delete(hex(entry.id));
@@ -378,7 +386,7 @@ export function auditBundle(bytes, charter, details = false, count = Infinity) {
   const audit = new Audit(charter);
   const network = bytes.subarray(FIRST_LINE.length, FIRST_LINE.length + 32);
   if (network.length < 32 || !same(bytes.subarray(0, FIRST_LINE.length), FIRST_LINE)) {
-    audit.fault("container", null, null, null, "no bundle of version 1");
+    audit.alteration("container", null, null, null, "no bundle of version 1");
   } else if (!same(network, charter.network)) {
     audit.fault("network", null, null, null, `a bundle of network ${hex(network)}`);
   } else {
@@ -388,13 +396,14 @@ export function auditBundle(bytes, charter, details = false, count = Infinity) {
         if (message[0] === "fork") audit.fork(message);
         else frame(audit, message[2]);
       }
-    }, (reason) => audit.fault("container", null, null, null, reason));
+    }, (reason) => audit.alteration("container", null, null, null, reason));
   }
   const { root, ledger } = audit.conclude();
   const logs = [...audit.logs.values()].filter((log) => log.end > 0);
   const report = {
     verdict: audit.faults.length ? "faulty" : "sound", network: hex(charter.network), root: hex(root),
     logs: logs.length, entries: audit.entries, signatures: audit.signatures, faults: audit.faults,
+    altered: audit.altered, reach: audit.altered || audit.faults[0]?.kind === "network" ? null : audit.reach,
   };
   return details ? { report, ...ledger } : report;
 }
@@ -402,7 +411,7 @@ export function auditBundle(bytes, charter, details = false, count = Infinity) {
 function frame(audit, bytes) {
   if (bytes[0] === 1 && !zlib.zstdDecompressSync) throw new Unreadable(NO_ZSTD);
   const runs = attempt(() => readFrame(bytes, unpack), (reason) => {
-    audit.fault("format", null, null, null, `a frame that cannot be read: ${reason}`);
+    audit.alteration("format", null, null, null, `a frame that cannot be read: ${reason}`);
     return [];
   });
   for (const run of runs) audit.run(run);

@@ -109,7 +109,7 @@ def audited(bundles: Iterable[bytes], charter: bytes = CHARTER_FILE) -> list[Jso
 
 def found(report: Json) -> Json:
     """What both must say: where each fault lies is part of it, its words are not."""
-    said = {name: report[name] for name in ("verdict", "network", "root", "logs", "entries")}
+    said = {name: report[name] for name in ("verdict", "network", "root", "logs", "entries", "altered")}
     return said | {"faults": sorted(map(str, {(one["kind"], one["key"], one["seq"]) for one in report["faults"]}))}
 
 

@@ -285,7 +285,9 @@ function readers(charterFile, folder) {
     upgrade: (raw, one) => playUpgrade(one, (count, lacks) => auditBundle(raw, { ...charter, lacks }, true, count)),
     audit: (raw, one) => {
       if (one.reader || one.since || one.beside) return null;
-      const { root, faults } = auditBundle(raw, charter);
+      const { root, faults, altered, reach } = auditBundle(raw, charter);
+      check(altered === (one.altered ?? false), "altered otherwise");
+      if ("reach" in one) check(sorted(reach ?? { none: 0 }) === sorted(one.reach ?? { none: 0 }), "another reach");
       return check(root === one.root && faults.map(({ kind }) => kind).sort().join() === one.faults.join(), "other findings");
     },
     body: (raw, one) => readBody(one.kind, raw),

@@ -252,14 +252,14 @@ class Witness:
 
 def checkpoint(
     world: World, name: str, *, root: bytes | None = None, heads: Sequence[Attested] | None = None,
-    change: Callable[[Checkpoint], Checkpoint] = lambda body: body,
+    change: Callable[[Checkpoint], Checkpoint] = lambda body: body, time_ms: int | None = None,
 ) -> None:  # fmt: skip
     """Write the checkpoint of a node, over all that is in the world: or what it says instead."""
     state = [Attested(log.key, len(ids), ids[-1]) for log in world.logs.values() for ids in [log.ids()] if ids]
     state = sorted(state) if heads is None else list(heads)
     witness = world.witnesses.setdefault(name, Witness())
     for body in draft(key(name), NETWORK, root or expected_root(world), state, witness.attested):
-        world.log(name).write(encode_checkpoint(change(parse_checkpoint(body))), kind="checkpoint")
+        world.log(name).write(encode_checkpoint(change(parse_checkpoint(body))), kind="checkpoint", time_ms=time_ms)
     witness.attested = {head.key: (head.size, head.id) for head in state if head.id is not None}
 
 

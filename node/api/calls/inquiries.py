@@ -9,13 +9,17 @@ from node.api.request import NodeRequest
 
 
 class NamingRecord(Maskable):
-    """A record that names what was asked about, now or in an earlier version."""
+    """A record that names what was asked about, now or in an earlier version, or is in the chain of such an alert."""
 
     id: str
     short: str
     type: str
     status: str
     similar: bool | None  # it has the name in another spelling, so it may be about somebody else
+    by_chain: NotRequired[bool]  # it is listed only because updates or a cancellation connect it with such an alert
+    updates: NotRequired[list[str]]  # the short ids of the listed alerts that it updates
+    cancels: NotRequired[list[str]]
+    ended: NotRequired[str]  # why an alert is not in force: "cancelled", "replaced", "expired" or "retracted"
 
 
 class KnowledgeEvent(TypedDict):
@@ -28,6 +32,7 @@ class KnowledgeEvent(TypedDict):
     how: str  # "record", a step's name, "checkpoint" (the node had it by then) or "consultation"
     entry: str | None  # the id of the evidence; None for a reading that is not an entry yet
     status: str  # of that entry
+    of_end: NotRequired[bool]  # what was received is not the alert, but the step that ends it
     reading: NotRequired[LoggedReading | ReadingRow]
 
 
@@ -46,6 +51,7 @@ class KnowledgeRequest(NodeRequest[KnowledgeAnswer | None]):
     """List who wrote, received, acknowledged and read the unsealed records that match `words`.
 
     With `record`, it is that record and those that link to it; the answer is None if there is no such record.
+    An alert brings its updates and its cancellation with it.
     """
 
     op = "knowledge"

@@ -29,7 +29,10 @@ def print_readings(answer: ConsultationsAnswer) -> None:
 
 def print_knowledge(target: str, answer: KnowledgeAnswer) -> None:
     """Print the records that name a target, and a line for each event."""
-    say(_("records that name {target}: {count}").format(target=target, count=len(answer["records"])))
+    chained_count = sum(record.get("by_chain", False) for record in answer["records"])
+    say(_("records that name {target}: {count}").format(target=target, count=len(answer["records"]) - chained_count))
+    if chained_count:
+        say(_("alerts that updates and cancellations connect with them: {count}").format(count=chained_count))
     shown_ids = {short for event in answer["events"] for short in event["records"]}
     for record in (record for record in answer["records"] if record["short"] in shown_ids):
         parts = (
@@ -37,10 +40,15 @@ def print_knowledge(target: str, answer: KnowledgeAnswer) -> None:
             type_label(record["type"]),
             record["marked"],
             record["similar"] and _("similar spelling"),
+            record.get("updates") and _("updates {id}").format(id=", ".join(record["updates"])),
+            record.get("cancels") and _("cancels {id}").format(id=", ".join(record["cancels"])),
+            "ended" in record and _(record["ended"]),
         )
         say("".join(f"  {part}" for part in parts if part) + _format_status(record["status"]))
     for event in answer["events"]:
         time, action = when(event["time_ms"]), _(_EVENTS[event["what"]])
+        if event.get("of_end"):
+            action = _("received the end of {id}")
         action = action.format(id=abbreviate_list(event["records"], list_limits.READ_RECORDS))
         if (reading := event.get("reading")) is not None:
             say(f"{time}  {_name_reader(reading)}  {action}  " + _describe_node(reading))

@@ -8,10 +8,11 @@ from protocol.bundle import BundleWriter
 from protocol.codec import encode, pack, unpack_row
 from protocol.entry import Entry, NetworkId
 from protocol.frame import Run, encode_frame
+from protocol.merkle import tree_root
 from protocol.message import Fork, Frame
 from sim.vectors.audit.sealed_audit import make_sealed_audit_cases
 from sim.vectors.fixtures.proof_cast import ProofScript
-from sim.vectors.fixtures.vector_cast import NETWORK, T0, Case, filler
+from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, T0, Case, filler
 
 
 class _AuditedLedger(ProofScript):
@@ -24,14 +25,20 @@ class _AuditedLedger(ProofScript):
         self.written = self.records("ali", 3)
 
     def audit_case(
-        self, name: str, *faults: str, counts: int | None = None, sent: int | None = None, notes: str = ""
+        self,
+        name: str,
+        *faults: str,
+        counts: int | None = None,
+        sent: int | None = None,
+        notes: str = "",
+        altered: bool = False,
     ) -> Case:
         """Return a case in which an audit of the ledger reports these faults and space-separated notes.
 
         `counts` is how many of ali's entries count, and `sent` how many are in the bundle. Both default to all.
         """
         case = self.case(name, {"ali": counts} if counts else {}, {}, {"ali": sent} if sent else {})
-        findings = {"faults": sorted(faults), "notes": notes.split()}
+        findings = {"faults": sorted(faults), "notes": notes.split(), "altered": altered}
         return {"name": name, "hex": case["hex"], "root": case["root"], **findings}
 
     def bundle_of(self, *runs: Run, network: NetworkId = NETWORK) -> Case:
@@ -75,7 +82,9 @@ def _make_fork_cases() -> Iterator[Case]:
         ("no fork: the signed entry follows another", _make_fork_proof([second], [unsigned, third]), 3),
     ):
         ledger.forks = [fork]
-        yield ledger.audit_case(name, "fork", counts=counts, notes="disputed" if counts == 1 else "")
+        yield ledger.audit_case(
+            name, "fork", counts=counts, notes="disputed" if counts == 1 else "", altered=counts == 3
+        )
 
 
 def _make_checkpoint_cases() -> Iterator[Case]:
@@ -120,6 +129,33 @@ def _make_checkpoint_cases() -> Iterator[Case]:
     yield ledger.audit_case("another branch was attested", "parts")
 
 
+def _make_reach_cases() -> Iterator[Case]:
+    """Yield cases that say until when the nodes of each agency attest a ledger."""
+    nobody: dict[str, int | None] = dict.fromkeys(sorted(ROOTS))
+    ledger = _AuditedLedger()
+    yield ledger.audit_case("no node attests the ledger") | {"reach": nobody}
+    ledger.certify("mia", "post", "node", "mia")
+    ledger.certify("scc", "gate", "node", "scc")
+    dates = {}
+    for hours, node in enumerate(("post", "gate", "node", "gate"), 1):
+        ledger.now_ms = T0 + hours * 3_600_000
+        dates[node] = ledger.attest(node).time_ms
+    reach = {"reach": nobody | {"mia": dates["node"], "scc": dates["gate"]}}
+    yield ledger.audit_case("each agency reaches as far as its latest node") | reach
+    ledger.now_ms = T0 + 5 * 3_600_000
+    ledger.records("ali", 1)
+    ledger.attest("gate")
+    yield ledger.audit_case("a checkpoint of missing entries reaches nowhere", "held-back", counts=3, sent=3) | reach
+    ledger = _AuditedLedger()
+    ledger.attest("node", filler("root"))
+    yield ledger.audit_case("a false checkpoint reaches nowhere", "differs") | {"reach": nobody}
+    ledger = _AuditedLedger()
+    ledger.attest("node")
+    ledger.spoilt("ali", "record", b"\x80")
+    case = ledger.audit_case("nobody attests an altered source", "signature", counts=3, notes="disputed", altered=True)
+    yield case | {"reach": None}
+
+
 def _make_entry_cases() -> Iterator[Case]:
     """Yield cases in which one entry lacks its body, or has a wrong date, signature, form or author."""
     ledger = _AuditedLedger()
@@ -133,7 +169,9 @@ def _make_entry_cases() -> Iterator[Case]:
     yield ledger.audit_case("a date goes back", "time")
     ledger = _AuditedLedger()
     ledger.spoilt("ali", "record", b"\x80")
-    yield ledger.audit_case("the last signature fails", "signature", counts=3, notes="disputed")
+    yield ledger.audit_case("the last signature fails", "signature", counts=3, notes="disputed", altered=True)
+    ledger.records("ali", 1)
+    yield ledger.audit_case("a signature fails, and a later one covers it", "signature")
     ledger = _AuditedLedger()
     ledger.write("node", "address", b"\x80")
     yield ledger.audit_case("an address without its fields", notes="malformed")
@@ -148,16 +186,18 @@ def _make_run_cases() -> Iterator[Case]:
     ledger = _AuditedLedger()
     other = _AuditedLedger()
     first, last = ledger.run("ali", 0, 1), ledger.run("ali", 2)
-    yield ledger.audit_case("an entry is left out", "gap", counts=1) | ledger.bundle_of(first, last)
+    yield ledger.audit_case("an entry is left out", "gap", counts=1, altered=True) | ledger.bundle_of(first, last)
+    case = ledger.audit_case("only the newer entries were exported", "gap") | ledger.bundle_of(last)
+    yield case | {"root": tree_root([ledger.leaf("mia", 2)]).hex()}
     garbled = replace(ledger.run("ali", 1), rows=(b"\x90",))
-    yield ledger.audit_case("a row is no entry", "format", counts=1) | ledger.bundle_of(first, garbled)
+    yield ledger.audit_case("a row is no entry", "format", counts=1, altered=True) | ledger.bundle_of(first, garbled)
     other.entries["ali"].clear()
     other.write("ali", "record", b"\x80")
     other.records("ali", 1)
     yield ledger.audit_case("a run follows another entry", "link", counts=1) | ledger.bundle_of(
         first, other.run("ali", 1)
     )
-    case = ledger.audit_case("a wrong checksum", "container")
+    case = ledger.audit_case("a wrong checksum", "container", altered=True)
     yield case | {"hex": str(case["hex"])[:-64] + bytes(32).hex()}
     empty_root = {"root": sha256().hexdigest()}
     yield (
@@ -202,10 +242,12 @@ def make_audit_vectors() -> tuple[str, list[Case], list[Case]]:
         "SPEC.md 3.5, 15.2, 17. Bundles of the network in charter.json: `root`, and the kinds of `faults` and `notes`."
         " `since`: the checkpoint that names an earlier audit. `reader`: the seed of a key that the auditor has."
         " `beside`: a second source, and what is found when the two are compared."
+        " `altered`: the source was changed after signing; false if absent. `reach`: until when each agency attests it."
     )
     groups = (
         _make_fork_cases,
         _make_checkpoint_cases,
+        _make_reach_cases,
         _make_entry_cases,
         _make_run_cases,
         _make_earlier_audit_cases,

@@ -37,6 +37,7 @@ from tests.support.audit_world import (
     expected_root,
     key,
     record,
+    replace_row,
     sound_world,
     store,
 )
@@ -269,3 +270,42 @@ def test_an_act_of_a_newer_version_gives_no_verdict(folder: Path, capsys: pytest
     world.log("mia").write(encode({"act": "retire", "subject": key("node").public}), "act")
     assert main(["audit", str(written(folder, "newer", world)), "--charter", "charter"]) == 1
     assert "NO VERDICT: upgrade hamkor" in capsys.readouterr().out
+
+
+def test_summary_and_page_say_until_when_each_agency_attests(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    world = sound_world()
+    for name in ("early", "silent", "ahead"):
+        world.log("iib").certify(name, "node", "iib")
+    checkpoint(world, "early")
+    checkpoint(world, "node", time_ms=86_400_000)
+    assert main(["audit", str(written(folder, "b", world)), "--charter", "charter", "--html", "page.html"]) == 0
+    for text in (capsys.readouterr().out, (folder / "page.html").read_text()):
+        assert "iib: until 1970-01-02 05:00 (node); other nodes at least until 1970-01-01 05:00;" in text
+        assert "nodes that do not attest it: 2" in text
+        assert "mia: none of its nodes attests this copy" in text
+    assert [(row["agency"], row["until_ms"]) for row in audit(capsys, "b")[1]["reach"]] == [
+        ("iib", 86_400_000),
+        ("mia", None),
+    ]
+    checkpoint(world, "ahead", time_ms=10**14)
+    main(["audit", str(written(folder, "b", world)), "--charter", "charter"])
+    assert "in the future: a clock is wrong (ahead)" in capsys.readouterr().out
+
+
+def test_altered_copy_is_named_before_any_officer(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    world = sound_world()
+    checkpoint(world, "node")
+    runs = [replace_row(run, world.log("mia"), 1, lambda row: row.replace(b"aziza", b"Aziza")) for run in world.runs()]
+    (folder / "b").write_bytes(bundle(world, runs))
+    written(folder, "intact", world)
+    assert main(["audit", "b", "intact", "--charter", "charter", "--html", "page.html", "--csv", "table.csv"]) == 1
+    said, page = capsys.readouterr().out, (folder / "page.html").read_text()
+    assert said.startswith("b: FAULTY: this copy was altered\n")
+    assert "aziza" not in said.lower(), "her certificate was altered, and that is not her fault"
+    for text in (said, page):
+        assert text.index("no evidence against their authors") < text.index("this copy of the log of Missions")
+        assert "not compared with the other sources" in text
+        assert "the log's author wrote two versions" not in text
+    rows = list(csv.DictReader(io.StringIO((folder / "table.csv").read_text("utf-8-sig"))))
+    assert "the author did not sign it" in rows[0]["means"]
+    assert all("no evidence against anybody" in row["means"] for row in rows[1:])

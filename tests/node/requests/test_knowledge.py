@@ -1,0 +1,90 @@
+"""Who knew about an alert includes who knew about its updates and its end."""
+
+from contextlib import chdir, closing
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from keys.keyfile import load_key_file
+from ledger.entries.ledger import load
+from node.home import open_home
+from node.requests.views.checkpoint_writer import draft_checkpoint
+from node.system.clock import wall_ms
+from protocol.entry import Place
+from protocol.frame import sign_run
+from tests.support.sealed_town import Town
+
+FIRST_PLATE, ADDED_PLATE = "01A777BC", "01B204CA"
+pytestmark = [pytest.mark.slow, pytest.mark.ci]
+
+
+@pytest.fixture
+def chain(tmp_path):
+    """An alert, an update that names another plate, and a second update."""
+    town = Town()
+
+    def write(line):
+        return town.json(line, "Karimov")["ids"][0]
+
+    with chdir(tmp_path):
+        town.found()
+        first = write(f"alert send --to=imt-4 --target {FIRST_PLATE} --yes Stop it")
+        second = write(f"alert send --update {first} --target {ADDED_PLATE} --yes New plates")
+        third = write(f"alert send --update {second} --target 01C999CA --yes Changed again")
+        yield SimpleNamespace(town=town, write=write, ids=[first, second, third])
+
+
+def listed(town, target, at="mia-hq"):
+    return [record["id"] for record in town.json(f"consultations --about {target}", at=at)["records"]]
+
+
+def test_alert_brings_its_updates_and_its_cancellation(chain):
+    town = chain.town
+    cancellation = chain.write(f"alert cancel {chain.ids[2]} --yes Found")
+    town.carry("mia-hq", "imt-4")
+    whole = [*chain.ids, cancellation]
+    for at in ("mia-hq", "imt-4"):
+        for target in (FIRST_PLATE, *whole):
+            assert listed(town, target, at) == whole
+    assert listed(town, ADDED_PLATE) == whole[1:], "the first alert did not name that plate"
+    answer = town.json(f"consultations {FIRST_PLATE}")
+    assert [record.get("ended") for record in answer["records"]][:3] == ["cancelled"] * 3
+    assert {event["entry"] for event in answer["events"]} >= set(whole)
+    out = town.ok(f"consultations {FIRST_PLATE}")
+    assert f"updates {chain.ids[1][:7]}" in out
+    assert "connect with them: 3" in out
+
+
+def attest(name):
+    """Let a stopped node sign a checkpoint."""
+    home = open_home(Path(name))
+    key = load_key_file(home.key_path, b"")[0]
+    with closing(home.open_store()) as storage:
+        ledger = load(storage)
+        head = ledger.heads.get(key.public)
+        place = Place(key.public, head.size, head.id) if head else Place(key.public, 0, None)
+        run, _ids = sign_run(key, ledger.network_id, place, draft_checkpoint(ledger, key), wall_ms())
+        ledger.apply(ledger.commit([(run,)]))
+
+
+def test_who_received_the_end_is_listed_although_the_cancellation_was_erased(chain):
+    town = chain.town
+    cancellation = chain.write(f"alert cancel {chain.ids[2]} --yes Found")
+    for by in ("Karimov", "mia"):
+        town.ok(f"erase {cancellation} --reason=unfounded --yes", by)
+    town.carry("mia-hq", "imt-4")
+    attest("imt-4")
+    out = town.ok(f"consultations {FIRST_PLATE}", at="imt-4")
+    assert f"imt-4  received the end of {chain.ids[0][:7]} (by then" in out
+    events = town.json(f"consultations {ADDED_PLATE}", at="imt-4")["events"]
+    assert {event["records"][0] for event in events if event.get("of_end")} == {id_[:7] for id_ in chain.ids[1:]}
+
+
+def test_marked_update_is_listed_only_for_a_purpose(chain):
+    chain.town.ok(f"fix {chain.ids[2]} handling.tlp=AMBER", "Karimov")
+    answer = chain.town.json(f"consultations {FIRST_PLATE}")
+    assert ([record["id"] for record in answer["records"]], answer["marked_left_out"]) == (chain.ids[:2], 1)
+    assert listed(chain.town, chain.ids[2]) == chain.ids[2:], "what it updates is part of its content"
+    assert listed(chain.town, f"{FIRST_PLATE} --why 'audit 7'") == chain.ids
+    assert "audit 7" in chain.town.ok(f"consultations {chain.ids[2]}")
