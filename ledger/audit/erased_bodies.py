@@ -1,20 +1,29 @@
 """Checks each absent body: either two keys of its agency erased it, or it is missing (SPEC.md 14 and 17).
 
-This runs only if a body is absent, because finding the erasures means reading all entries again.
+The absent bodies and the orders to erase are collected in scratch space while the logs are read.
 """
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import cache
-from typing import NamedTuple, TypeAlias
+from struct import Struct
+from typing import Final, NamedTuple, TypeAlias
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
 from keys.translatable import TranslatableMessage, translatable
 from ledger.audit.authority import AuditedStanding
 from ledger.audit.finding import Findings
-from protocol.codec import unpack_row
+from ledger.audit.scratch import Scratch, ScratchList, ScratchMap
 from protocol.entry import EntryId, Facts
-from protocol.erasure import ERASABLE, Erasure, parse_erasure
+from protocol.erasure import ERASABLE, parse_erasure
+
+_HOLE: Final = Struct(">32sQ32s?Q32s32p")  # its refs follow
+_ORDER: Final = Struct(">32sQI")  # the key that gave it, and the offset and size of its reason
+_ID_BYTES: Final = 32
+
+IsOwner: TypeAlias = Callable[[PublicKey, PublicKey], bool]  # whether a key's agency owns the texts of an author
+# For those of these ids whose entries count: whether each is a record.
+FindRecords: TypeAlias = Callable[[Collection[EntryId]], Mapping[EntryId, bool]]
 
 
 class AbsentBody(NamedTuple):
@@ -27,95 +36,139 @@ class AbsentBody(NamedTuple):
     refs: tuple[EntryId, ...]
     found: TranslatableMessage
     sealed: bool = False
+    body_size: int = 0
+    body_hash: bytes = b""
 
 
-_Row: TypeAlias = tuple[PublicKey, int, EntryId | None, EntryId, bytes]  # as `Source.rows` yields it
+def make_hole(key: PublicKey, seq: int, fact: Facts) -> AbsentBody:
+    """Return what the audit keeps of an entry whose body is absent."""
+    found, is_sealed = describe_absent_body(fact), fact.space is not None
+    return AbsentBody(key, seq, fact.id, fact.kind, tuple(fact.refs), found, is_sealed, fact.body_size, fact.body_hash)
 
 
 def describe_absent_body(fact: Facts) -> TranslatableMessage:
     """Return the message which says that an entry's body is absent, with its size and hash."""
-    return translatable(
-        "the body ({size} bytes, SHA-256 {hash}) is missing", size=fact.body_size, hash=fact.body_hash.hex()
-    )
+    return _describe(fact.body_size, fact.body_hash)
 
 
-def judge_holes(
-    holes: list[AbsentBody],
-    rows: Iterable[_Row],
-    standing: Mapping[PublicKey, AuditedStanding],
-    findings: Findings,
-    is_owner: Callable[[PublicKey, PublicKey], bool] | None = None,
-    sizes: Mapping[PublicKey, int] | None = None,
-) -> None:
-    """Note the erased bodies, and report other missing ones as faults. Even a void erasure explains a missing body.
-
-    `rows` are all rows of the source. `is_owner(key, author)` returns True if `key` belongs to an agency that owns the
-    author's texts; by default their agency codes are compared. `sizes` says how many entries of each log count; by
-    default all do. Memory: 200 bytes per entry that an erasure or an absent step names.
-    """
-    if not holes:
-        return
-    erasures: dict[EntryId, dict[PublicKey, Erasure]] = {}
-    named_by_steps = {ref for hole in holes if hole.kind == "step" for ref in hole.refs}
-    is_record: dict[EntryId, bool] = {}  # for those of them that count
-    for key, seq, _, entry_id, row in rows:
-        if entry_id in named_by_steps and (sizes is None or seq < sizes[key]):
-            is_record[entry_id] = row[1:8] == b"\xa6record"
-        if (
-            row[1:9] == b"\xa7erasure"
-            and (erasure := _parse_erasure_row(row)) is not None
-            and erasure.ground is not None
-        ):
-            for erased_id in erasure.entries:
-                erasures.setdefault(erased_id, {})[key] = erasure
-    owns = cache(is_owner or (lambda key, author: standing[key].agency == standing[author].agency))
-    explanations = {
-        hole.id: explanation
-        for hole in holes
-        if hole.kind in ERASABLE
-        and (explanation := _explain_erasure(hole.key, erasures.get(hole.id, {}), standing, owns))
-    }
-    erased_records = {hole.id for hole in holes if hole.kind == "record" and hole.id in explanations}
-    explained_absent = {  # An entry that does not count may not be here, so any one agency is taken to own it.
-        ref: explanation
-        for ref in named_by_steps - is_record.keys()
-        for key in erasures.get(ref, ())
-        if (explanation := _explain_erasure(key, erasures[ref], standing, owns))
-    }
-    for hole in holes:
-        reason = explanations.get(hole.id)
-        if reason is None and hole.kind == "step" and not (hole.key in standing and standing[hole.key].rank == "node"):
-            reason = next((explanations[ref] for ref in hole.refs if ref in erased_records), None)
-            if reason is None and not any(map(is_record.get, hole.refs)):  # its record became void after the erasure
-                reason = next(filter(None, map(explained_absent.get, hole.refs)), None)
-        if reason is None and hole.sealed:
-            reason = translatable("it was erased or is withheld")
-        if reason is not None:
-            findings.note("erased", hole.key, hole.seq, hole.id, hole.found, reason)
-            continue
-        expected = translatable("the body, or erasure orders signed by two keys of the author's agency")
-        means = translatable("the body was lost or is withheld; other nodes may have it")
-        findings.fault("missing", hole.key, hole.seq, hole.id, hole.found, expected, means)
+def _describe(body_size: int, body_hash: bytes) -> TranslatableMessage:
+    return translatable("the body ({size} bytes, SHA-256 {hash}) is missing", size=body_size, hash=body_hash.hex())
 
 
-def _explain_erasure(
-    author: PublicKey,
-    erasures: Mapping[PublicKey, Erasure],
-    standing: Mapping[PublicKey, AuditedStanding],
-    is_owner: Callable[[PublicKey, PublicKey], bool],
-) -> TranslatableMessage | None:
-    """Return a message on who erased a text and why, or None unless two authorized keys have `erasures` of it."""
-    if author not in standing:
+class AbsentBodies:
+    """The entries of a source that lack their body, and all its orders to erase, void ones too."""
+
+    def __init__(self, scratch: Scratch) -> None:
+        self.holes = ScratchList(scratch, _encode_hole, _decode_hole)
+        self._scratch = scratch
+        self._orders = ScratchList[bytes](scratch, bytes, bytes)  # an erased id, and an _ORDER
+
+    def take_order(self, key: PublicKey, fact: Facts) -> None:
+        """Keep an entry of `key` if it is a well-formed order to erase, and ignore any other."""
+        if fact.kind != "erasure" or fact.plain is None:
+            return
+        try:
+            erasure = parse_erasure(fact.plain)
+        except FormatError:
+            return  # a malformed order has no effect
+        if erasure.ground is None:
+            return
+        reason = erasure.reason.encode()
+        order = _ORDER.pack(key, self._scratch.add(reason), len(reason))
+        for erased_id in erasure.entries:
+            self._orders.append(erased_id + order)
+
+    def judge(
+        self,
+        list_holes: Callable[[], Iterable[AbsentBody]],
+        standing: Mapping[PublicKey, AuditedStanding],
+        is_owner: IsOwner,
+        find_records: FindRecords,
+        findings: Findings,
+    ) -> None:
+        """Note the erased bodies among `list_holes()`, and report other missing ones as faults.
+
+        `find_records` is called only if a step may have been erased with a record that does not count.
+        """
+        orders = ScratchMap(self._scratch, len(self._orders))
+        for order in self._orders:
+            orders.add(order[:_ID_BYTES], order[_ID_BYTES:])
+        record_authors = ScratchMap(self._scratch, sum(hole.kind == "record" for hole in list_holes()))
+        for hole in list_holes():
+            if hole.kind == "record":
+                record_authors.add(hole.id, hole.key)
+        erasures = _Erasures(self._scratch, orders, record_authors, standing, cache(is_owner))
+        doubtful_refs = {ref for hole in list_holes() if erasures.is_doubtful(hole) for ref in hole.refs}
+        is_record = find_records(doubtful_refs) if doubtful_refs else {}
+        for hole in list_holes():
+            reason = erasures.explain(hole) or erasures.explain_by_void_record(hole, is_record)
+            if reason is None and hole.sealed:
+                reason = translatable("it was erased or is withheld")
+            if reason is not None:
+                findings.note("erased", hole.key, hole.seq, hole.id, hole.found, reason)
+                continue
+            expected = translatable("the body, or erasure orders signed by two keys of the author's agency")
+            means = translatable("the body was lost or is withheld; other nodes may have it")
+            findings.fault("missing", hole.key, hole.seq, hole.id, hole.found, expected, means)
+
+
+class _Erasures(NamedTuple):
+    """Says who erased a text and why. Each method returns None unless two authorized keys have ordered that."""
+
+    scratch: Scratch
+    orders: ScratchMap  # an erased id -> each _ORDER
+    record_authors: ScratchMap  # the id of a record whose body is absent -> its author
+    standing: Mapping[PublicKey, AuditedStanding]
+    is_owner: IsOwner
+
+    def explain(self, hole: AbsentBody) -> TranslatableMessage | None:
+        """Explain an absent body by the orders for it, or for a step by those for its record."""
+        if hole.kind in ERASABLE and (reason := self._explain_text(hole.id, hole.key)):
+            return reason
+        for ref in self._list_erasable_refs(hole):
+            for author in self.record_authors.get(ref):
+                if reason := self._explain_text(ref, PublicKey(author)):
+                    return reason
         return None
-    authorized_keys = [
-        key
-        for key in sorted(erasures)
-        if key in standing and _may_order_erasure(standing[key]) and is_owner(key, author)
-    ]
-    if len(authorized_keys) < 2:
+
+    def is_doubtful(self, hole: AbsentBody) -> bool:
+        """Return whether the explanation of an absent body depends on which of the entries that it names count."""
+        return hole.kind == "step" and not self.explain(hole) and bool(self.explain_by_void_record(hole, {}))
+
+    def explain_by_void_record(self, hole: AbsentBody, is_record: Mapping[EntryId, bool]) -> TranslatableMessage | None:
+        """Explain a step whose record became void after the erasure. `is_record` has the refs that count."""
+        if any(map(is_record.get, hole.refs)):
+            return None
+        for ref in self._list_erasable_refs(hole):
+            # An entry that does not count may not be here, so any one agency is taken to own it.
+            for key in () if ref in is_record else reversed(self._find_reasons(ref)):
+                if reason := self._explain_text(ref, key):
+                    return reason
         return None
-    names = ", ".join(standing[key].name for key in authorized_keys)
-    return translatable("erased by {names}: {why}", names=names, why=erasures[authorized_keys[0]].reason)
+
+    def _list_erasable_refs(self, hole: AbsentBody) -> Iterator[EntryId]:
+        """Yield the refs of a step that is erased with its record. A node's steps are not."""
+        if hole.kind == "step" and not (hole.key in self.standing and self.standing[hole.key].rank == "node"):
+            yield from hole.refs
+
+    def _find_reasons(self, erased_id: EntryId) -> dict[PublicKey, tuple[int, int]]:
+        """Return the offset and size of the latest reason of each key that ordered a text erased."""
+        return {key: (offset, size) for key, offset, size in map(_ORDER.unpack, self.orders.get(erased_id))}
+
+    def _explain_text(self, erased_id: EntryId, author: PublicKey) -> TranslatableMessage | None:
+        if author not in self.standing:
+            return None
+        reasons = self._find_reasons(erased_id)
+        authorized_keys = [
+            key
+            for key in sorted(reasons)
+            if key in self.standing and _may_order_erasure(self.standing[key]) and self.is_owner(key, author)
+        ]
+        if len(authorized_keys) < 2:
+            return None
+        names = ", ".join(self.standing[key].name for key in authorized_keys)
+        why = self.scratch.read(*reasons[authorized_keys[0]]).decode()
+        return translatable("erased by {names}: {why}", names=names, why=why)
 
 
 def _may_order_erasure(standing: AuditedStanding) -> bool:
@@ -123,10 +176,13 @@ def _may_order_erasure(standing: AuditedStanding) -> bool:
     return standing.rank in ("agency", "admin") or (standing.rank == "officer" and "coordinator" in standing.roles)
 
 
-def _parse_erasure_row(row: bytes) -> Erasure | None:
-    """Return the erasure in a row of kind `erasure`, or None if it is sealed, has no body or is malformed."""
-    space, body = unpack_row(row)[3:5]
-    try:
-        return parse_erasure(body) if space is None and isinstance(body, bytes) else None
-    except FormatError:
-        return None
+def _encode_hole(hole: AbsentBody) -> bytes:
+    fields = hole.key, hole.seq, hole.id, hole.sealed, hole.body_size, hole.body_hash, hole.kind.encode()
+    return _HOLE.pack(*fields) + b"".join(hole.refs)
+
+
+def _decode_hole(raw: bytes) -> AbsentBody:
+    key, seq, entry_id, is_sealed, body_size, body_hash, kind = _HOLE.unpack_from(raw)
+    refs = tuple(EntryId(raw[start : start + _ID_BYTES]) for start in range(_HOLE.size, len(raw), _ID_BYTES))
+    found = _describe(body_size, body_hash)
+    return AbsentBody(key, seq, entry_id, kind.decode(), refs, found, is_sealed, body_size, body_hash)

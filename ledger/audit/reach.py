@@ -13,7 +13,7 @@ from protocol.entry import EntryId
 
 
 @dataclass(frozen=True, slots=True)
-class NodeReach:
+class AttestingNode:
     """The last checkpoint of one node that agrees with the source. Its id and date are None if there is none."""
 
     key: PublicKey
@@ -37,7 +37,7 @@ class AgencyReach:
     """The reach of each of an agency's nodes, the latest first."""
 
     agency: str
-    nodes: tuple[NodeReach, ...]
+    nodes: tuple[AttestingNode, ...]
 
     @property
     def until_ms(self) -> int | None:
@@ -50,15 +50,15 @@ class AgencyReach:
 
 def compute_reach(judgement: Judgement, last_agreed: Mapping[PublicKey, CheckpointEntry]) -> tuple[AgencyReach, ...]:
     """Return the reach of each member of the council, and of each former member that had a node, by agency code."""
-    nodes: dict[str, list[NodeReach]] = {agency: [] for agency in judgement.members}
+    nodes: dict[str, list[AttestingNode]] = {agency: [] for agency in judgement.members}
     for key, standing in judgement.standing.items():
         if standing.rank == "node":
             entry = last_agreed.get(key)
             checkpoint, until_ms = (None, None) if entry is None else (entry.id, entry.time_ms)
-            reach = NodeReach(key, standing.name, checkpoint, until_ms, key in judgement.cutoffs)
+            reach = AttestingNode(key, standing.name, checkpoint, until_ms, key in judgement.cutoffs)
             nodes.setdefault(standing.agency, []).append(reach)
     return tuple(AgencyReach(agency, tuple(sorted(nodes[agency], key=_latest_first))) for agency in sorted(nodes))
 
 
-def _latest_first(node: NodeReach) -> tuple[bool, int, str, bytes]:
+def _latest_first(node: AttestingNode) -> tuple[bool, int, str, bytes]:
     return node.until_ms is None, -(node.until_ms or 0), node.name, node.key

@@ -52,11 +52,16 @@ a coordinator acts for another agency or unit (`stand-in`).
 
 Checks 1 to 11 run on all cores, one stretch (consecutive rows of one log) at a time (`stretch.py`), and `log.py` joins
 the results in order. A faulty stretch is read again row by row. Neither the number of cores nor an interruption changes
-the report. A log that does not count entirely is read a second time, once its end is known. A log with sealed entries
-is read once or twice more, at 7 us per entry.
+the report.
 
-Memory: about 1 KB per head and per act, the checkpoints (see `checkpoint.py`), the stretches in progress, and 500 bytes
-per entry on another branch (at most 100,000 of them for a bundle). Nothing grows with the other entries. Cost: one
+That is the one pass over the source. What is needed of it afterwards waits in scratch space (`scratch.py`): the ids,
+the checkpoints, the absent bodies and the orders to erase. Some logs are read again, at 7 us per entry, because their
+content can be judged only once authority is known: those that are forked or do not count entirely, those with sealed
+entries, and those of certifiers, coordinators and people with several certificates. All logs are searched for an id
+only if a coordinator has ended an alert or given an exhibit for others, or if an erased record became void.
+
+Memory: about 2 KB per log, 1 KB per act, the stretches in progress, the inventory of compartments, and 500 bytes per
+entry on another branch (at most 100,000 of them for a bundle). Nothing grows with the other entries. Cost: one
 signature check per entry (56 us) and about 7 us of other work, spread over all cores.
 """
 
@@ -75,8 +80,9 @@ AS_USUAL: Final = Options()
 def audit_bundle(stream: BinaryIO, charter: Charter, options: Options = AS_USUAL) -> Report:
     """Audit a bundle as a complete ledger, so that entries missing at the start of a log are a gap.
 
-    `stream` is a file at its first byte. It is read twice, and again if entries are repeated or logs are cut short.
-    Raises UsageError if it is not seekable or lacks the checkpoint `options.since`, and OSError if the disk fails.
+    `stream` is a file at its first byte. Some checks read it again, so it must be seekable.
+    Raises UsageError if it is not or lacks the checkpoint `options.since`, OSError if the disk fails, and LocalError
+    if the temporary file cannot be written.
     """
     return audit_source(BundleSource(stream, charter), charter, options).report
 

@@ -34,6 +34,8 @@ from protocol.kinds import KINDS
 from protocol.limits import BODY_BYTES_MAX, SEQ_MAX, TIME_MS_MAX
 
 STRETCH: Final = 1000  # rows of a store that are checked together: 60 ms of work
+_SPECIAL_KINDS: Final = frozenset({*INDEXED_KINDS, "erasure"})
+_READ_LATER: Final = frozenset({"act", "alarm", "checkpoint", "erasure"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,10 +50,10 @@ class Stretch:
 
 
 class Special(NamedTuple):
-    """An entry that the audit must look at itself: it is of an indexed kind, lacks its body, or states its own time."""
+    """An entry that the audit must look at itself: it is indexed or an erasure, lacks its body, or states its time."""
 
     seq: int
-    fact: Facts  # in a stretch's summary, only acts and alarms keep their body
+    fact: Facts  # in a stretch's summary, only the kinds in _READ_LATER keep their body
     erased: bool
     note: bool | None  # whether a checkpoint's note is validly signed; None if it was not checked
     malformed: str  # why the body is invalid for its kind, or ""; checkpoints are parsed elsewhere
@@ -176,7 +178,7 @@ def _parse_stretch(network_id: NetworkId, stretch: Stretch) -> _ParsedStretch | 
                 fact = read_row(row, key, seq, prev)
                 entry_id, time_ms, signature, header = fact.id, fact.time_ms, fact.signature, fact.header
                 sealing = sealing or fact.kind in SEALING
-                if fact.body is None or fact.kind in INDEXED_KINDS or TIME_NAME in fact.body:
+                if fact.body is None or fact.kind in _SPECIAL_KINDS or TIME_NAME in fact.body:
                     parsed.special.append(special(seq, fact))
             if time_ms < last_ms or (has_id_prefix and stored_row[:32] != entry_id):
                 return None
@@ -226,8 +228,8 @@ def note_is_right(key: PublicKey, network_id: NetworkId, body: bytes) -> bool | 
 
 
 def _strip_body(special_entry: Special) -> Special:
-    """Drop the body and header, which are large and read elsewhere, unless the entry is an act or an alarm."""
-    if special_entry.fact.kind in ("act", "alarm"):
+    """Drop the body and header, which are large, unless the audit itself will read the body."""
+    if special_entry.fact.kind in _READ_LATER:
         return special_entry
     return special_entry._replace(fact=special_entry.fact._replace(body=None, header=b""))
 

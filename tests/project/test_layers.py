@@ -82,6 +82,7 @@ PACKAGES: dict[str, set[str]] = {  # which other packages of its layer a package
 LAUNCHER = "node/web/command.py"  # it declares `hamkor page`, so it alone may import the command line
 PURE = ("protocol", "ledger", "node/engine", "sim/vectors")
 IMPURE = (
+    "ledger/audit/scratch.py",
     "ledger/storage/lmdb_store.py",
     "ledger/search/sqlite/projection.py",
     "ledger/search/sqlite/connections.py",

@@ -76,7 +76,7 @@ def test_checkpoint_of_several_entries_is_one(monkeypatch: pytest.MonkeyPatch) -
         assert (report.faults, report.notes, report.checkpoints) == ((), (), 2)
 
 
-def test_nodes_that_do_not_fit_in_one_round_are_judged_in_the_next(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_checkpoints_that_do_not_fit_in_memory_are_judged_alike(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(audit_checkpoint, "BODIES_BYTES_MAX", 100)
     world = witnessed()
     checkpoint(world, "post", root=bytes(32))

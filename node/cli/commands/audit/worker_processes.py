@@ -12,7 +12,8 @@ from collections.abc import Iterable, Iterator
 from concurrent.futures import Future, ProcessPoolExecutor
 from concurrent.futures.process import BrokenProcessPool
 from itertools import chain, islice
-from multiprocessing import get_context
+from multiprocessing import get_context, parent_process
+from threading import Thread
 from typing import Final
 
 from keys.errors import LocalError
@@ -71,6 +72,15 @@ def _init_worker(checker: Checker) -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     gc.disable()  # there are no cycles in what a check leaves behind
     _checker = checker
+    Thread(target=_end_with_parent, daemon=True).start()
+
+
+def _end_with_parent() -> None:
+    """End this worker when the audit is killed. It would wait for ever, and keep the audit's temporary files open."""
+    parent = parent_process()
+    assert parent is not None
+    parent.join()
+    os._exit(1)
 
 
 def _check(task: Task) -> Result:

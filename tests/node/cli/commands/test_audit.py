@@ -41,6 +41,7 @@ from tests.support.audit_world import (
     sound_world,
     store,
 )
+from tests.support.cluster import until
 
 pytestmark = pytest.mark.live
 
@@ -309,3 +310,35 @@ def test_altered_copy_is_named_before_any_officer(folder: Path, capsys: pytest.C
     rows = list(csv.DictReader(io.StringIO((folder / "table.csv").read_text("utf-8-sig"))))
     assert "the author did not sign it" in rows[0]["means"]
     assert all("no evidence against anybody" in row["means"] for row in rows[1:])
+
+
+KILLED = f"""
+import os, sys
+import node.app.auditing.answers as answers
+import node.cli.commands.audit.audit as auditor
+from node.cli import main
+os.sched_getaffinity = lambda _process: {{0, 1}}
+def kill(*_arguments):
+    os.kill(os.getpid(), {int(signal.SIGKILL)})
+if sys.argv.pop() == "signatures":
+    auditor._AuditRun._show_progress = kill
+answers.compute_digest = kill
+sys.exit(main())
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize("moment", ["signatures", "answers"])
+def test_killed_audit_leaves_no_process_and_no_file(folder: Path, moment: str) -> None:
+    written(folder, "b", large_world(1200))
+    temporary = folder / "temporary"
+    temporary.mkdir()
+    places = {"XDG_CACHE_HOME": str(temporary), "TMPDIR": str(temporary), "PYTHONPATH": os.pathsep.join(sys.path)}
+    command = [sys.executable, "-c", KILLED, "audit", "b", "--charter", "charter", "--answers", moment]
+    # The output ends only when the workers, which share it, have ended too.
+    killed = subprocess.run(command, capture_output=True, check=False, env=os.environ | places, timeout=60)
+    assert killed.returncode == -signal.SIGKILL, killed.stderr
+    (scratch,) = temporary.glob("hamkor/*/scratch")
+    until(lambda: not any(scratch.iterdir()), 30, "the audit's own index is deleted")
+    assert [path for path in temporary.rglob("*") if path.is_file()] == []
