@@ -55,6 +55,11 @@ def without_body(row: bytes) -> bytes:
     return bytes(pack([kind, time_ms, refs, space, size_and_hash, signature]))
 
 
+def may_erase_texts(rows: Iterable[bytes]) -> bool:
+    """Return True if any of these unchecked rows is an erasure, or an act, which can make erasures count."""
+    return any(row.startswith((b"\xa7erasure", b"\xa3act"), 1) for row in rows)
+
+
 def hide_closed_texts(reader: Reader, rows: Iterable[StoredEntry]) -> Iterator[StoredEntry]:
     """Yield the rows, with the bodies of closed texts removed."""
     closed = Closed(reader)
@@ -286,7 +291,8 @@ class Eraser:
         for number in numbers:
             start, end = (PLACE.pack(U32.unpack(number)[0] + step, 0) for step in (0, 1))
             rows = Undamaged(self._txn).scan("rows", start, end)
-            yield from (EntryId(row[:32]) for _place, row in rows if _is_step_on(record_ids, row[32:]))
+            steps = (row for _place, row in rows if row.startswith(b"\xa4step", 33))
+            yield from (EntryId(row[:32]) for row in steps if _is_step_on(record_ids, row[32:]))
         for entry_id, branch_entry in self._txn.scan("branches"):
             place, _, row = cast("list[bytes]", unpack_row(branch_entry))
             if _is_step_on(record_ids, row) and place[: U32.size] in numbers:

@@ -69,7 +69,7 @@ class Storage(Protocol):
     def scrub(self) -> bool:
         """Wipe deleted and replaced data from the disk. Return False if an active reader prevents it; try again later.
 
-        Never call this inside a transaction. Raises StorageError.
+        Never call this inside a transaction. What another thread deletes meanwhile may stay. Raises StorageError.
         """
 
     def size_bytes(self) -> int:

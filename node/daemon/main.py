@@ -53,7 +53,6 @@ from node.home.layout import is_alive
 from node.home.lost_store import forget_index, load_or_renew
 from node.home.quota import open_quota
 from node.home.restart import mark_unreadable
-from node.home.scrub import scrub
 from node.home.store_repair import repair_store
 from node.requests.handlers.stick import take_met_note
 from node.system.proxy import parse_proxy
@@ -93,7 +92,6 @@ async def run(
                 path=home.path,
             )
         rmtree(home.incoming_path, ignore_errors=True)  # left by a command that was killed
-        scrub(home, ledger)  # wipe what the last run could not
         projection = Projection(home.search_path)
         ledger.room = open_quota(home, storage, projection, signer.public)
         driver = Driver(home, ledger, projection, signer, Random(entropy(16)), clock_is_right=clock_is_right)

@@ -102,7 +102,7 @@ class BoundedIndex(Projection):
 
     def _has_room_for_copy(self, ledger: Ledger) -> bool:
         self._store_bytes = ledger.storage.size_bytes()
-        needed_bytes = 2 * measure_index(self._path)  # the copy, and the merged words in SQLite's log
+        needed_bytes = 2 * measure_index(self._path)  # a wipe has a working copy, and its result
         return all(needed_bytes < room.batch_bytes for room in self._measure_rooms())
 
     def _measure_log(self) -> int:

@@ -28,6 +28,7 @@ LAYERS: dict[str, set[str]] = {  # the longest prefix that fits decides; the sta
     "ledger": BELOW_NODE,
     "ledger/storage/packed_table.py": BELOW_NODE | {"zstandard"},
     "ledger/storage/lmdb_store.py": BELOW_NODE | {"lmdb"},
+    "ledger/storage/fresh_copy.py": BELOW_NODE | {"lmdb"},
     "ledger/search/language/phone_numbers.py": BELOW_NODE | {"phonenumbers"},
     "node/engine": BELOW_NODE | {"node.engine"},
     "node": BELOW_NODE | {"node", "trio", "base58"},
@@ -86,6 +87,7 @@ IMPURE = (
     "ledger/storage/lmdb_store.py",
     "ledger/search/sqlite/projection.py",
     "ledger/search/sqlite/connections.py",
+    "ledger/search/sqlite/wipe.py",
 )
 MAY_DRAW = {"node/engine/engine.py": {"random"}, "node/engine/peer_choice.py": {"random"}}  # they are handed a Random
 SQL = re.compile(r"\b(SELECT|INSERT|DELETE|UPDATE|CREATE|PRAGMA|WHERE|VALUES)\b [\w*(?]")

@@ -28,9 +28,15 @@ class ChangeTables(CheckpointTables):
             (identity,) = db.execute("SELECT number FROM identity").fetchone()
             counters = dict(db.execute("SELECT name, value FROM state"))
             cuts = dict(db.execute("SELECT key, size FROM cuts"))
-        is_settled = cuts == dict(ledger.cuts) and counters.get("emptied", 0) == ledger.emptied()
+        is_settled = cuts == dict(ledger.cuts) and counters.get("hidden", 0) == ledger.emptied()
         cursor, late, skimmed = counters["cursor"], counters.get("late", 0), counters["skimmed"]
-        return IndexProgress(identity, cursor, late, is_settled, skimmed, counters["stale"], counters.get("skipped", 0))
+        skipped, wiped = counters.get("skipped", 0), counters.get("emptied", 0)
+        return IndexProgress(identity, cursor, late, is_settled, skimmed, counters["stale"], skipped, wiped)
+
+    def is_wiped(self, ledger: Ledger) -> bool:
+        """Return whether no file of the store or the index has a trace of an erased text."""
+        emptied = ledger.emptied()
+        return not emptied or (ledger.is_scrubbed() and self.progress(ledger).wiped >= emptied)
 
     def steps_that_may_mark(self, records: Iterable[bytes] | None) -> list[int]:
         """Return the ascending arrivals of the skimmed steps that may mark one of these records, or any record."""

@@ -10,7 +10,7 @@ from typing import Final, TypeAlias
 from ledger.records.workflow import distance_m
 from ledger.search.index import MatchKind
 from ledger.search.query import Query
-from ledger.search.sqlite.current_words import IS_STEP_CURRENT
+from ledger.search.sqlite.current_words import HIDDEN_ENTRIES, IS_STEP_CURRENT
 from ledger.search.sqlite.docs_table import docs_of_entries
 
 Condition: TypeAlias = tuple[str, list[object]]  # an SQL condition and its parameters
@@ -19,6 +19,7 @@ _MATCHED: Final = (  # a record, if its present fields or one of its remarks mat
     " UNION ALL SELECT rowid FROM current_words WHERE current_words MATCH ?"
     " UNION ALL SELECT s.doc FROM steps s CROSS JOIN docs d ON d.arrival = s.doc"
     f" WHERE s.arrival IN (SELECT rowid FROM words WHERE words MATCH ?) AND {IS_STEP_CURRENT}"
+    f" AND s.arrival NOT IN ({HIDDEN_ENTRIES})"
     " UNION ALL SELECT value FROM json_each(?))"
 )
 # For a marked record only the time of writing is public; the time that it states is hidden.

@@ -26,6 +26,8 @@ CREATE VIRTUAL TABLE current_words USING fts5 (
   text, coarse, columnsize = 0, tokenize = 'unicode61 remove_diacritics 2'
 );
 """
+# The entries whose words in `words` must match nothing, because their texts are closed or erased (`erasure.py`).
+HIDDEN_ENTRIES: Final = "SELECT doc FROM outdated_words WHERE is_hidden"
 # An SQL condition on a step `s` of the record `d`: its own words still say something about the record.
 IS_STEP_CURRENT: Final = (
     f"s.type NOT IN {(*_SETTING_STEPS, 'withdraw')} AND (s.type != 'retract' OR d.retracted)"  # noqa: S608

@@ -1,18 +1,23 @@
 """Removes closed and erased texts from the index, without indexing the other entries again (decision 0023).
 
 The index keeps no list of the erasures that it has followed. It compares itself with all the ids that an erasure has
-ever named, so the work can be interrupted and repeated at any point. `Projection.follow_erasures` calls, in this order:
+ever named, so the work can be interrupted and repeated at any point. There are two stages:
 
-1. `find_affected`, `delete_words` and `delete_rows`. It then indexes those entries again, as they are now.
-2. `purge_remains`, because FTS5 notes a deletion by writing the deleted words once more.
-3. `write_copy`, because old rows stay in the unused parts of pages and in the write-ahead log.
+1. Hiding is quick, and is done in the index itself: `find_affected`, `note_outdated_words` and `delete_rows`.
+   `Projection.follow_erasures` then indexes those entries again, as they are now. No answer has the texts any more.
+2. Wiping costs as much as the index is large, and is done in a copy (`wipe.py`). `replace_outdated_words` comes first.
+   Then `purge_remains`, because FTS5 notes a deletion by writing the deleted words once more. Then `write_copy`,
+   because old rows stay in the unused parts of pages and in the write-ahead log.
+
+Between the stages, `outdated_words` has the entries whose rows in `words` are yet to be replaced, and the right words.
+A search skips those that are hidden.
 
 An index in memory is told which entries are gone. It begins with `find_dependent`, and ends with `compact`.
 """
 
 import json
 import sqlite3
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import closing
 from pathlib import Path
 from typing import Final
@@ -23,6 +28,9 @@ from ledger.entries.rows import StoredEntry
 from ledger.search.sqlite.docs_table import state_of
 from ledger.search.sqlite.seizures.rows import mark_seizures_stale
 
+SCHEMA: Final = """
+CREATE TABLE outdated_words (doc INTEGER PRIMARY KEY, is_hidden INTEGER NOT NULL, text TEXT, coarse TEXT) STRICT;
+"""
 _AFFECTED_MAX: Final = 20_000  # entries; more than that are indexed in batches, by a rebuild
 # Each purge adds up to two levels to a full-text table, and SQLite 3.40 takes one with 2,000 levels for damaged.
 _PURGES_MAX: Final = 400
@@ -57,6 +65,7 @@ def find_affected(db: sqlite3.Connection, ledger: Ledger) -> list[StoredEntry]:
     cursor = state_of(db, "cursor")
     _list_named_texts(db, ledger)
     ids = dict(db.execute(_AFFECTED, (state_of(db, "skimmed"), _AFFECTED_MAX + 1)))
+    db.execute("DROP TABLE named_texts")
     malformed = dict(db.execute("SELECT arrival, id FROM malformed ORDER BY arrival"))
     readable = {row.id for row in ledger.kept_at([*malformed]) if row.body is not None}
     ids |= {arrival: entry_id for arrival, entry_id in malformed.items() if entry_id not in readable}
@@ -86,19 +95,43 @@ def _list_named_texts(db: sqlite3.Connection, ledger: Ledger) -> None:
     db.executemany("UPDATE named_texts SET arrival = ?2 WHERE id = ?1", arrivals.items())
 
 
-def delete_words(db: sqlite3.Connection, rows: Sequence[StoredEntry]) -> None:
-    """Delete the entries from the table `words`. Cost: 0.1 us for each word in the whole index.
+def note_outdated_words(
+    db: sqlite3.Connection, rows: Sequence[StoredEntry], new_words: Iterable[tuple[int, str, str]]
+) -> None:
+    """Note that the words of these entries must be replaced. Call it before their rows are deleted.
 
-    FTS5 must be told each column's words, and the texts may be gone. So the words are read back from the index.
+    `new_words` has (arrival, exact words, coarse words) for those that still have any.
     """
-    arrivals = (json.dumps([row.arrival for row in rows]),)
-    sql = f"SELECT arrival FROM docs WHERE arrival {_LISTED} UNION SELECT arrival FROM steps WHERE arrival {_LISTED}"  # noqa: S608
-    if not db.execute(sql, arrivals).fetchone():  # as after the second order, since the first has closed the text
+    sql = (
+        f"SELECT arrival FROM docs WHERE arrival {_LISTED} UNION SELECT arrival FROM steps WHERE arrival {_LISTED}"  # noqa: S608
+        f" UNION SELECT doc FROM outdated_words WHERE doc {_LISTED}"
+    )
+    with_words = {arrival for (arrival,) in db.execute(sql, (json.dumps([row.arrival for row in rows]),))}
+    db.executemany(
+        "INSERT OR REPLACE INTO outdated_words VALUES (?, ?, NULL, NULL)",
+        [(row.arrival, row.body is None) for row in rows if row.arrival in with_words],
+    )
+    db.executemany("UPDATE outdated_words SET text = ?2, coarse = ?3 WHERE doc = ?1", new_words)
+
+
+def replace_outdated_words(db: sqlite3.Connection) -> None:
+    """Give the entries in `outdated_words` their right words. Cost: 0.1 us for each word in the whole index.
+
+    FTS5 must be told each column's old words, and the texts may be gone. So these are read back from the index.
+    """
+    if not db.execute("SELECT 1 FROM outdated_words").fetchone():  # as after the second order: the first hid the text
         return
     db.execute("CREATE VIRTUAL TABLE temp.all_words USING fts5vocab (main, words, instance)")
-    db.execute(f"CREATE TEMP TABLE old_words AS SELECT term, doc, col FROM all_words WHERE doc {_LISTED}", arrivals)  # noqa: S608
+    db.execute(
+        "CREATE TEMP TABLE old_words AS SELECT term, doc, col FROM all_words"
+        " WHERE doc IN (SELECT doc FROM outdated_words)"
+    )
     _check_old_words(db)
     db.execute(f"INSERT INTO words (words, rowid, text, coarse) SELECT 'delete', * FROM ({_WORDS_BY_ENTRY})")  # noqa: S608
+    db.execute(
+        "INSERT INTO words (rowid, text, coarse) SELECT doc, text, coarse FROM outdated_words WHERE text NOTNULL"
+    )
+    db.execute("DELETE FROM outdated_words")
 
 
 def _check_old_words(db: sqlite3.Connection) -> None:
@@ -144,7 +177,7 @@ def _read_definition(db: sqlite3.Connection, table: str) -> str:
 
 
 def write_copy(db: sqlite3.Connection, path: Path, emptied: int) -> None:
-    """Write the index's present rows into the empty file `path`, as an index that has followed `Ledger.emptied`."""
+    """Write the index's present rows into the empty file `path`, as an index that is wiped up to `Ledger.emptied`."""
     db.execute("VACUUM INTO CAST(? AS TEXT)", (bytes(path.absolute()),))
     with closing(sqlite3.connect(path, isolation_level=None)) as copy:
         copy.execute("PRAGMA journal_mode = WAL").fetchone()

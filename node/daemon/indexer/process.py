@@ -207,6 +207,22 @@ class Indexing:
                 steps += bool(self._shortage)
         return self.missing(target)
 
+    async def wiped(self) -> None:
+        """Wait until the index's files have no trace of the texts that are closed or erased now.
+
+        Raises StorageError if the index cannot be read, or the indexer keeps failing.
+        """
+        emptied = self._ledger.emptied()
+        while emptied:
+            progress, indexed = self._projection.progress(self._ledger), self.indexed.next
+            if progress.wiped >= emptied:
+                return
+            if self.failure and self._failures > 1:
+                raise StorageError(self.failure)
+            if not progress.is_settled:
+                self._hurry.ring()
+            await indexed.wait()
+
     async def index_record(self, prefix: str) -> None:
         """If the backlog is long, have a record indexed out of turn, so that it can be read and added to."""
         with suppress(BusyError, FormatError):  # the request's handler reports both

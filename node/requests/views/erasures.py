@@ -251,12 +251,15 @@ def _parse_orders(ledger: Ledger, text: _TextState) -> list[ErasureOrder]:
 def _node_states(ledger: Ledger, search: Index, text: _TextState, me: PublicKey | None) -> Iterator[NodeErasureState]:
     """Yield each node's progress. It is "gone" once the node has attested the orders and its program obeys them."""
     orders = _parse_orders(ledger, text)
+    wiped_node = me if text.state == "erased" and search.is_wiped(ledger) else None
     for key, version in versions(ledger).items():
         log = ledger.log(key)
         last_ms = log.time_ms if log is not None and log.size else None
         if key != me and version.program == RELEASED.program:
             state = "keeps"
-        elif text.state == "erased" and (key == me or _has_attested(ledger, search, key, text.agencies, orders)):
+        elif text.state == "erased" and (
+            key == wiped_node or _has_attested(ledger, search, key, text.agencies, orders)
+        ):
             state = "gone"
         else:
             state = "unheard"

@@ -283,3 +283,16 @@ def test_reader_cannot_delete_a_sealed_file_by_attaching_and_erasing_it(office: 
     assert not store.has(borrowed)
     drop_sealed_files(home, office.ledger, [sealed])
     assert not store.has(sealed)
+
+
+def test_text_that_is_erased_during_a_scrub_needs_another(office: Office) -> None:
+    def erase_another(_gone: set[bytes], _kept: set[bytes]) -> None:
+        for chief in office.chiefs:
+            office.erase(chief, office.kept)
+
+    for chief in office.chiefs:
+        office.erase(chief, office.gone)
+    assert not office.ledger.scrub(erase_another)
+    assert not office.ledger.is_scrubbed()
+    assert office.ledger.scrub(lambda _gone, _kept: None)
+    assert office.ledger.is_scrubbed()

@@ -18,6 +18,7 @@ import ledger.storage.buffered_table as gathered
 import ledger.storage.lmdb_store as module
 import ledger.storage.tiers as tiers
 from keys.errors import HomeError, StorageError
+from ledger.storage.fresh_copy import FreshCopy
 from ledger.storage.lmdb_store import LmdbStorage, open_lmdb
 from node.home.restart import mark_unreadable
 from node.home.store_repair import repair_store
@@ -518,3 +519,52 @@ def test_what_root_does_to_a_store_leaves_it_to_whose_folder_it_is_in(tmp_path: 
     open_lmdb(tmp_path / "home" / "store").close()
     left = {path.name for path in tmp_path.rglob("*") if path.stat().st_uid != 1234}
     assert not left
+
+
+@pytest.mark.parametrize("keys_max", [5, 100_000])
+def test_scrub_keeps_all_that_is_written_meanwhile(
+    storage: LmdbStorage, monkeypatch: pytest.MonkeyPatch, keys_max: int
+) -> None:
+    """The writer takes its turn whenever the copy is synced and writers are not held."""
+    rng, expected = Random(keys_max), {table: dict[bytes, bytes]() for table in ("rows", "ids", "meta")}
+    writes_left = 40
+
+    def write_something() -> None:
+        with storage.write() as txn:
+            for table, pairs in expected.items():
+                for key in rng.sample(sorted(pairs), min(2, len(pairs))):
+                    txn.delete(table, key)
+                    del pairs[key]
+                keys = sorted(rng.randrange(9999).to_bytes(12, "big") for _ in range(rng.choice((2, 3, 300))))
+                first, *others = {key: rng.randbytes(12) for key in keys}.items()
+                txn.put(table, *first)
+                txn.put_many(table, others)
+                pairs.update([first, *others])
+
+    def sync_and_write(copy: FreshCopy) -> None:
+        nonlocal writes_left
+        sync(copy)
+        if writes_left and not storage._write_lock.locked():
+            writes_left -= 1
+            write_something()
+
+    monkeypatch.setattr("ledger.storage.tiers.SHARES", (8, 64))
+    for name, value in (("_BATCH_PAIRS", 50), ("_UNSYNCED_BYTES_MAX", 1000), ("_KEYS_MAX", keys_max)):
+        monkeypatch.setattr(f"ledger.storage.fresh_copy.{name}", value)
+    for _ in range(10):
+        write_something()
+    sync = FreshCopy._sync
+    monkeypatch.setattr(FreshCopy, "_sync", sync_and_write)
+    assert storage.scrub()
+    assert writes_left < 30
+    with storage.read() as view:
+        assert {table: dict(view.scan(table)) for table in expected} == expected
+
+
+def test_writers_wait_for_a_scrub_that_may_fill_the_disk(storage: LmdbStorage, monkeypatch: pytest.MonkeyPatch) -> None:
+    fill(storage, "rows", [b"a"])
+    were_writers_held: list[bool] = []
+    monkeypatch.setattr(FreshCopy, "_sync", lambda _: were_writers_held.append(storage._write_lock.locked()))
+    monkeypatch.setattr(module, "ROOM_MIN", 1 << 60)
+    assert storage.scrub()
+    assert were_writers_held == [True]

@@ -1,13 +1,11 @@
 """An erased text leaves every home: the store, the index, the files; also one that was off, and an old bundle."""
 
 import sqlite3
-from collections.abc import Iterator
-from contextlib import closing, suppress
+from contextlib import closing
 from functools import partial
 from pathlib import Path
 
 import pytest
-import zstandard
 
 from keys.mark import mark_path
 from keys.signing import SigningKey
@@ -17,45 +15,14 @@ from ledger.storage.lmdb_store import open_lmdb
 from tests.conformance.bundles import valid
 from tests.support.cluster import Node, until
 from tests.support.erasures import certify_chiefs, chunks
+from tests.support.marked_word import MARK, marked
 from tests.support.office import Office
 from tests.support.shell import SECRET
 from tests.support.typed_network import Network, network  # noqa: F401  the fixture
 from tests.support.vector_homes import files_of, new_home, take_in
 
 pytestmark = pytest.mark.live
-MARK = "markerword77"
-PARTS = [form[at : at + 7].encode() for form in (MARK, coarse(MARK)) for at in range(len(form) - 6)]
-_PART = 4096  # bytes unpacked at once: what follows may be damaged
 WHY = ("--why", "case 7, night shift")
-
-
-def unpacked(raw: bytes) -> Iterator[bytes]:
-    """All that was packed and begins anywhere in a file, in use or not, as far as it can still be read."""
-    at = raw.find(zstandard.FRAME_HEADER)
-    while at >= 0:
-        unpack = zstandard.ZstdDecompressor().decompressobj()
-        with suppress(zstandard.ZstdError):
-            for start in range(at, len(raw), _PART):
-                yield unpack.decompress(raw[start : start + _PART])
-                if unpack.eof:
-                    break
-        at = raw.find(zstandard.FRAME_HEADER, at + 1)
-
-
-def marked(folder: Path) -> set[str]:
-    """The files that hold the marked word, in whatever place, as it is or packed; or so much of it that it is known.
-
-    A page of the index has of a word what the one before it has not.
-    """
-    found = set()
-    for path in folder.rglob("*"):
-        with suppress(FileNotFoundError):  # a running node replaces some
-            raw = path.read_bytes().lower() if path.is_file() else b""
-            parts = PARTS if path.name.startswith("search.db") else [MARK.encode()]
-            found |= {path.name} if any(part in raw for part in parts) else set()
-            if path.name == "data.mdb" and any(MARK.encode() in text.lower() for text in unpacked(path.read_bytes())):
-                found.add("packed")
-    return found
 
 
 def has_all(node: Node) -> bool:

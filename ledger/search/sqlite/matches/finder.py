@@ -17,7 +17,7 @@ from ledger.search.sqlite.conditions import (
     narrow_scan,
     narrows_only_by_type,
 )
-from ledger.search.sqlite.current_words import IS_STEP_CURRENT
+from ledger.search.sqlite.current_words import HIDDEN_ENTRIES, IS_STEP_CURRENT
 from ledger.search.sqlite.docs_table import docs_of_entries
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
@@ -227,6 +227,8 @@ class MatchFinder:
         """Yield ever larger batches of matching entries, each with the values of _RECORD_OF_ENTRY that are not NULL."""
         doc, filters = self._choose_join(limit)
         after, values = self._after, self._values
+        if self._db.execute(HIDDEN_ENTRIES).fetchone():  # only until the index is wiped
+            filters = f" AND +words.rowid NOT IN ({HIDDEN_ENTRIES}){filters}"
         if self._query.unexpired_alerts:  # they are few, so most entries can be skipped without reading their rows
             entries = [row[0] for row in self._db.execute(_UNEXPIRED_ALERT_ENTRIES, (self._now_ms,))]
             if not entries:

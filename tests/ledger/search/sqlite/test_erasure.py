@@ -10,9 +10,11 @@ from random import Random
 import pytest
 
 from keys.errors import StorageError
+from ledger.search.query import parse_query
 from ledger.search.sqlite import erasure, projection
 from ledger.search.sqlite.index_check import copy_live_index, find_damage, find_differences
 from ledger.search.sqlite.projection import Projection
+from ledger.search.sqlite.wipe import IndexWipe
 from protocol.acts import Certify, Revoke, encode_act
 from protocol.body import encode_step
 from protocol.erasure import Erasure, encode_erasure
@@ -252,3 +254,97 @@ def test_an_index_in_memory_writes_no_file_after_an_erasure(tmp_path, monkeypatc
     assert world.index.counts()["vehicle"] == 2
     world.erase(erased)
     assert (world.index.counts()["vehicle"], [*tmp_path.iterdir()]) == (1, [])
+
+
+@pytest.fixture
+def wipes(monkeypatch):
+    """The wipes that an index has started in the background. Each runs only when the test says so."""
+    started = []
+    monkeypatch.setattr(IndexWipe, "start", lambda wipe, _wake: started.append(wipe))
+    return started
+
+
+def finish_wipes(archive, wipes):
+    while wipes:
+        wipes.pop().run()
+        while archive.index.continue_wipe(archive.ledger, 1):
+            assert archive.index.progress(archive.ledger).is_settled
+        archive.follow()
+
+
+def find_words(archive, index):
+    """Return what a search for each text's word finds."""
+    queries = (parse_query(word, 0) for word in archive.words.values())
+    return [(index.find(query, 9, now_ms=0), index.match_kinds(query, 9, now_ms=0)) for query in queries]
+
+
+@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 16))])
+def test_answers_do_not_wait_for_a_wipe_and_the_wiped_index_is_the_rebuilt_one(seed, tmp_path, wipes):
+    archive, records, ordered = Archive(tmp_path, seed), [], []
+    rng = archive.rng
+    archive.index.wipe_in_background(bool)
+    for _ in range(20):
+        write_something(archive, records)
+    archive.follow()
+    for _ in range(2 if seed == 1 else 6):
+        for _ in range(3):
+            ordered.append(rng.choice(ordered if ordered and rng.random() < 0.5 else [*archive.words]))
+            archive.order(ordered[-1], rng.choice([[ROOTS], [ROOTS, ADMINS]]), rng.choice(["court", "court", None]))
+            write_something(archive, records)
+            archive.follow()
+            assert archive.index.progress(archive.ledger).has_alerts(archive.ledger.arrival())
+        assert is_wiped_index(archive) == (not wipes)
+        with closing(follow(tmp_path / "rebuilt.db", archive.ledger)) as rebuilt:
+            assert find_words(archive, archive.index) == find_words(archive, rebuilt)
+        (tmp_path / "rebuilt.db").unlink()
+        finish_wipes(archive, wipes)
+        assert is_wiped_index(archive)
+        archive.check()
+    assert archive.index.rebuilds == 0
+
+
+def is_wiped_index(archive):
+    return archive.index.progress(archive.ledger).wiped == archive.ledger.emptied()
+
+
+def test_wiped_copy_takes_over_only_when_it_has_all_that_the_index_has(archive, wipes, monkeypatch):
+    monkeypatch.setattr(projection, "_CHUNK", 2)
+    archive.index.wipe_in_background(bool)
+    archive.erase(archive.secret)
+    archive.follow()
+    for _ in range(9):
+        archive.add_record()
+    archive.follow()
+    wipes.pop().run()
+    while archive.index.continue_wipe(archive.ledger):
+        assert archive.index.cursor() == archive.ledger.arrival()
+    archive.check()
+
+
+@pytest.mark.parametrize("has_run", [False, True])
+def test_wipe_of_a_killed_indexer_is_done_by_the_next(archive, wipes, has_run):
+    archive.index.wipe_in_background(bool)
+    archive.erase(archive.secret)
+    archive.follow()
+    if has_run:
+        wipes[0].run()
+    later = archive.add_record()
+    archive.follow()
+    archive.erase(later)
+    archive.index = Projection(archive.path)
+    archive.follow()
+    archive.check()
+    assert not [*archive.folder.glob("*copy*")]
+
+
+def test_index_is_emptied_if_its_wipe_finds_the_disk_full(archive, wipes, monkeypatch):
+    def fail(*_):
+        raise sqlite3.OperationalError("database or disk is full")
+
+    monkeypatch.setattr(erasure, "write_copy", fail)
+    archive.index.wipe_in_background(bool)
+    archive.erase(archive.secret)
+    archive.follow()
+    finish_wipes(archive, wipes)
+    assert archive.index.rebuilds == 1
+    archive.check()
