@@ -60,9 +60,10 @@ content can be judged only once authority is known: those that are forked or do 
 entries, and those of certifiers, coordinators and people with several certificates. All logs are searched for an id
 only if a coordinator has ended an alert or given an exhibit for others, or if an erased record became void.
 
-Memory: about 2 KB per log, 1 KB per act, the stretches in progress, the inventory of compartments, and 500 bytes per
-entry on another branch (at most 100,000 of them for a bundle). Nothing grows with the other entries. Cost: one
-signature check per entry (56 us) and about 7 us of other work, spread over all cores.
+Memory: about 2 KB per log, 1 KB per act and per such step of a coordinator, the stretches in progress, the inventory of
+compartments, and 500 bytes per entry on another branch (at most 100,000 of them for a bundle). A journal adds 100 bytes
+per stretch. Nothing else grows with the entries. Cost: one signature check per entry (56 us) and about 7 us of other
+work, spread over all cores.
 """
 
 from typing import BinaryIO, Final

@@ -9,7 +9,7 @@ from node.system.clock import wall_ms
 from node.text.formatting import when
 from node.text.i18n import _, noted
 
-REACH_TITLE: Final = noted("each agency's nodes attest this copy, by their own clocks")
+REACH_TITLE: Final = noted("until when each agency's nodes attest this copy, by their own clocks")
 REACH_LIMIT: Final = noted(
     "What was written later may be missing. If these dates are older than you expect, audit it together with a copy "
     "from another agency."
