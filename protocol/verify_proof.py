@@ -4,6 +4,8 @@
     python verify_proof.py PROOF CHARTER            print the result for a person (the default on a terminal)
     python verify_proof.py --json PROOF CHARTER     print the result as one line of JSON (the default elsewhere)
 
+Both forms have the text that was signed. Compare the page of the proof with it.
+
 PROOF is a file from `hamkor prove`: a page that can be read and printed, with the evidence inside. CHARTER is the
 network's founding document, as a file or as the text of an email. The charter is the only thing that you must already
 have and trust. Get it from an agency, and compare the network id that this program prints with one that you obtained by
@@ -12,7 +14,7 @@ other means. The program uses neither the network nor the clock.
 WHAT IS CHECKED, in this order. The numbers and names are those of SPEC.md 16, from which this file was written.
  (0) charter     every founding agency signed the charter
   1  form        the file and the payload in it have exactly the required form
-  2  page        the page is the one that the evidence was made for
+  2  page        the page has the hash that stands beside it; this finds damage, but nobody signs that hash
   3  network     the proof is about the network of this charter
   4  entry       every signed entry is well formed, and each body has the size and hash that were signed
   5  signature   every entry was signed by its author's key, or a later entry that commits to it was (strict Ed25519)
@@ -27,6 +29,7 @@ WHAT IS CHECKED, in this order. The numbers and names are those of SPEC.md 16, f
  11  path        a Merkle path places every attested entry in the log and the ledger that the checkpoint attests
 
 PROVEN    Nodes of at least as many agencies as the council needs attest that the record existed. Exit status 0.
+          This covers only the entries that so many agencies attest. The others are listed apart.
 UNPROVEN  All checks pass, but too few agencies attest. Exit status 1.
 REFUSED   The check that is named failed. Nothing in the file may be relied on. Exit status 1, or 2 if the file is not
           a proof (`form`) or the charter is invalid (`charter`).
@@ -40,7 +43,7 @@ WHAT A PROOF CANNOT SHOW
 - That the readers of a sealed entry could open it too. The proof shows the one text that was signed; an audit with a
   reader's key shows the rest.
 - Who sat at the keyboard. A signature shows only which key was used.
-- That the page is true. Nobody signs the page: rely only on this program's output.
+- That the page is true. Nobody signs the page, and an edited page can pass: rely only on this program's output.
 """
 
 import json
@@ -51,7 +54,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from hashlib import blake2b, sha256
-from itertools import pairwise
+from itertools import islice, pairwise, product, takewhile
 from typing import Any, NamedTuple
 
 from nacl.bindings import crypto_aead_xchacha20poly1305_ietf_decrypt, crypto_sign_open
@@ -63,6 +66,7 @@ PLAIN, SEALED, ERASED = 1, 2, 3  # versions of a proof
 PADDED_MIN, PADDED_MAX = 256, 252 << 10
 MAIL_BYTES_MAX = 2 << 20  # a charter in text form, with the rest of the email around it
 BEGIN, END = b'<script type="application/x-hamkor-proof">\n', b"</script>"
+NOT_ATTESTED = "SIGNED, BUT NOT ATTESTED: these entries are not proven. They may be void, or may never have been sent."
 
 Cutoff = tuple[int, bytes | None]  # seq and id of the last entry of a log that counts; (0, None) if no entry counts
 
@@ -938,6 +942,11 @@ class Shown(NamedTuple):
         """Return whether enough agencies attest the creation of the record."""
         return len(self.attested[0]) >= self.authority.threshold
 
+    def attested_ids(self) -> set[bytes]:
+        """Return the ids of the entries that enough agencies attest."""
+        entries = zip(self.proof.entries, self.attested, strict=True)
+        return {entry.id for entry, agencies in entries if len(agencies) >= self.authority.threshold}
+
 
 def examine(raw: bytes, charter_raw: bytes) -> Shown:
     """Run all checks on a proof file and a charter file, and return what the proof shows. Raises Refused.
@@ -1019,6 +1028,144 @@ def is_erasure(entry: Item) -> bool:
     return entry.header.kind == "erasure"
 
 
+# -- what the record says (SPEC.md 10.1 and 16) -------------------------------------------------------
+
+
+class Said(NamedTuple):
+    """The creation of the record, or a step on it whose text is known."""
+
+    item: Item
+    step: str  # "" for the creation
+    fields: dict[str, Any]
+    time_ms: int
+    saw: dict[bytes, int]  # up to which seq its writer had read each log
+
+
+def read_said(entry: Item) -> Said | None:
+    """Return what a record or a step says, or None if its text is not in the proof."""
+    header, body = entry.header, body_of(entry) or rebuilt_end(entry)
+    if "fields" not in body:
+        return None
+    time_ms = min(header.time_ms, body["time_ms"]) if is_number(body.get("time_ms")) else header.time_ms
+    pairs, saw = body.get("saw"), {header.key: header.seq - 1}
+    if many(is_position, 256, ascending=False)(pairs) and is_ascending([key for key, _ in body["saw"]]):
+        saw = {key: min(seq, header.seq - 1) if key == header.key else seq for key, seq in body["saw"]}
+    return Said(entry, body["step"] if header.kind == "step" else "", body["fields"], time_ms, saw)
+
+
+def is_position(value: Any) -> bool:
+    """Return whether `value` is [key, seq]."""
+    return type(value) is list and len(value) == 2 and is_id(value[0]) and is_number(value[1])
+
+
+def rebuilt_end(entry: Item) -> dict[str, Any]:
+    """Return the body of a plain step that ends an alert, from its header alone (SPEC.md 11.2); {} for any other."""
+    header = entry.header
+    refs = header.refs if header.kind == "step" and header.space is None else []
+    times = [int.from_bytes(ref, "big") for ref in refs if ref.startswith(bytes(24))][:1]
+    for record, cause in product(refs, (b"\xa9cancelled", b"\xa8replaced")):
+        rest = b"\xa6fields\x81\xa5cause" + cause + b"\xa6record\xc4\x20" + record + b"\xa4step\xa3end"
+        body = b"\x83" + rest
+        if times and times[0] <= NUMBER_MAX:
+            body = b"\x84" + rest + b"\xa7time_ms" + encode_number(times[0])
+        if hashed(body) == header.body_hash:
+            return dict(decode(body))
+    return {}
+
+
+def encode_number(number: int) -> bytes:
+    """Return the canonical encoding of an integer that is not negative."""
+    for first in (0xCF, 0xCE, 0xCD, 0xCC):
+        _, width, least = LONG[first]
+        if number >= least:
+            return bytes([first]) + number.to_bytes(width, "big")
+    return bytes([number])
+
+
+def list_changes(shown: Shown, said: Said) -> dict[str | None, Any]:
+    """Return the fields that an entry sets. The name None is for the retraction. A proposal sets nothing."""
+    first, item, fields = shown.proof.entries[0], said.item, said.fields
+    if item is first:
+        named = {
+            name: value for name, value in fields.items() if name not in ("tags", "links") or type(value) is not list
+        }
+        return {name: value for name, value in named.items() if value is not None}
+    is_own = shown.authority.agency(item.header.key) == shown.authority.agency(first.header.key)
+    if not is_own or (item.seal and item.seal[1]) != (first.seal and first.seal[1]):  # or sealed for other readers
+        return {}
+    if said.step == "retract":
+        return {None: fields.get("undo") is not True}
+    acts = body_of(item).get("acts")
+    named_ids = [ref.hex() for ref in item.header.refs if type(acts) is not list or ref not in acts]
+    is_accepted = said.step == "accept" and str(fields.get("proposal")).lower() in named_ids
+    if (said.step == "amend" or is_accepted) and type(fields.get("set")) is dict:
+        return dict(islice(fields["set"].items(), 500))
+    return {}
+
+
+def list_standing(values: list[tuple[Said, Any]]) -> list[Any]:
+    """Return those of the values of one field whose entry no other writer of the field saw."""
+    steps = [said for said, _ in values if said.step]
+    named_ids = {ref for step in steps for ref in step.item.header.refs}
+    readers: dict[bytes, list[tuple[int, Said]]] = {}  # of each log, those who had read the most come first
+    for step in steps:
+        for key, seq in step.saw.items():
+            readers.setdefault(key, []).append((seq, step))
+    for positions in readers.values():
+        positions.sort(key=lambda position: -position[0])
+
+    def is_replaced(said: Said) -> bool:
+        header = said.item.header
+        if not said.step:
+            return bool(steps)
+        later = (step for _, step in takewhile(lambda position: position[0] >= header.seq, readers.get(header.key, ())))
+        # If two steps each claim to have read the other, neither did.
+        return said.item.id in named_ids or any(
+            said.saw.get(step.item.header.key, -1) < step.item.header.seq for step in later
+        )
+
+    return [value for said, value in values if not is_replaced(said)]
+
+
+def signed_text(shown: Shown) -> dict[str, Any]:
+    """Return the record as its creation and the attested steps make it, and what each entry says.
+
+    A field has several values if officers have changed it without knowing of each other.
+    """
+    first, attested_ids = shown.proof.entries[0], shown.attested_ids()
+    is_erased = shown.proof.version == ERASED
+    entries = [entry for entry in shown.proof.entries[is_erased:] if not is_erasure(entry)]
+    texts = sorted(
+        filter(None, map(read_said, entries)), key=lambda said: (bool(said.step), said.time_ms, said.item.id)
+    )
+    writers: dict[str | None, list[tuple[Said, Any]]] = {}
+    for said in sorted(texts, key=lambda said: said.item.id):
+        if said.item is first or said.item.id in attested_ids:
+            for name, value in list_changes(shown, said).items():
+                writers.setdefault(name, []).append((said, value))
+    standing = {name: list_standing(values) for name, values in writers.items()}
+    rows: dict[bool, list[dict[str, Any]]] = {True: [], False: []}
+    for said in texts:  # the key of an attached file is never printed
+        says = {name: value for name, value in said.fields.items() if name != "key" or "chunks" not in said.fields}
+        rows[said.item.id in attested_ids].append({"id": said.item.id.hex(), "step": said.step, "says": says})
+    return {
+        "type": "" if is_erased else body_of(first)["type"],
+        "fields": {name: values for name, values in standing.items() if name is not None and values},
+        "is_retracted": any(standing.get(None, ())),
+        "attested": rows[True],
+        "not_attested": rows[False],
+    }
+
+
+# -- output -------------------------------------------------------------------------------------------
+
+
+def to_line(value: Any) -> str:
+    """Return a value as one line of JSON that a person can read, and that cannot control a terminal."""
+    line = json.dumps(value, ensure_ascii=False, sort_keys=True, default=bytes.hex)
+    return "".join(character if character.isprintable() else json.dumps(character)[1:-1] for character in line)
+
+
 def as_text(shown: Shown) -> str:
     """Return the result of a proof that was not refused, as text for a person."""
     verdict, bound = ("PROVEN", "at least") if shown.proven() else ("UNPROVEN", "fewer than")
@@ -1026,9 +1173,22 @@ def as_text(shown: Shown) -> str:
         f"{verdict}: nodes of {bound} {shown.authority.threshold} agencies attest record {shown.proof.record.hex()}",
         f"network {shown.charter.name}, id {shown.charter.network.hex()}",
     ]
-    for entry, attested in zip(shown.proof.entries, shown.attested, strict=True):
-        lines += ["", *_describe_entry(shown, entry, attested)]
+    if shown.proof.version != ERASED:
+        text = signed_text(shown)
+        lines += ["", "WHAT THE RECORD SAYS, by its creation and the attested steps"]
+        lines += ["  it was RETRACTED"] if text["is_retracted"] else []
+        for name, values in sorted(text["fields"].items()):
+            versions = dict.fromkeys("(removed)" if value is None else to_line(value) for value in values)
+            lines.append(f"  {name}: {' / '.join(versions)}" + " (changed independently)" * (len(versions) > 1))
+    first, *others = zip(shown.proof.entries, shown.attested, strict=True)
+    in_order, attested_ids = [first, *sorted(others, key=lambda pair: pair[0].header.time_ms)], shown.attested_ids()
+    for is_attested_part, title in ((True, "ATTESTED ENTRIES"), (False, NOT_ATTESTED)):
+        part = [(entry, agencies) for entry, agencies in in_order if (entry.id in attested_ids) == is_attested_part]
+        lines += ["", title] if part else []
+        for entry, agencies in part:
+            lines += ["", *_describe_entry(shown, entry, agencies)]
     lines += ["", "Not shown: whether there are later steps, revocations or other branches. An audit shows those."]
+    lines.append("Nobody signs the page of a proof. Compare it with this output; where they differ, this output holds.")
     return "\n".join(map(_escape_unprintable, lines))
 
 
@@ -1107,11 +1267,15 @@ def main(arguments: list[str]) -> int:
         status = 2 if reason in ("form", "charter") else 1
         text = f"REFUSED ({reason}): nothing in this file may be relied on"
     else:
-        verdict = as_json(findings)
+        verdict = as_json(findings) | {"text": signed_text(findings)}
         status = 0 if findings.proven() else 1
         text = as_text(findings)
     for_person = options == ["--text"] or (not options and sys.stdout.isatty())
-    sys.stdout.write((text if for_person else json.dumps(verdict, sort_keys=True)) + "\n")
+    line = text if for_person else to_line(verdict)
+    encoding = sys.stdout.encoding or "utf-8"
+    if not for_person and encoding.lower() != "utf-8":
+        line = json.dumps(verdict, sort_keys=True, default=bytes.hex)  # ASCII is right in every encoding
+    sys.stdout.write(line.encode(encoding, "backslashreplace").decode(encoding) + "\n")
     return status
 
 

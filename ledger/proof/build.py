@@ -3,7 +3,7 @@
     proof = build_proof(ledger, record, steps)       # without its HTML page; see protocol/proof.py
 
 A proof contains the entry that created the record, and the steps on it that count. For each agency it contains the
-first checkpoint that covers the creation, and the first that covers the most steps. It also contains the certificates
+first checkpoint that covers the creation, and those that cover its steps. It also contains the certificates
 and revocations of all keys that occur in it, and the council's decisions. A checkpoint is skipped if its root differs
 from the one that this ledger gives for its state.
 """
@@ -217,14 +217,20 @@ class _CheckpointSearch:
             self._logs[key] = decode_log(key, reader.get("logs", key) or b"")
 
     def find_for_agency(self, nodes: Sequence[PublicKey]) -> list[_CoveringCheckpoint]:
-        """Return the nodes' first checkpoint that covers the creation and, if different, the first that covers most."""
+        """Return the nodes' first checkpoint that covers the creation, and as few others as cover all that they attest.
+
+        One more is usually enough. It takes several if the agency's nodes have received different steps.
+        """
         first = self._find_earliest(nodes, frozenset({0}))
         if first is None:
             return []
+        found, covered = [first], first.covers
         covered_sets = (self._find_covered(last) for node in nodes if (last := latest(self._reader, node)) is not None)
-        largest_set = max((indexes for indexes in covered_sets if 0 in indexes), key=len)
-        later = self._find_earliest(nodes, largest_set) if not largest_set <= first.covers else None
-        return [first] if later is None or later.id == first.id else [first, later]
+        for indexes in sorted(covered_sets, key=len, reverse=True):
+            if not indexes <= covered and (later := self._find_earliest(nodes, indexes)) is not None:
+                found.append(later)
+                covered |= later.covers
+        return found
 
     def _find_earliest(self, nodes: Sequence[PublicKey], indexes: frozenset[int]) -> _CoveringCheckpoint | None:
         """Return the earliest checkpoint of `nodes` that covers the entries at `indexes` and has a correct root.

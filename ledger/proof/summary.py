@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import Any, Final
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
@@ -23,11 +23,14 @@ from protocol.entry import Entry, EntryId
 from protocol.sealed_file import without_file_key
 from protocol.sentences import change_sentence
 
+_HANDLING: Final = FIELD + "handling"
+
 
 def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
     """Describe a proof's record, its steps, its signers with their certificates, and the nodes that attest it.
 
-    Raises ValueError if the proof was refused.
+    The record is as its creation and the attested steps make it. Each step says whether it "is_attested". Raises
+    ValueError if the proof was refused.
     """
     acts = verdict.acts
     if acts is None or not verdict.entries:
@@ -39,20 +42,29 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
     # the key of a file that was detached later still decrypts it
     keyed_attachments = [op for op in steps if op.step == "attach" and "key" in op.fields]
     steps = [replace(op, fields=without_file_key(op.fields)) if op.step == "attach" else op for op in steps]
-    document = fold(creation, steps)
+    attested_ids = {proved.entry.id for proved in verdict.entries if verdict.is_attested(proved)}
+    attested_steps = [op for op in steps if op.id in attested_ids]
+    document, with_unattested = fold(creation, attested_steps), fold(creation, steps)
     agencies = {proved.entry.id: proved.agencies for proved in verdict.entries}
     signed_entries = [proved.entry for proved in verdict.entries] + [witness.entry for witness in verdict.witnesses]
     council: list[Value] = [
         {"change": change_sentence(change), "agencies": list(voters)} for change, voters in acts.changes
     ]
-    step_rows: list[Value] = [
+    step_rows = [
         _describe_step(acts, document, op, replaced, list(agencies[op.id]))
+        for op, replaced in replacing(creation, attested_steps)
+    ]
+    step_rows += [
+        _describe_step(acts, with_unattested, op, replaced, list(agencies[op.id]))
         for op, replaced in replacing(creation, steps)
+        if op.id not in attested_ids
     ]
     step_rows += [
         _describe_entry(acts, proved.entry) | {"state": state, "agencies": list(proved.agencies)}
         for proved, state in bodiless_steps
     ]
+    describe_key = partial(_describe_key, acts)
+    handlings = (said for state in (document, with_unattested) for said in state.slots.get(_HANDLING, {}).values())
     return {
         "verdict": verdict.verdict,
         "reason": verdict.reason,
@@ -75,8 +87,9 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
             for values in document.members(FILE).values()
             for description in described(values)
         ],
-        "steps": step_rows,
-        "custody": describe_custody(creation, steps, partial(_describe_key, acts)) if record.type == "evidence" else [],
+        "handlings": [plain(said.value) for said in handlings],  # a mark protects before it is attested
+        "steps": [row | {"is_attested": bytes.fromhex(str(row["id"])) in attested_ids} for row in step_rows],
+        "custody": describe_custody(creation, steps, attested_ids, describe_key) if record.type == "evidence" else [],
         "erased": _describe_erasures(acts, verdict),
         "text": {"bytes": first.entry.body_size, "sha256": first.entry.body_hash.hex()},
         "people": [
@@ -88,6 +101,27 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         ],
         "council": council,
         "opens_files": [*sorted({str(op.fields.get("name")) for op in keyed_attachments})],
+    }
+
+
+def signed_text(verdict: Verdict) -> dict[str, Value]:
+    """Return what a proof that was not refused says, in the form that the checking programs share (SPEC.md 16)."""
+    first = verdict.entries[0]
+    record = Record("", {}) if verdict.erased else parse_record(first.entry.body or b"")
+    creation = _make_operation(first, "", record.fields)
+    attested_ids = {proved.entry.id for proved in verdict.entries if verdict.is_attested(proved)}
+    steps = sorted(_parse_steps(verdict)[0], key=lambda op: (op.time_ms, op.id))
+    document = fold(creation, [op for op in steps if op.id in attested_ids])
+    attested, not_attested = list[Value](), list[Value]()
+    for op in steps if verdict.erased else (creation, *steps):
+        row: Value = {"id": op.id.hex(), "step": op.step, "says": plain_map(without_file_key(op.fields))}
+        (attested if op.id in attested_ids else not_attested).append(row)
+    return {
+        "type": record.type,
+        "fields": {name: [plain(said.value) for said in values] for name, values in document.standing(FIELD)},
+        "is_retracted": document.retracted is not None,
+        "attested": attested,
+        "not_attested": not_attested,
     }
 
 
@@ -137,6 +171,7 @@ def _describe_erasures(acts: ProofActs, verdict: Verdict) -> list[Value]:
     return [
         _describe_entry(acts, proved.entry)
         | {"ground": erasure.ground, "reason": erasure.reason, "agencies": list(proved.agencies)}
+        | {"is_attested": verdict.is_attested(proved)}
         for proved, erasure in sorted(erasures, key=lambda pair: (pair[0].entry.time_ms, pair[0].entry.id))
     ]
 

@@ -95,6 +95,14 @@ class Verdict:
     acts: ProofActs | None = None
     erased: bool = False  # the first entry's text is erased
 
+    def is_attested(self, proved: Proved) -> bool:
+        """Return whether enough agencies attest one of the entries. PROVEN covers only those."""
+        return len(proved.agencies) >= self.threshold
+
+    def list_unattested(self) -> list[Proved]:
+        """Return the entries that are signed, but that too few agencies attest."""
+        return [proved for proved in self.entries if not self.is_attested(proved)]
+
     def to_json(self) -> dict[str, object]:
         """Return the verdict as the JSON map that all verifiers of proofs have in common."""
         summary: dict[str, object] = {"verdict": self.verdict, "reason": self.reason}

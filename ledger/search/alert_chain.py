@@ -1,6 +1,9 @@
-"""Finds what ends an alert: a step on it or on an alert that it updates, or a later alert (SPEC.md 11.2)."""
+"""Finds what ends an alert: a step on it or on an alert that it updates, or a later alert (SPEC.md 11.2).
 
-from collections.abc import Iterable, Iterator
+An alert whose text is closed or erased stays in its chain, so that the others keep their state (`remains.py`).
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, Protocol
 
 from ledger.entries.ledger import Ledger
@@ -8,6 +11,7 @@ from ledger.records.causes import cause_of_end
 from ledger.records.document import LINK, Document
 from ledger.records.state import AlertEnd, LaterAlert
 from ledger.search.alert_ends import list_ends
+from ledger.search.remains import load_gone_alert
 from protocol.entry import Entry, EntryId
 
 _RELATIONS: Final = {"cancel": "cancels", "update": "updates"}  # an alert's kind -> its link to the earlier alert
@@ -17,6 +21,8 @@ class AlertSource(Protocol):
     """The part of an index from which chains are read."""
 
     def links_to(self, record: bytes) -> list[tuple[EntryId, str]]: ...
+
+    def all_steps_of(self, record: bytes) -> list[EntryId]: ...
 
     def documents(self, ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[str, Entry, Document]]: ...
 
@@ -30,20 +36,25 @@ def find_end(ledger: Ledger, index: AlertSource, alert: Document) -> AlertEnd | 
     own_end = next(iter(list_ends(ledger, alert)), None)
     if (own_end is not None and own_end.cause == "cancelled") or relation_of(alert) != "updates":
         return own_end
-    chain, since_ms_by_id = [alert], {bytes(alert.record): 0}
+    return next((end for _earlier, end in list_earlier_cancellations(ledger, index, alert)), own_end)
+
+
+def list_earlier_cancellations(
+    ledger: Ledger, index: AlertSource, update: Document
+) -> Iterator[tuple[EntryId, AlertEnd]]:
+    """Yield each alert before an update whose cancellation ends the update too, with that end. The nearest is first."""
+    chain, since_ms_by_id = [update], {bytes(update.record): 0}
     for later in chain:
-        for earlier in load_alerts(ledger, index, earlier_alerts(later) if relation_of(later) == "updates" else ()):
+        for earlier in _load_members(ledger, index, earlier_alerts(later) if relation_of(later) == "updates" else ()):
             ends = list_ends(ledger, earlier)
             is_bound = any(end.cause == "replaced" and end.step.author == later.author for end in ends)
             since_ms = max(since_ms_by_id[later.record], 0 if is_bound else later.time_ms)
-            if earlier.agency == alert.agency and since_ms < since_ms_by_id.get(earlier.record, since_ms + 1):
+            if earlier.agency == update.agency and since_ms < since_ms_by_id.get(earlier.record, since_ms + 1):
                 since_ms_by_id[earlier.record] = since_ms
                 chain.append(earlier)
-                if end := next(
-                    (end for end in ends if end.cause == "cancelled" and end.step.time_ms >= since_ms), None
-                ):
-                    return end
-    return own_end
+                for end in ends:
+                    if end.cause == "cancelled" and end.step.time_ms >= since_ms:
+                        yield earlier.record, end
 
 
 def cause_of_chain_end(ledger: Ledger, index: AlertSource, alert: Document) -> str:
@@ -54,18 +65,34 @@ def cause_of_chain_end(ledger: Ledger, index: AlertSource, alert: Document) -> s
 
 
 def list_chain(ledger: Ledger, index: AlertSource, alert: Document) -> list[Document]:
-    """Return an alert and all of its agency that updates and cancellations connect with it, retracted ones too."""
-    chain, seen_ids = [alert], {bytes(alert.record)}
+    """Return an alert and all of its agency that updates and cancellations connect with it, retracted ones too.
+
+    A closed or erased alert connects others, but is not returned.
+    """
+    chain, seen_ids, gone_ids = [alert], {bytes(alert.record)}, set[bytes]()
     for current in chain:
         earlier_ids = earlier_alerts(current)
         linking_ids = [source for source, relation in index.links_to(current.record) if relation in _RELATIONS.values()]
-        for other in load_alerts(ledger, index, sorted({*earlier_ids, *linking_ids} - seen_ids)):
+        new_ids = sorted({*earlier_ids, *linking_ids} - seen_ids)
+        readable = [*load_alerts(ledger, index, new_ids)]
+        gone = _load_gone(ledger, index, new_ids, readable)
+        gone_ids.update(other.record for other in gone)
+        for other in (*readable, *gone):
             if other.agency == alert.agency and (
                 other.record in earlier_ids or current.record in earlier_alerts(other)
             ):
                 seen_ids.add(other.record)
                 chain.append(other)
-    return chain
+    return [member for member in chain if member.record not in gone_ids]
+
+
+def list_predecessors(ledger: Ledger, index: AlertSource, alert: Document) -> list[bytes]:
+    """Return the ids of the alerts that an alert names, and of those that closed or erased ones among them name."""
+    ids = earlier_alerts(alert)
+    for earlier_id in ids:  # the list grows
+        if gone := load_gone_alert(ledger, index, earlier_id):
+            ids += [other_id for other_id in earlier_alerts(gone) if other_id not in ids]
+    return ids
 
 
 def find_rival_updates(ledger: Ledger, index: AlertSource, update: Document) -> list[EntryId]:
@@ -81,11 +108,14 @@ def find_later_alerts(ledger: Ledger, index: AlertSource, alert: Document) -> li
     """Return the first few alerts that cancel or update an alert: the binding ones first, and then the newest."""
     later_alerts = follow_chain(ledger, index, alert.record, alert.agency)
     if relation_of(alert) == "updates":
-        # Whoever cancels the first alert of a chain means its updates too.
-        for first_id in _find_first_alerts(ledger, index, alert):
+        # Whoever cancels an earlier alert of a chain means its updates too.
+        reached_ids = set[bytes]()
+        for earlier_id in reversed(_list_ancestors(ledger, index, alert)):
+            following = [] if earlier_id in reached_ids else follow_chain(ledger, index, earlier_id, alert.agency)
+            reached_ids.update(later.document.record for later in following if later.is_binding)
             later_alerts += [
                 later
-                for later in follow_chain(ledger, index, first_id, alert.agency)
+                for later in following
                 if relation_of(later.document) == "cancels" and later.document.time_ms >= alert.time_ms
             ]
     distinct = {later.document.record: later for later in later_alerts}.values()
@@ -130,17 +160,28 @@ def earlier_alerts(alert: Document) -> list[bytes]:
     ]
 
 
-def _find_first_alerts(ledger: Ledger, index: AlertSource, alert: Document) -> list[bytes]:
-    """Return the id of the first alert of each chain of updates that leads to this one."""
-    chain, seen_ids, first_ids = [alert], {bytes(alert.record)}, []
+def _list_ancestors(ledger: Ledger, index: AlertSource, alert: Document) -> list[bytes]:
+    """Return the ids of the alerts that an alert names, directly or through others. The nearest are first."""
+    chain, seen_ids = [alert], {bytes(alert.record)}
     for current in chain:
-        ids = earlier_alerts(current)
-        predecessors = [earlier for earlier in load_alerts(ledger, index, ids) if earlier.record not in seen_ids]
-        seen_ids.update(ids)
-        chain += predecessors
-        if not predecessors and current is not alert:
-            first_ids.append(bytes(current.record))
-    return first_ids
+        new_ids = [earlier_id for earlier_id in earlier_alerts(current) if earlier_id not in seen_ids]
+        seen_ids.update(new_ids)
+        chain += _load_members(ledger, index, new_ids)
+    return [earlier.record for earlier in chain[1:]]
+
+
+def _load_members(ledger: Ledger, index: AlertSource, ids: Sequence[bytes]) -> list[Document]:
+    """Return those of these records that are alerts, and what remains of those that are closed or erased."""
+    readable = [*load_alerts(ledger, index, ids)]
+    return readable + _load_gone(ledger, index, ids, readable)
+
+
+def _load_gone(
+    ledger: Ledger, index: AlertSource, ids: Iterable[bytes], readable: Iterable[Document]
+) -> list[Document]:
+    readable_ids = {alert.record for alert in readable}
+    remains = (load_gone_alert(ledger, index, alert_id) for alert_id in ids if alert_id not in readable_ids)
+    return [alert for alert in remains if alert is not None]
 
 
 def load_alerts(ledger: Ledger, index: AlertSource, ids: Iterable[bytes]) -> Iterator[Document]:

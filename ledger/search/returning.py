@@ -107,6 +107,9 @@ class _ChangedAlerts:
     def links_to(self, record: bytes) -> list[tuple[EntryId, str]]:
         return self.index.links_to(record)
 
+    def all_steps_of(self, record: bytes) -> list[EntryId]:
+        return self.index.all_steps_of(record)
+
     def documents(self, ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[str, Entry, Document]]:
         for type_name, entry, stored in self.index.documents(ledger, records):
             if (document := self.alerts.get(entry.id, stored)) is not None:
@@ -121,15 +124,21 @@ def _find_returning_alerts(
         if alert.record not in chain:
             chain |= {member.record: member for member in list_chain(ledger, index, alert)}
     returning: dict[bytes, ReturningAlert] = {}
+    uncancelled: dict[bytes, ReturningAlert] = {}  # first alerts that would merely be replaced
     for record, before in chain.items():
         after = changed.alerts.get(record, before)
         if relation_of(before) != "cancels" and after is not None:
             cause = cause_of_chain_end(ledger, index, before)
-            if cause and not cause_of_chain_end(ledger, changed, after):
+            cause_after = cause and cause_of_chain_end(ledger, changed, after)
+            if cause and not cause_after:
                 returning[record] = ReturningAlert(record, before.agency, cause)
+            elif (cause, cause_after) == ("cancelled", "replaced") and not relation_of(before):
+                uncancelled[record] = ReturningAlert(record, before.agency, cause)
         if before.retracted is None and (after is None or after.retracted is not None):
             cause = "cancelled" if relation_of(before) == "cancels" else "replaced"
             for earlier in set(earlier_alerts(before)) - chain.keys():
                 if ledger.readers_of(record) is not None:  # a sealed alert may end a plain one
                     returning[earlier] = ReturningAlert(earlier, before.agency, cause, is_elsewhere=True)
+    if returning:  # then the cancellation must also go on reaching the updates that have not arrived yet
+        returning |= uncancelled
     return [returning[record] for record in sorted(returning)]

@@ -33,7 +33,7 @@ def units_owing(row: RecordRow, *, marked_too: bool = True) -> list[str]:
 
 def is_pending(move: CustodyMove) -> bool:
     """Return whether a handover still waits for its receiver."""
-    return move["take"] is None and move.get("doubt") != "reclaimed"
+    return move["take"] is None and move.get("doubt") != "reclaimed" and not move.get("called_off")
 
 
 def pending_gives(row: ExhibitRow) -> list[CustodyStep]:
@@ -61,6 +61,8 @@ def holding_units(row: ExhibitRow) -> list[str]:
     """Return the unit that holds an exhibit, or the agency of an officer without one; several if it was given twice."""
     if "held_by" in row:
         return row["held_by"]
+    if "maybe_held_by" in row:  # each of them must keep it on its lists
+        return row["maybe_held_by"]
     return [*dict.fromkeys(author["unit"] or author["agency"] for author in holders(row["author"], row["moves"]))]
 
 
@@ -75,4 +77,4 @@ def is_held_by(row: ExhibitRow, unit: str) -> bool:
 
 def holder(row: ExhibitRow) -> str:
     """Return `holding_units` as text."""
-    return ", ".join(holding_units(row))
+    return (" / " if "maybe_held_by" in row else ", ").join(holding_units(row))

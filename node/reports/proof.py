@@ -4,11 +4,18 @@ Everything on it but the authors' units comes from the proof itself, as it was c
 signs the page, and it says so: only the verifier's output counts. The payload goes between BEGIN and END, at the end.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Final
 
 from ledger.records.handling import handling_level
-from node.reports.custody import CUSTODY_LIMIT, CUSTODY_TITLE, describe_custody_step
+from node.reports.custody import (
+    CUSTODY_APART_TITLE,
+    CUSTODY_LIMIT,
+    CUSTODY_TITLE,
+    NOT_ATTESTED,
+    describe_custody_step,
+    summarise_differences,
+)
 from node.reports.html import escaped, marked_words, section, table, when_of, whole_page, zone_of
 from node.text.changes import change_lines
 from node.text.i18n import noted
@@ -30,12 +37,21 @@ _UNPROVEN: Final = (
     ),
     noted("That the content is true: a proof only shows who wrote it."),
     noted(
-        "That this page is unchanged: the page itself is not signed, and can be edited like any file. The "
-        "checking program detects such edits."
+        "That this page is unchanged: the page itself is not signed, and can be edited like any file. An "
+        "edited page can pass the check, so compare it with what the checking program prints."
     ),
 )
+APART_TITLE: Final = noted("Steps that are signed, but not attested")
+APART_MEANING: Final = noted(
+    "These steps are not proven, and are no part of what the record says above. Too few agencies attest them: they may "
+    "be void, or may never have left their author's computer."
+)
 _DIRECT_CHAIN_LENGTH: Final = 2  # a certificate and the root key that gave it
-_STEPS: Final = {"amend": noted("correction")}  # other steps are shown by their codes
+_STEPS: Final = {  # other steps are shown by their codes
+    "amend": noted("correction"),
+    "recall": noted("handover withdrawn"),
+    "reject": noted("handover declined"),
+}
 _RANKS: Final = {
     "agency": noted("root key of {agency}"),
     "admin": noted("admin {name} of {agency}"),
@@ -62,8 +78,8 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
         section(_("Why the text is missing"), _erasures_table(view, _))
         if view["erased"]
         else section(_("What the record says"), _fields_table(view, _)),
-        *([section(_(CUSTODY_TITLE), _custody_table(view, _))] if view.get("custody") else []),
-        section(_("History of the record"), _steps_table(view, _)),
+        *_custody_sections(view, _),
+        *_history_sections(view, _),
         section(_("Who signed, and under what authority"), _signers_table(view, _)),
         section(_("Who attests the record"), _attestations(view, _)),
         section(_("What remains unproven"), _unproven(view, _)),
@@ -75,13 +91,7 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
 
 def _handling_mark(view: Mapping[str, Any], _: Translate) -> str:
     """Return the page's handling mark: the strictest among the values of the record's handling field."""
-    handling_values = [
-        version["value"]
-        for field in view["fields"]
-        if field["field"] == "handling"
-        for version in field.get("merged_from", field["values"])
-    ]
-    return marked_words(handling_level(*handling_values), sealed=bool(view.get("sealed")), translate=_)
+    return marked_words(handling_level(*view["handlings"]), sealed=bool(view.get("sealed")), translate=_)
 
 
 def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
@@ -101,11 +111,9 @@ def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
                 erased=erased_by(view, _),
             )
         ]
-    elif view["steps"]:  # they may have changed it
+    elif steps := list_steps(view, attested=True):  # they may have changed it
         sentences.append(
-            _("Including later additions ({count}), it says: {what}.").format(
-                count=len(view["steps"]), what=_gist(view)
-            )
+            _("Including later additions ({count}), it says: {what}.").format(count=len(steps), what=_gist(view))
         )
     else:
         sentences.append(_("It says: {what}.").format(what=_gist(view)))
@@ -116,7 +124,20 @@ def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
         lines.append(_warning(_("The record was retracted: {reason}").format(reason=view["retracted"])))
     if view["verdict"] != "proven":
         lines.append(_warning(shortfall(view, _)))
+    lines += map(_warning, (*summarise_differences(view, _), *unattested_lines(view, _)))
     return "\n".join(lines)
+
+
+def list_steps(view: Mapping[str, Any], *, attested: bool) -> list[Mapping[str, Any]]:
+    """Return the steps that enough agencies attest, or the others."""
+    return [step for step in view["steps"] if step["is_attested"] == attested]
+
+
+def unattested_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
+    """Return a sentence on how many entries after the first are not attested; [] if all are."""
+    count = sum(not entry["is_attested"] for entry in (*view["steps"], *view["erased"]))
+    text = _("Later entries that are signed, but not attested, and so not proven: {count}.")
+    return [text.format(count=count)] if count else []
 
 
 def erased_by(view: Mapping[str, Any], _: Translate) -> str:
@@ -204,7 +225,10 @@ def _check_instructions(file: str, _: Translate, *, sealed: bool, erased: bool) 
     quoted = _quote_for_shell(file)
     command_lines = (f"hamkor verify {quoted} --charter CHARTER", f"python verify_proof.py {quoted} CHARTER")
     commands = "".join(f"<li><code>{escaped(command)}</code></li>" for command in command_lines)
-    message = _('Both commands print "proven", or the reason why not. Trust this page only after that check.')
+    message = _(
+        'Both commands print "proven", or the reason why not, and the text that was signed. Nobody signs this page, '
+        "and an edited page can pass the check. Compare the page with that output; where they differ, the output holds."
+    )
     if sealed:
         message += " " + _("hamkor 0.1 cannot check proofs of sealed texts: use a newer version.")
     if erased:
@@ -268,7 +292,7 @@ def _erasures_table(view: Mapping[str, Any], _: Translate) -> str:
             escaped(who(erasure, _)),
             escaped(_(GROUND_DESCRIPTIONS[erasure["ground"]])),
             escaped(erasure["reason"]),
-            _attesting_agencies(erasure),
+            _attesting_agencies(erasure) + ("" if erasure["is_attested"] else f"<br>{escaped(_(NOT_ATTESTED))}"),
         )
         for erasure in view["erased"]
     ]
@@ -288,23 +312,40 @@ def _field_order(type_name: str) -> Callable[[Mapping[str, Any]], tuple[int, str
     return lambda field: (order.index(field["field"]) if field["field"] in order else len(order), field["field"])
 
 
-def _custody_table(view: Mapping[str, Any], _: Translate) -> str:
+def _custody_sections(view: Mapping[str, Any], _: Translate) -> list[str]:
+    """Return the chain of custody of an exhibit, and then its steps that are not attested."""
+    if not view.get("custody"):
+        return []
+    chain = _custody_table([row for row in view["custody"] if not row["is_apart"]], _)
+    sections = [section(_(CUSTODY_TITLE), f'{chain}<p class="note">{escaped(_(CUSTODY_LIMIT))}</p>')]
+    if apart := [row for row in view["custody"] if row["is_apart"]]:
+        sections.append(section(_(CUSTODY_APART_TITLE), _custody_table(apart, _)))
+    return sections
+
+
+def _custody_table(chain: Sequence[Mapping[str, Any]], _: Translate) -> str:
     rows = [
         (when_of(row["time_ms"]), escaped(who(row, _)), escaped("\n".join(describe_custody_step(row, _))))
-        for row in view["custody"]
+        for row in chain
     ]
-    return (
-        table((_("when"), _("who"), _("what")), rows, ("s", "", "w"))
-        + f'<p class="note">{escaped(_(CUSTODY_LIMIT))}</p>'
-    )
+    return table((_("when"), _("who"), _("what")), rows, ("s", "", "w"))
 
 
-def _steps_table(view: Mapping[str, Any], _: Translate) -> str:
-    created = view["created"]
-    rows = [
-        (when_of(created["time_ms"]), escaped(who(created, _)), escaped(_("created")), "", _attesting_agencies(created))
-    ]
-    for step in view["steps"]:
+def _history_sections(view: Mapping[str, Any], _: Translate) -> list[str]:
+    """Return the record's creation with its attested steps, and then the other steps."""
+    history = _steps_table(list_steps(view, attested=True), _, view["created"])
+    sections = [section(_("History of the record"), history)]
+    if apart := list_steps(view, attested=False):
+        sections.append(section(_(APART_TITLE), _warning(_(APART_MEANING)) + _steps_table(apart, _)))
+    return sections
+
+
+def _steps_table(steps: Sequence[Mapping[str, Any]], _: Translate, created: Mapping[str, Any] | None = None) -> str:
+    rows = []
+    if created is not None:
+        author, agencies = escaped(who(created, _)), _attesting_agencies(created)
+        rows.append((when_of(created["time_ms"]), author, escaped(_("created")), "", agencies))
+    for step in steps:
         what = step_name(step, _) + (f" [{_(step['state'])}]" if step["state"] else "")
         rows.append(
             (

@@ -36,6 +36,7 @@ _CAVEATS: Final = {
     "not_held": noted("GIVEN BY A UNIT THAT NEVER HELD IT"),
     "reclaimed": noted("UNDONE: the unit for which it was given says that it still has it"),
     "no_effect": noted("HAS NO EFFECT"),
+    "taken_anyway": noted("TAKEN ALL THE SAME: the handover counts"),
 }
 
 
@@ -206,6 +207,31 @@ def describe_condition_changes(last: "Fields | None", given: "Fields | CustodySt
         line = _("the mass differs: last recorded {last}, now {now}")
         last_mass, mass = (amount_text(str(side["net_mass_g"]), "g") for side in (last, given))
         lines.append(line.format(last=last_mass, now=mass))
+    return lines
+
+
+def describe_uncertain_condition(
+    alternatives: Mapping[str, list[str]] | None, given: "Fields | CustodyStep"
+) -> list[str]:
+    """Give all values of a seal or mass of which it is unknown which one had been recorded before a handover."""
+    line = _("{field}: recorded as {values}, and it is unknown which came before the handover; given {now}")
+    return [
+        line.format(
+            field=label(name),
+            values=" / ".join(map(or_not_stated, values)),
+            now=or_not_stated(str(given.get(name) or "")),
+        )
+        for name, values in (alternatives or {}).items()
+    ]
+
+
+def describe_condition_correction(before: "Fields", after: "Fields") -> list[str]:
+    """Return a line for each field in a correction of a seal or mass. `before` has a list of values for each."""
+    lines = []
+    for name, value in after.items():
+        replaced = before.get(name)
+        old_text = " / ".join(map(or_not_stated, replaced)) if isinstance(replaced, list) else ""
+        lines.append(f"{label(name)}: {or_not_stated(old_text)} → {or_not_stated(value)}")
     return lines
 
 

@@ -126,7 +126,9 @@ def masked_text(row: "Maskable") -> str:
     """Return the placeholder for a marked record's hidden content, or an erased exhibit's; otherwise ""."""
     exhibit = cast("ExhibitRow", row)
     if state := exhibit.get("text_state"):
-        gives = (_("given to {unit}").format(unit=place) for place in exhibit.get("awaited_by", ()))
+        gives = [_("given to {unit}").format(unit=place) for place in exhibit.get("awaited_by", ())]
+        if "maybe_held_by" in exhibit:
+            gives.append(_("ITS HOLDER IS UNCERTAIN: the order to erase it missed a step"))
         return "; ".join([_("its text is erased") if state == "erased" else _("its text is closed"), *gives])
     if not row.get("masked"):
         return ""

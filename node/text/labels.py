@@ -122,6 +122,8 @@ _STEPS: Final[Mapping[str, str]] = {
     "give": noted("give"),
     "take": noted("take"),
     "reclaim": noted("reclaimed"),
+    "recall": noted("handover withdrawn"),
+    "reject": noted("handover declined"),
     "move": noted("move"),
     "service": noted("service"),
     "grade": noted("grade"),
@@ -311,7 +313,7 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
     texts = [
         code_label(name, value) if len(fields) == 1 else _labelled_value(name, value)
         for name, value in fields.items()
-        if (name != "give" or step not in ("take", "reclaim"))
+        if (name != "give" or step not in ("take", "reclaim", "recall", "reject"))
         and (name != "after" or shows_codes())  # the ids of earlier steps
     ]
     return f"{step_label(step)}: {', '.join(texts)}" if texts else step_label(step)

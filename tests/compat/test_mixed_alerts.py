@@ -97,3 +97,22 @@ def test_what_a_coordinator_did_for_others_with_0_4_keeps_its_effect(town, relea
     town.carry("imt-4", "mia-hq")
     (move,) = town.json("evidence list")["rows"][0]["moves"]
     assert (move["for_dissolved"], move["taker_holds"], plates(town.json("wanted"))) == ("imt-7", True, [])
+
+
+@pytest.mark.parametrize("released", ["38131e16"], indirect=True)
+def test_a_node_of_0_5_keeps_a_withdrawn_offer_pending_and_reads_the_orders_on_plain_exhibits(town, released):
+    offered, erased = (
+        town.json(f"add evidence exhibit_no={number} object=bag", "Karimov")["ids"][0] for number in "12"
+    )
+    for exhibit in (offered, erased):
+        town.ok(f"evidence give {exhibit} --to imt-4 --seal A1 --mass 1", "Karimov")
+    town.ok(f"evidence withdraw {offered} --reason mistake", "Karimov")
+    town.ok(f"erase {erased} --reason expired --yes", "Karimov")
+    town.ok("export stick")
+    released("import stick")
+    rows = {row["id"]: row for row in released("evidence list")["rows"]}
+    assert (rows[erased]["held_by"], rows[erased]["awaited_by"]) == (["mia-hq"], ["imt-4"])
+    assert [step["type"] for step in released(f"show {offered}")["steps"]] == ["give", "recall"]
+    released(f"evidence take {offered} --seal A1 --mass 1", "Aliyev")
+    town.carry("imt-4", "mia-hq")
+    assert "TAKEN ALL THE SAME" in town.ok("evidence list")

@@ -6,12 +6,13 @@ from pathlib import Path
 
 import pytest
 
+from ledger.records.custody_tags import TagReader
 from node.home.derived import build_index
 from node.requests.handlers.router import RequestRouter
 from tests.conformance.bundles import Case, imported, name_of, valid
 
 
-@pytest.mark.parametrize("case", valid("custody"), ids=name_of)
+@pytest.mark.parametrize("case", [case for case in valid("custody") if "erased" not in case], ids=name_of)
 def test_who_holds_an_exhibit(case: Case, tmp_path: Path) -> None:
     ledger = imported(bytes.fromhex(case["hex"]))
     with closing(build_index(tmp_path / "search.db", ledger, lambda *_: None)) as index, index.connection() as db:
@@ -26,5 +27,25 @@ def test_who_holds_an_exhibit(case: Case, tmp_path: Path) -> None:
             give for give, move in moves.items() if move["seal_differs"] or Decimal(move["difference_g"] or 0)
         ),
         "changed": sorted(give for give, move in moves.items() if move["last_recorded"]),
+        "unordered": sorted(give for give, move in moves.items() if move["maybe_recorded"]),
+        "called_off": sorted(step["id"] for move in rows for step in move["called_off"]),
     }
     assert found == {name: case[name] for name in found}
+
+
+@pytest.mark.parametrize("case", [case for case in valid("custody") if "erased" in case and "hex" in case], ids=name_of)
+def test_who_holds_an_erased_exhibit(case: Case, tmp_path: Path) -> None:
+    ledger = imported(bytes.fromhex(case["hex"]))
+    with closing(build_index(tmp_path / "search.db", ledger, lambda *_: None)) as index:
+        rows = RequestRouter(ledger, index).answer({"op": "custody"})["rows"]
+    found = [{name: row[name] for name in ("held_by", "awaited_by", "maybe_held_by") if name in row} for row in rows]
+    assert found == ([case["erased"]] if case["erased"] else [])
+
+
+@pytest.mark.parametrize("case", [case for case in valid("custody") if "order" in case], ids=name_of)
+def test_what_an_order_on_a_sealed_exhibit_states(case: Case) -> None:
+    order = case["order"]
+    secret, record, refs = bytes.fromhex(order["secret"]), bytes.fromhex(case["record"]), order["refs"]
+    custodies = TagReader(order["places"]).read(secret, record, [*map(bytes.fromhex, refs)])
+    found = {f"{wanted}_by": [place for role, place in custodies if role == wanted] for wanted in ("held", "awaited")}
+    assert found == case["erased"]

@@ -7,7 +7,9 @@ import pytest
 
 from keys.errors import RemoteError
 from keys.signing import PublicKey
+from ledger.proof.summary import signed_text
 from ledger.proof.verdict import REASONS, verify_file
+from protocol import verify_proof
 from protocol.charter import decode_charter_file, verify_charter
 from protocol.checkpoint import CheckpointChain, check_note, note_key, parse_checkpoint, read_note, render_note
 from protocol.entry import NetworkId
@@ -34,6 +36,14 @@ def cases(family: str, title: str, holding: str = "name") -> list[Any]:
 @pytest.mark.parametrize("case", cases("proof", "valid"))
 def test_proof_comes_to_what_it_says(case: Case) -> None:
     assert verify_file(file_of(case), CHARTER).to_json() == case["result"]
+
+
+@pytest.mark.parametrize("case", cases("proof", "valid"))
+def test_both_checkers_give_the_record_as_its_attested_entries_make_it(case: Case) -> None:
+    text = signed_text(verify_file(file_of(case), CHARTER))
+    alone = verify_proof.signed_text(verify_proof.examine(file_of(case), CHARTER_FILE))
+    assert json.loads(verify_proof.to_line(alone)) == text
+    assert text["fields"] == case.get("fields", text["fields"])
 
 
 @pytest.mark.parametrize("case", cases("proof", "refused"))

@@ -38,14 +38,19 @@ export function claims(op, other) {
 const sawByPosition = (op, other) => claims(op, other) && !claims(other, op);
 
 /** The records and steps that count and can be read, ascending by id. */
-function operationsOf({ counting, judgement }) {
+export function operationsOf({ counting, judgement }) {
   const { under } = postingsOf({ counting, judgement });
-  const entries = [...counting.values()].flat().filter(({ kind, space }) => ["record", "step"].includes(kind) && !space)
+  return readOperations([...counting.values()].flat(), (key, id) => ({ ...judgement.standing.get(key), ...under.get(id) }));
+}
+
+/** The operations among entries. writerOf: the certificate for a key and an entry's id, both in hexadecimal. */
+export function readOperations(given, writerOf) {
+  const entries = given.filter(({ kind, space }) => ["record", "step"].includes(kind) && !space)
     .map((entry) => ({ ...entry, body: entry.body ?? endOf(entry) })).filter(({ body }) => body);
   return entries.flatMap(({ id, key, seq, kind, body: bytes, refs, time }) => attempt(() => {
     const body = readBody(kind, bytes);
     const written = isInt(body.time_ms) ? Math.min(body.time_ms, time) : time;
-    const author = { key: hex(key), ...judgement.standing.get(hex(key)), ...under.get(hex(id)) };
+    const author = { key: hex(key), ...writerOf(hex(key), hex(id)) };
     const [type, step, record] = kind === "record" ? [body.type, "", id] : [undefined, body.step, body.record];
     const seen = { saw: refs.map(hex), acts: listOf(body.acts).map(hex), seq, positions: positionsOf(body.saw) };
     return [{ id: hex(id), author, written, ...seen, fields: body.fields, type, step, record: hex(record) }];
@@ -85,9 +90,9 @@ function haveRoom(standing) {
   return [...taken.values()].every((bytes) => bytes <= ROOM);
 }
 
-class Document {
+export class Document {
   constructor(creation, steps) {
-    Object.assign(this, { id: creation.id, type: creation.type, written: creation.written, author: creation.author, steps });
+    Object.assign(this, { id: creation.id, type: creation.type, written: creation.written, author: creation.author, creation, steps });
     this.originator = creation.author.agency;
     const isOwn = (op) => op.author.agency === this.originator;
     const answers = (op) => isOwn(op) && op.saw.includes(op.fields.proposal);

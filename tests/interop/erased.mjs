@@ -85,3 +85,17 @@ export function auditMissing(audit, ledger) {
     audit.fault("missing", key, seq, id, "its text is not here, and was not erased by two keys of its agency");
   }
 }
+
+/** The orders on a text that count and whose writers have a say. `stands`: its writer has not withdrawn it since. */
+export function ordersOn(ledger, text) {
+  const { standing, firstRoot } = ledger.judgement;
+  const owners = ownersOf(ledger, hex(text.key));
+  const erasures = [...ledger.counting.values()].flat()
+    .filter(({ kind, body, space, key }) => kind === "erasure" && body !== null && space === null &&
+      owners.includes(firstRoot(hex(key))) && mayOrder(standing.get(hex(key))))
+    .map((entry) => ({ ...entry, said: attempt(() => readBody(entry.kind, entry.body), () => ({ entries: [] })) }))
+    .filter(({ said }) => said.entries.map(hex).includes(hex(text.id)));
+  const withdraws = (later, one) => later.said.ground === null && hex(later.key) === hex(one.key) && later.seq > one.seq;
+  return erasures.filter(({ said }) => said.ground !== null)
+    .map((one) => ({ ...one, count: one.said.entries.length, stands: !erasures.some((later) => withdraws(later, one)) }));
+}

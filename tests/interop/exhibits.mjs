@@ -2,6 +2,7 @@
 
 import { ownerOf, speakers } from "./authority.mjs";
 import { isInt, isText } from "./codec.mjs";
+import { claims, Document } from "./documents.mjs";
 import { standsIn } from "./stand_ins.mjs";
 
 const LETTERS = Object.entries({
@@ -38,14 +39,18 @@ const sealOf = ({ seal_no: seal }) => String(seal || "").toUpperCase()
 const massOf = ({ net_mass_g: mass }) => (isInt(mass) || (isText(mass) && /^\d+(\.\d+)?$/.test(mass)) ? Number(mass) : null);
 const massesDiffer = (one, other) => massOf(one) !== null && massOf(other) !== null && massOf(one) !== massOf(other);
 
+const unitFinder = (agencies) => ({ unit, agency }) => (unit && [undefined, agency].includes(ownerOf(unit, agencies)) ? unit : "");
+
+/** A function from a certificate to its place. */
+export const placeFinder = (agencies) => (certificate) => unitFinder(agencies)(certificate) || certificate.agency;
+
 /**
  * What the vectors state of an exhibit. `registrar` and each step's `author` are the certificates under which they were
  * written. `certificates` has all that count, a key's in ascending precedence, each with its `key`, its `date` (none
  * for a root key), and `hasEnded` if the key has a cutoff.
  */
 export function custodyOf(exhibit, registrar, { agencies, teams, certificates, ledger }) {
-  const unitOf = ({ unit, agency }) => (unit && [undefined, agency].includes(ownerOf(unit, agencies)) ? unit : "");
-  const placeOf = (certificate) => unitOf(certificate) || certificate.agency;
+  const [unitOf, placeOf] = [unitFinder(agencies), placeFinder(agencies)];
   const isCalled = (certificate, name) => (name !== "" && [certificate.agency, unitOf(certificate)].includes(name)) ||
     (certificate.rank === "officer" && wordsOf(name).length > 0 &&
       wordsOf(name).every((word) => wordsOf(fold(certificate.name)).includes(word)));
@@ -84,34 +89,55 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
       speakers(custodian.agency, placeOf(custodian), agencies, teams).includes(author.agency));
   }
 
+  const mayRecall = (give, writer) => writer.key === give.author.key || (writer.rank === "officer" && placeOf(writer) === placeOf(give.author) &&
+    speakers(give.author.agency, placeOf(writer), agencies, teams).includes(writer.agency));
+  const callingOff = (give) => steps.filter(({ step, fields, author }) => fields.give === give.id &&
+    ((step === "recall" && mayRecall(give, author)) || (step === "reject" && mayTake(give, author))));
+  const isCounted = (give, take) => take !== undefined || callingOff(give).length === 0;
+
   const giverOf = (give) => placeOf(custodianOf(give) ?? give.author);
-  const givenBy = (place) => handovers.filter(({ give }) => giverOf(give) === place && !isReclaimed(give));
+  const givenBy = (place) => handovers.filter(({ give, take }) => giverOf(give) === place && !isReclaimed(give) && isCounted(give, take));
   const completedBy = (place) => givenBy(place).filter(({ take }) => take);
   const reached = new Set([placeOf(registrar)]);
   for (const place of reached) for (const { take } of completedBy(place)) reached.add(placeOf(take.author));
   const arrivals = [placeOf(registrar), ...[...reached].flatMap(completedBy).map(({ take }) => placeOf(take.author))];
   const received = (place) => arrivals.filter((one) => one === place).length;
 
-  /** The seal and mass that the giver's place had recorded before a `give`, if it has recorded any. */
-  function recordedBefore(give) {
-    const receipts = [{ author: registrar, written: 0, fields: { seal_no: exhibit.field("seal_no"), net_mass_g: exhibit.field("net_mass_g") } },
-      ...takes.filter((one) => handovers.some(({ take }) => take === one))].filter(({ author }) => placeOf(author) === giverOf(give));
-    return (receipts.findLast(({ written }) => written <= give.written) ?? receipts[0])?.fields;
+  /** Each value that a field of the record may have had when a `give` was written. */
+  function registeredBefore(give, name) {
+    const corrections = steps.filter(({ id }) => exhibit.history.get(id).sets.has(name));
+    const cameBefore = (one) => (one.author.key === give.author.key ? one.seq < give.seq : give.saw.includes(one.id) || claims(give, one));
+    const knewOfIt = (one) => one === give || one.saw.includes(give.id) || one.fields.give === give.id;
+    const cameAfter = (one) => steps.some((other) => other.author.key === one.author.key && other.seq <= one.seq && knewOfIt(other));
+    const standing = new Document(exhibit.creation, corrections.filter(cameBefore)).values("field", name).map(({ value }) => value);
+    const unordered = give.positions ? [] : corrections.filter((one) => !cameBefore(one) && !cameAfter(one));
+    return [...(standing.length ? standing : [null]), ...unordered.map(({ fields }) => fields.set[name])];
+  }
+
+  /** For the seal and for the mass: whether a `give` differs from each value that its giver may have recorded. */
+  function differences({ give, take: own }) {
+    const receipts = [{ author: registrar, written: 0 }, ...takes.filter((one) => handovers.some(({ take }) => take === one))]
+      .filter(({ author }) => placeOf(author) === giverOf(give));
+    const last = receipts.findLast((one) => one.written <= give.written && one !== own) ?? receipts[0];
+    const valuesOf = (name) => [...new Set(last.fields ? [last.fields[name]] : registeredBefore(give, name))];
+    return last === undefined ? [] : [
+      valuesOf("seal_no").map((seal) => Boolean(seal) && sealOf({ seal_no: seal }) !== sealOf(give.fields)),
+      valuesOf("net_mass_g").map((mass) => massesDiffer({ net_mass_g: mass }, give.fields)),
+    ];
   }
 
   const idsOf = (chosen) => chosen.map(({ give }) => give.id).sort();
   return {
     handovers: Object.fromEntries(handovers.map(({ give, take }) => [give.id, take?.id ?? null])),
     holders: [...reached].filter((place) => received(place) > completedBy(place).length).sort(),
-    doubts: Object.fromEntries(handovers.map(({ give }) => [give.id, giverOf(give)])
+    doubts: Object.fromEntries(handovers.filter((one) => isCounted(one.give, one.take)).map(({ give }) => [give.id, giverOf(give)])
       .filter(([, place]) => givenBy(place).length > received(place))
       .map(([id, place]) => [id, received(place) ? "given_twice" : "not_held"])
       .concat(handovers.filter(({ give }) => isReclaimed(give)).map(({ give }) => [give.id, "reclaimed"]))),
     differing: idsOf(handovers.filter(({ give, take }) =>
       take && (sealOf(give.fields) !== sealOf(take.fields) || massesDiffer(give.fields, take.fields)))),
-    changed: idsOf(handovers.filter(({ give }) => {
-      const last = recordedBefore(give);
-      return last && ((last.seal_no && sealOf(last) !== sealOf(give.fields)) || massesDiffer(last, give.fields));
-    })),
+    changed: idsOf(handovers.filter((one) => differences(one).some((field) => field.every(Boolean)))),
+    unordered: idsOf(handovers.filter((one) => differences(one).some((field) => field.length > 1 && field.some(Boolean)))),
+    called_off: handovers.flatMap(({ give }) => callingOff(give)).map(({ id }) => id).sort(),
   };
 }

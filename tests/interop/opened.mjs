@@ -113,6 +113,8 @@ export class Holder extends Compartments {
 }
 
 /** For each kind of case: what it says of a holder. record: the one that the case names, if it is open. */
+const BARE_ENDS = ['{"cause":"cancelled"}', '{"cause":"replaced"}', '{"undo":true}'];
+
 const PLAYS = {
   hands: (holder) => ({ hands: holder.records.flatMap((record) => holder.debts(record))[0] ?? null }),
   writes(holder, record, { does, audience }) {
@@ -147,7 +149,8 @@ const PLAYS = {
     return { uncounted: ids(holder.records).filter((id) => !counted.includes(id)) };
   },
   erases(holder, record) {
-    const steps = holder.stepsOn(record.id).filter(({ by }) => holder.firstRoot(by) === holder.firstRoot(holder.key));
+    const steps = holder.stepsOn(record.id).filter(({ by }) => holder.firstRoot(by) === holder.firstRoot(holder.key))
+      .filter(({ step, fields }) => step !== "end" || !BARE_ENDS.includes(JSON.stringify(fields)));
     const targets = ids(holder.said("target").filter((one) => same(one.record, unhex(record.id))));
     const rows = holder.said("heard").filter(({ by }) => holder.standing.get(by).rank === "node").flatMap(({ questions }) => questions);
     const questions = rows.filter(([target]) => targets.includes(hex(target))).map(([, question]) => hex(question));

@@ -4,6 +4,7 @@ import { isUtf8 } from "node:buffer";
 import { noteHolds, readAct, readBody, readCharter } from "./bodies.mjs";
 import { ascends, check, decode, hasFields, hex, isBytes, isInt, Refused, same } from "./codec.mjs";
 import { logLeaf, rootFromPath, sha256 } from "./crypto.mjs";
+import { Document, readOperations } from "./documents.mjs";
 import { isSigned, readChain, readHeader } from "./entries.mjs";
 import { ERASABLE, mayOrder } from "./erased.mjs";
 import { inPlain } from "./sealed.mjs";
@@ -13,8 +14,8 @@ const BEGIN = Buffer.from('<script type="application/x-hamkor-proof">\n');
 const END = Buffer.from("</script>");
 const ZERO = Buffer.from([0]);
 
-/** The verdict on a proof file, as JSON. */
-export function checkProof(file, charterFile) {
+/** The verdict on a proof file, as JSON. withFields: also what a plain record says by its attested entries. */
+export function checkProof(file, charterFile, withFields = false) {
   let reason = "charter";
   const step = (name, work) => {
     reason = name;
@@ -36,7 +37,8 @@ export function checkProof(file, charterFile) {
     step("record", () => checkRecord(payload, shown, authority));
     const checkpoints = step("checkpoint", () => items.attestations.map((item) => readCheckpoint(charter.network, item)));
     step("path", () => checkPaths(payload, items, checkpoints));
-    return conclude(payload, items, authority);
+    const verdict = conclude(payload, items, authority);
+    return withFields ? { ...verdict, fields: attestedFields(verdict, shown) } : verdict;
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
     return { verdict: "refused", reason };
@@ -317,4 +319,12 @@ function conclude({ network, record, attestations, entries: given, version }, it
     })),
     ...(version === 3 ? { erased: true } : {}),
   };
+}
+
+/** The values that stand in each field, by the record's creation and the steps that enough agencies attest. */
+function attestedFields({ record, entries, threshold }, shown) {
+  const attested = shown.filter((_, i) => i === 0 || entries[i].agencies.length >= threshold);
+  const operations = readOperations(attested, (_, id) => ({ agency: entries.find((one) => one.id === id).agency }));
+  const document = new Document(operations.find(({ id }) => id === record), operations.filter(({ id }) => id !== record));
+  return Object.fromEntries(document.values("field").map(({ name }) => [name, document.values("field", name).map(({ value }) => value)]));
 }

@@ -36,7 +36,8 @@ import { playTransfer } from "./transfer.mjs";
 import { playDesks, playUnit } from "./units.mjs";
 import { playUpgrade } from "./upgrade.mjs";
 import { playVisit } from "./visit.mjs";
-import { custodyOf } from "./exhibits.mjs";
+import { custodiesIn, erasedHolding, goneAlertsOf } from "./remains.mjs";
+import { custodyOf, placeFinder } from "./exhibits.mjs";
 import { alertStates, causeOf, endersOf, receiptsOwed, requestStates } from "./workflows.mjs";
 
 const unhex = (digits) => (digits === null ? null : Buffer.from(digits, "hex"));
@@ -173,13 +174,17 @@ function readWorkflow(ledger, { name, hex: _, ...maps }, charter, types) {
   const { agencies, standing } = ledger.judgement;
   const teams = teamsOf({ ...ledger, standing });
   const [[what, expected]] = Object.entries(maps);
+  const chained = () => {
+    const gone = goneAlertsOf(ledger);
+    return [...documents.filter((one) => !gone.some(({ id }) => id === one.id)), ...gone];
+  };
   for (const [known, value] of Object.entries(expected)) {
     const document = documents.find(({ id }) => id === known);
     const found = {
       requests: () => requestStates(document, agencies, teams),
       alerts: () => alertStates(document, agencies, teams),
-      ended: () => endersOf(document, documents),
-      causes: () => causeOf(document, documents, ledger),
+      ended: () => endersOf(document, chained()),
+      causes: () => causeOf(document, chained(), ledger),
       reviews: () => reviewOf(document, documents, charter.founded, types),
       marked: () => document.isMarked,
       receipts: () => receiptsOwed(documents, known, standing.get(known)),
@@ -188,15 +193,26 @@ function readWorkflow(ledger, { name, hex: _, ...maps }, charter, types) {
   }
 }
 
-function readCustody(ledger, { record, handovers, holders, doubts, differing, changed }) {
+function readCustody(ledger, { name, hex: _, record, ...expected }) {
   const { agencies, standing } = ledger.judgement;
   const { certificates } = postingsOf(ledger);
+  if ("erased" in expected) {
+    const placeOf = placeFinder(agencies);
+    const listed = erasedHolding(ledger, record, [...new Set(certificates.flatMap((one) => [one.agency, placeOf(one)]))], placeOf);
+    return check(sorted(listed) === sorted(expected.erased), sorted(listed));
+  }
   const exhibit = documentsOf(ledger).find(({ id }) => id === record);
   const found = custodyOf(exhibit, exhibit.author, { agencies, teams: teamsOf({ ...ledger, standing }), certificates, ledger });
-  check(sorted(found) === sorted({ handovers, holders, doubts, differing, changed }), sorted(found));
+  return check(sorted(found) === sorted(expected), sorted(found));
 }
 
-function readProof({ file, hex: digits, result, reason }, charterFile) {
+function readOrder({ record, order: { secret, refs, places }, erased }) {
+  const found = custodiesIn(unhex(secret), unhex(record), refs.map(unhex), places);
+  check(sorted(found) === sorted(erased), sorted(found));
+}
+
+function readProof({ file, hex: digits, result, reason, fields }, charterFile) {
+  if (fields) check(sorted(checkProof(Buffer.from(file), charterFile, true).fields) === sorted(fields), "other fields");
   const found = checkProof(file === undefined ? unhex(digits) : Buffer.from(file), charterFile);
   if (result) check(same(Buffer.from(sorted(found)), Buffer.from(sorted(result))), `another result: ${sorted(found)}`);
   if (reason && found.reason !== reason) return { otherReason: `because of ${found.reason}, not ${reason}` };
@@ -317,7 +333,7 @@ function readers(charterFile, folder) {
     },
     ledger: (raw, one) => readLedger(raw, { ...one, charter }),
     document: (raw, one) => readDocument(auditBundle(raw, charter, true), one),
-    custody: (raw, one) => readCustody(auditBundle(raw, charter, true), one),
+    custody: (raw, one) => (one.order ? readOrder(one) : readCustody(auditBundle(raw, charter, true), one)),
     event: (raw, { counted, possible }) => {
       const found = eventsOf(documentsOf(auditBundle(raw, charter, true)));
       check(sorted(found) === sorted({ counted, possible }), `others count: ${sorted(found)}`);

@@ -80,7 +80,7 @@ export function endersOf(alert, documents) {
     return [...found].slice(1);
   };
   const after = (start) => reached(start, (one) =>
-    alerts.filter((later) => later.originator === alert.originator && !later.isRetracted && names(later, one)));
+    alerts.filter((later) => !later.isGone && later.originator === alert.originator && !later.isRetracted && names(later, one)));
   const before = alert.field("kind") === "update" ? reached(alert, (later) => alerts.filter((one) => names(later, one))) : [];
   const cancellations = before.flatMap(after).filter((one) => one.field("kind") === "cancel" && one.written >= alert.written);
   return [...new Set([...after(alert), ...cancellations])].map(({ id }) => id).sort();

@@ -166,6 +166,18 @@ TASKS = {
         answers=["Yes"],
         warns="20 g LESS",
     ),
+    "withdraw a handover": Task(
+        ("evidence", "withdraw", "{0}", "--reason=Wrong unit"),
+        "/r/{0}/step/recall",
+        {"reason": "Wrong unit"},
+        [OWN_EXHIBIT, ("tosheva", "evidence", "give", "{0}", "--to=oct", "--seal=A1", "--mass=5")],
+    ),
+    "decline an exhibit": Task(
+        ("evidence", "decline", "{0}", "--reason=Torn"),
+        "/r/{0}/step/reject",
+        {"reason": "Torn"},
+        [OTHERS_EXHIBIT, HANDOVER],
+    ),
 }
 
 

@@ -291,7 +291,9 @@ def run(tmp_path: Path) -> Callable[..., subprocess.CompletedProcess[str]]:
 def test_command_prints_one_line_of_json(run: Callable[..., subprocess.CompletedProcess[str]]) -> None:
     case = smallest()
     done = run(case.proof, case.charter)
-    assert (done.returncode, json.loads(done.stdout)) == (0, case.expected)
+    printed = json.loads(done.stdout)
+    assert printed.pop("text")["attested"][0]["id"] == printed["record"]
+    assert (done.returncode, printed) == (0, case.expected)
     assert done.stdout.count("\n") == 1
 
 

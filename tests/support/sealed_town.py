@@ -142,3 +142,9 @@ def prompted(person: Any) -> Iterator[list[str]]:
 def answering(*answers: str) -> AbstractContextManager[list[str]]:
     """Somebody answers "yes" or "no" to exactly so many questions; gives the questions."""
     return prompted(_Person([answer == "yes" for answer in answers]))
+
+
+def first_screen(town, monkeypatch, name, at="mia-hq"):
+    with monkeypatch.context() as patch:
+        patch.setenv("HAMKOR_KEY", f"{name}.key")
+        return " ".join(town.run("", at=at)[1].split())

@@ -22,11 +22,12 @@ from typing import Final, NamedTuple
 
 from ledger.records.causes import alert_is_in_force
 from ledger.records.document import ENDED, Document, Operation
-from ledger.records.exhibits import Receivers, compute_possession, custody, find_changes_in_custody, is_listed
+from ledger.records.exhibits import Receivers, is_listed
 from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
 from ledger.records.workflow import area, compute_alert_progress, compute_request_progress
 from ledger.search.alert_chain import earlier_alerts
+from ledger.search.exhibit_state import compute_exhibit_state
 from ledger.search.sqlite.additions import chain_prefix, with_additions
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -36,7 +37,7 @@ WORK_TYPES: Final = frozenset({"alert", "rfi", "evidence", "operation"})
 SPAN_BITS: Final = 11  # 2,048 arrivals are counted together
 EVERYBODY: Final = 0  # in place of an author's number
 GIVE: Final = "give"  # in place of a type in `work_units`: the unit is a folded name to which an exhibit was given
-STAND_IN: Final = "stand_in"  # likewise: an agency or unit that loses something if a claim to act for another holds
+STAND_IN: Final = "stand_in"  # likewise: an agency or unit that must be told of a step that affects what it holds
 # The stages of a record, the most urgent first.
 WAITING: Final = 0  # somebody must acknowledge, answer or take it
 NOTABLE: Final = 1  # an acknowledged alert, or an exhibit with a handover that went wrong
@@ -242,26 +243,28 @@ def _outline_request(request: WorkRecord, receivers: Receivers) -> _Outline:
 
 
 def _outline_exhibit(exhibit: WorkRecord, receivers: Receivers) -> _Outline:
-    author = receivers.author(exhibit.author, exhibit.id)
-    registrar = receivers.workplace(author)
+    registrar = receivers.workplace(receivers.author(exhibit.author, exhibit.id))
     if not exhibit.steps:
         return _Outline(QUIET if exhibit.is_marked else SETTLED, [_Concern("evidence", registrar, waits=False)])
-    handovers = custody(exhibit.steps, receivers)
-    pending = [handover.give for handover in handovers if handover.take is None]
+    state = compute_exhibit_state(EntryId(exhibit.id), exhibit.author, exhibit.steps, receivers)
+    handovers, possession = state.handovers, state.possession
+    pending = [handover.give for handover in handovers if handover.is_pending]
     takers = [_Concern(GIVE, receivers.fold(str(give.fields.get("to"))), waits=True) for give in pending]
     losers = {str(move.give.fields["for_unit"]) for move in handovers if "for_unit" in move.give.fields}
     if any(move.reclaims for move in handovers):
         losers.update(receivers.workplace(receivers.signer(move.take)) for move in handovers if move.take)
+    losers.update(place for move in handovers if move.called_off for place in receivers.list_parties(move))
     takers += [_Concern(STAND_IN, unit, waits=False) for unit in sorted(losers)]
     if exhibit.is_marked:
         return _Outline(QUIET, [_Concern("evidence", registrar, waits=False), *takers])
-    possession = compute_possession(author, handovers, receivers)
     pending = [give for give in pending if give.id not in possession.reclaimed]
     holders = [_Concern("evidence", unit, waits=bool(pending)) for unit in sorted(possession.holders) or [registrar]]
     went_wrong = (
         possession.doubts
         or any(move.difference_g or move.seal_differs or move.other_takes for move in handovers)
-        or find_changes_in_custody(author, exhibit.fields, handovers, receivers)
+        or any(move.take and move.called_off for move in handovers)
+        or state.comparisons
+        or state.corrections
     )
     return _Outline(WAITING if pending else NOTABLE if went_wrong else QUIET, [*holders, *takers])
 

@@ -59,6 +59,7 @@ class ErasureAnswer(TypedDict):
     steps_by_others: dict[str, int]  # by agency
     sealed_steps: list[SealedStepRow]
     custody_tags: NotRequired[list[str]]  # the refs by which an order says who holds or awaits an exhibit
+    chain_tags: NotRequired[list[str]]  # likewise: which alerts an update names
     links: list[LinkingRecord]
     read_by: list[PastReading]
     nodes: list[NodeErasureState]

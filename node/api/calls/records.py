@@ -205,7 +205,8 @@ class ChainMember(TypedDict):
     relation: str  # "cancels", "updates" or ""
     is_retracted: bool
     cause: str  # "cancelled", "replaced" or ""
-    follows: list[str]
+    follows: list[str]  # also the alerts that closed or erased ones among them follow
+    is_final: NotRequired[bool]  # the cancellation that ends it is on an erased alert, so nobody can undo it
 
 
 @final

@@ -136,9 +136,11 @@ class StepCaveat(TypedDict):
     # "completes_nothing": it takes an exhibit, but is not the addressee's first take.
     # "given_twice", "not_held": it gives an exhibit that its unit has also given to another, or has never held.
     # "reclaimed": it gave an exhibit for another unit, which has undone that.
-    # "no_effect": it ends an alert or reclaims an exhibit, but its writer had no right to.
+    # "no_effect": it ends an alert, or reclaims an exhibit or calls off its handover, but its writer had no right to.
+    # "taken_anyway": it withdraws or declines a handover that was completed all the same.
     caveat: NotRequired[str]
     last_recorded: NotRequired[Fields]  # of a step that gives an exhibit; see `CustodyMove`
+    maybe_recorded: NotRequired[dict[str, list[str]]]  # likewise
     replaces: NotRequired[Fields]  # of an open proposal; see `ProposedChange`
 
 

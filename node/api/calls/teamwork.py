@@ -150,23 +150,38 @@ class CustodyStep(TypedDict):
     reason: NotRequired[FieldValue]
     give: NotRequired[FieldValue]
     remark: NotRequired[FieldValue]
+    step: NotRequired[str]  # only in "called_off": "recall" by the giver, or "reject" by the receiver
+
+
+class ConditionCorrection(TypedDict):
+    """A step that has changed the seal or the mass in an exhibit's record."""
+
+    id: str
+    short: str
+    time_ms: int
+    author: Author
+    before: Fields  # for each field that it changes, a list of the values that it replaced
+    after: Fields
 
 
 class CustodyMove(TypedDict):
     """One handover of an exhibit, as both sides recorded it."""
 
     give: CustodyStep
-    take: CustodyStep | None  # None while it is pending
+    take: CustodyStep | None  # None while it is pending, and if it was called off
     difference_g: str | None  # between the two masses, as a decimal number
     seal_differs: bool
     # A node of an older release leaves out the following keys.
     others: NotRequired[list[UnauthorisedStep]]  # further steps that take it, which complete nothing
     doubt: NotRequired[str]  # "given_twice", "not_held", "reclaimed" or "": see `StepCaveat`
     last_recorded: NotRequired[Fields]  # the seal and mass that the giver's unit had recorded; {} if "give" agrees
+    maybe_recorded: NotRequired[dict[str, list[str]]]  # by field, its values if it is unknown which came before "give"
+    called_off: NotRequired[list[CustodyStep]]  # the steps that withdraw or decline it; a "take" overrides them
     for_dissolved: NotRequired[str]  # the dissolved unit for which the giver's agency handed the exhibit on
     may_reclaim: NotRequired[bool | None]  # with that: the key `by` of the request may undo the handover
     taker_holds: NotRequired[bool | None]  # the unit that took it holds it now
-    may_take: NotRequired[bool | None]  # the key `by` of the request may complete it; only while it is pending
+    may_take: NotRequired[bool | None]  # the key `by` of the request may complete or decline it; only without "take"
+    may_recall: NotRequired[bool | None]  # likewise: it may withdraw it
 
 
 @final
@@ -175,11 +190,13 @@ class ExhibitRow(BoardRow):
     text_state: NotRequired[str]  # "closed" or "erased": the row then has no text and no moves
     held_by: NotRequired[list[str]]  # with "text_state": the units that hold it
     awaited_by: NotRequired[list[str]]  # with "text_state": the units or agencies to which it was on its way
+    maybe_held_by: NotRequired[list[str]]  # in place of those two, if the holder is uncertain: all who may hold it
     exhibit_no: FieldValue
     object: FieldValue
     seal_no: FieldValue
     net_mass_g: FieldValue
     moves: list[CustodyMove]
+    corrections: NotRequired[list[ConditionCorrection]]  # of its seal and mass, oldest first
 
 
 class CustodyAnswer(BoardAnswer):
@@ -270,10 +287,10 @@ class UnlistedWork(TypedDict):
 
 
 class StandInRow(TypedDict):
-    """A step by which somebody else has ended an agency's alert, or has taken an exhibit from a unit."""
+    """A step by which somebody else has ended an agency's alert, or has changed what becomes of a unit's exhibit."""
 
     id: str
-    step: str  # "end", "give" or "reclaim"
+    step: str  # "end", "give", "reclaim", "recall", "reject", or "take" of a handover that was called off
     author: Author
     record: str
     short: str  # of the record

@@ -14,7 +14,7 @@ from node.api.calls.states import StateRow
 from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
 from node.api.incomplete import Claim
 from node.api.request import send
-from node.api.row_duties import holder, units_owing
+from node.api.row_duties import holder, is_pending, units_owing
 from node.api.row_state import is_in_force, is_withdrawn
 from node.app.cases.exhibits import find_exhibits_of, load_exhibits
 from node.app.cases.linked import load_linked
@@ -25,7 +25,7 @@ from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
 from node.app.teamwork.exhibits import last_condition, move_doubts
 from node.client import Node
-from node.text.changes import describe_condition_changes, describe_handover_differences
+from node.text.changes import describe_condition_changes, describe_handover_differences, describe_uncertain_condition
 from node.text.i18n import _
 from node.text.labels import describe_item, step_label, value_text
 from node.text.record_state import sender_name
@@ -152,7 +152,9 @@ def _handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[Record
     for move in exhibit["moves"]:
         give, take = move["give"], move["take"]
         names = {"exhibit": exhibit["exhibit_no"], "giver": sender_name(give), "taker": give.get("to")}
-        if take is None:
+        if take is None and move.get("called_off"):
+            text, differences = _("{giver} offered {exhibit} to {taker}").format(**names), list[str]()
+        elif take is None:
             text, differences = _("{giver} gave {exhibit} to {taker}, who has not accepted it yet").format(**names), []
         else:
             text = _("{taker} accepted {exhibit} from {giver}").format(**names)
@@ -203,12 +205,13 @@ def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[C
         differences = []
         if give["id"] not in commented_ids:
             differences += describe_condition_changes(move.get("last_recorded"), give)
-        if take is None:
+            differences += describe_uncertain_condition(move.get("maybe_recorded"), give)
+        if is_pending(move):
             text = _("{exhibit} has not been accepted by {taker} yet").format(
                 exhibit=exhibit["exhibit_no"], taker=give.get("to")
             )
             yield CaseTask(text, exhibit["id"])
-        elif not (take.get("remark") or take["id"] in commented_ids):
+        elif take is not None and not (take.get("remark") or take["id"] in commented_ids):
             differences += describe_handover_differences(give, take)
         if differences:
             text = _("No explanation yet for {exhibit}: {differences}")

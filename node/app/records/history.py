@@ -11,7 +11,13 @@ from node.app.core.session import Session
 from node.app.reading.gaps import not_found_notices
 from node.app.reading.purpose import read_one
 from node.client import Node
-from node.text.changes import change_lines, describe_condition_changes, describe_handover_differences, with_caveat
+from node.text.changes import (
+    change_lines,
+    describe_condition_changes,
+    describe_handover_differences,
+    describe_uncertain_condition,
+    with_caveat,
+)
 from node.text.i18n import _
 from node.text.labels import GIST, code_label, describe_tag_or_link, gist, label_beside, step_sentence, value_text
 from node.text.notices import Notice
@@ -61,7 +67,11 @@ def missing_entry_sentences(row: HistoryRow) -> list[str]:
 def handover_warnings(steps: Sequence[EntryView]) -> dict[str, list[str]]:
     """Return, by the id of each step that gives or takes an exhibit, how its seal and mass differ from before."""
     gives = {step["id"]: step["fields"] for step in steps if step["type"] == "give"}
-    changes = {step["id"]: describe_condition_changes(step.get("last_recorded"), step["fields"]) for step in steps}
+    changes = {
+        step["id"]: describe_condition_changes(step.get("last_recorded"), step["fields"])
+        + describe_uncertain_condition(step.get("maybe_recorded"), step["fields"])
+        for step in steps
+    }
     return changes | {
         step["id"]: describe_handover_differences(give_fields, step["fields"])
         for step in steps

@@ -113,6 +113,12 @@ def restore_alert(session: Session, id_: str) -> WriteResult:
         return WriteResult(notices=(Notice(_("{id} is not cancelled").format(id=names)),))
     if session.key[1].agency != named.agency and session.key[1].agency != named.ended_by:
         raise UsageError("only {agency}, which sent the alert, can put it back in force", agency=named.agency)
+    if any(row.get("is_final") for row in chain.latest):
+        raise UsageError(
+            "{id} updates an alert that was cancelled and then erased, so it cannot be put back in force",
+            id=names,
+            hint=translatable("see: hamkor {command} --help", command="alert send"),
+        )
     if latest_ids != [named.record.hex()]:
         notify(Notice(_("{id} was replaced by {later}, which will be in force again").format(id=short, later=names)))
     cancellations = [row for row in chain.members.values() if row["relation"] == "cancels"]

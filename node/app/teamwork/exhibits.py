@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from operator import itemgetter
 
 from keys.errors import UsageError
+from keys.translatable import translatable
 from node.api.calls.rows import Fields
 from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
 from node.api.request import send
@@ -20,12 +21,26 @@ from node.app.core.session import Session
 from node.app.forms.normalize import fill_step
 from node.app.reading.reader import open_reading
 from node.app.teamwork.sending import NO_FIELDS, declined, stated_fields
-from node.app.writing.custody import check_holder, is_holder, list_reclaimable, load_moves, not_addressee_error
+from node.app.writing.custody import (
+    check_calling_off,
+    check_holder,
+    is_holder,
+    list_reclaimable,
+    load_moves,
+    may_call_off,
+    not_addressee_error,
+)
 from node.app.writing.path import warn_of_plain_step, write_step
 from node.app.writing.target import Target, target_of
 from node.system.clock import wall_ms
-from node.text.changes import caveat_text, describe_condition_changes, describe_handover_differences
-from node.text.formatting import who_of
+from node.text.changes import (
+    caveat_text,
+    describe_condition_changes,
+    describe_condition_correction,
+    describe_handover_differences,
+    describe_uncertain_condition,
+)
+from node.text.formatting import when, who_of
 from node.text.i18n import _
 from node.text.labels import amount_text, format_amount_for_reader
 from node.text.notices import Notice
@@ -38,7 +53,7 @@ class PendingHandover:
 
     exhibit: Target
     give: CustodyStep
-    step: str = "take"  # or "reclaim", if it was given for the officer's unit; it may then have been taken
+    step: str = "take"  # or "reclaim", if it was given for the officer's unit; or "recall" or "reject"
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,7 +82,7 @@ class HeldExhibit:
 def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
     """Return the exhibit with this id. Raises UsageError unless the officer's unit holds it.
 
-    It warns if the exhibit was given already: a handover cannot be withdrawn, so both would stay on record.
+    It warns if the exhibit was given already, and that handover was neither taken nor called off.
     """
     exhibit = target_of(session, id_, "evidence")
     moves, for_dissolved = check_holder(session, exhibit)
@@ -79,7 +94,10 @@ def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
             warning = _(
                 "The exhibit was already given to {taker}, who has not taken it yet. It will be marked as given twice."
             )
-            notify(Notice(warning.format(taker=move["give"].get("to", "-")), is_alarm=True))
+            advice = _("To withdraw that handover first: {command}").format(
+                command=f"hamkor evidence withdraw {move['give']['short']}"
+            )
+            notify(Notice(warning.format(taker=move["give"].get("to", "-")), advice, is_alarm=True))
     return HeldExhibit(exhibit, last_condition(exhibit.values, moves, session.officer.unit), for_dissolved)
 
 
@@ -129,8 +147,9 @@ def give_exhibit(
 def begin_taking(session: Session, id_: str, *, reclaims: bool = False) -> PendingHandover:
     """Return the pending handover that `id_` names, and tell the person who will read that they took it.
 
-    `id_` is that of the exhibit, or of the giving step if several are pending. With `reclaims`, return instead the
-    handover that a coordinator wrote for the officer's unit. Raises UsageError.
+    `id_` is that of the exhibit, or of the giving step if several are pending. A handover that was called off
+    must be named by that step. With `reclaims`, return instead the handover that a coordinator wrote for the officer's
+    unit. Raises UsageError.
     """
     exhibit = target_of(session, id_, "evidence")
     if reclaims:
@@ -139,10 +158,12 @@ def begin_taking(session: Session, id_: str, *, reclaims: bool = False) -> Pendi
         return PendingHandover(
             exhibit, next((give for give in gives if give["id"] == exhibit.named), gives[-1]), "reclaim"
         )
-    pending = [move for move in load_moves(session, exhibit) if is_pending(move)]
+    moves = load_moves(session, exhibit)
+    called_off = [move for move in moves if move["take"] is None and move.get("called_off")]
+    pending = [move for move in moves if is_pending(move)]
+    pending = [move for move in (*pending, *called_off) if move["give"]["id"] == exhibit.named] or pending
     if not pending:
-        raise UsageError("no handover is pending")
-    pending = [move for move in pending if move["give"]["id"] == exhibit.named] or pending
+        raise _nothing_pending_error(called_off)
     takeable = [move for move in pending if move.get("may_take", True)]
     if not takeable:
         raise not_addressee_error(pending[-1])
@@ -150,8 +171,50 @@ def begin_taking(session: Session, id_: str, *, reclaims: bool = False) -> Pendi
         raise UsageError("several handovers are pending; choose one by its id")
     if doubt := takeable[0].get("doubt"):
         notify(Notice(caveat_text(doubt), is_alarm=True))
+    for line in describe_calling_off(takeable[0]):
+        notify(Notice(line, is_alarm=True))
     warn_of_plain_step(session, exhibit)
     return PendingHandover(exhibit, takeable[0]["give"])
+
+
+def _nothing_pending_error(called_off: Sequence[CustodyMove]) -> UsageError:
+    gives = [move["give"] for move in called_off if move.get("may_take")]
+    if not gives:
+        return UsageError("no handover is pending")
+    hint = translatable("if the exhibit has reached you all the same: hamkor evidence take {id}", id=gives[-1]["short"])
+    return UsageError("no handover is pending: it was withdrawn or declined", hint=hint)
+
+
+def begin_calling_off(session: Session, id_: str, step: str) -> PendingHandover | None:
+    """Return the pending handover that the officer may withdraw (`step` "recall") or decline ("reject").
+
+    `id_` is as for `begin_taking`. Returns None if the handover is called off already. Raises UsageError.
+    """
+    exhibit = target_of(session, id_, "evidence")
+    moves = load_moves(session, exhibit)
+    moves = [move for move in moves if move["give"]["id"] == exhibit.named] or moves
+    if not moves:
+        raise UsageError("no handover is pending")
+    own_moves = [move for move in moves if is_pending(move) and may_call_off(move, step)]
+    if len(own_moves) > 1:
+        raise UsageError("several handovers are pending; choose one by its id")
+    move = (own_moves or [*filter(is_pending, moves)] or moves)[-1]
+    if move["take"] is None and move.get("called_off"):
+        return None
+    check_calling_off(session, exhibit, step, move["give"]["id"])
+    warn_of_plain_step(session, exhibit)
+    return PendingHandover(exhibit, move["give"], step)
+
+
+def call_off_handover(session: Session, handover: PendingHandover | None, reason: str) -> WriteResult:
+    """Withdraw or decline the handover that `begin_calling_off` has returned. The exhibit stays with the giver."""
+    if handover is None:
+        return WriteResult(notices=(Notice(_("the handover is already withdrawn or declined")),))
+    give = handover.give
+    written = write_step(session, handover.exhibit, handover.step, stated_fields(give=give["id"], reason=reason))
+    text = _("The handover to {taker} is called off, and the exhibit stays with {unit}.")
+    giver = give["author"]["unit"] or give["author"]["agency"]
+    return written.with_notices(Notice(text.format(taker=give.get("to", "-"), unit=giver)))
 
 
 def take_exhibit(
@@ -205,6 +268,35 @@ def takeable_gives(exhibits: Collection[ExhibitRow]) -> dict[str, CustodyStep]:
     }
 
 
+def list_gives_to_call_off(exhibit: ExhibitRow, step: str) -> list[CustodyStep]:
+    """Return the pending `give` steps that the officer who asked for the row may withdraw, or decline."""
+    return [move["give"] for move in exhibit.get("moves") or () if is_pending(move) and may_call_off(move, step)]
+
+
+def describe_calling_off(move: CustodyMove) -> list[str]:
+    """Say who has withdrawn or declined a handover, when and why."""
+    texts = {
+        "recall": _("WITHDRAWN by {who} on {time}: {reason}"),
+        "reject": _("DECLINED by {who} on {time}: {reason}"),
+    }
+    return [
+        texts[step["step"]].format(who=who_of(step), time=when(step["time_ms"]), reason=step.get("reason") or "-")
+        for step in move.get("called_off", ())
+    ]
+
+
+def describe_corrections(exhibit: ExhibitRow) -> list[str]:
+    """Return a line for each correction of an exhibit's seal or mass, with its author."""
+    return [
+        _("CORRECTED by {who} on {time}: {changes}").format(
+            who=who_of(correction),
+            time=when(correction["time_ms"]),
+            changes="; ".join(describe_condition_correction(correction["before"], correction["after"])),
+        )
+        for correction in exhibit.get("corrections") or ()
+    ]
+
+
 def move_warnings(move: CustodyMove) -> list[str]:
     """Say what is wrong with a handover: it is pending or in doubt, its sides differ, or others have signed for it."""
     take = move["take"]
@@ -218,6 +310,10 @@ def move_doubts(move: CustodyMove) -> list[str]:
     if unit := move.get("for_dissolved"):
         doubts.append(_("handed on for the dissolved unit {unit}").format(unit=unit))
     doubts += describe_condition_changes(move.get("last_recorded"), move["give"])
+    doubts += describe_uncertain_condition(move.get("maybe_recorded"), move["give"])
+    doubts += describe_calling_off(move)
+    if move["take"] is not None and move.get("called_off"):
+        doubts.append(caveat_text("taken_anyway"))
     return doubts + [
         f"{step['short']}  {_('taken')}  {who_of(step)}: {caveat_text('completes_nothing')}"
         for step in move.get("others", ())

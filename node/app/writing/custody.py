@@ -8,10 +8,10 @@ from keys.translatable import translatable
 from node.api.calls.members import TeamsRequest, WhoRequest
 from node.api.calls.records import ShowRequest
 from node.api.calls.rows import Author
-from node.api.calls.teamwork import CustodyStep, MoveRow, MovesRequest
+from node.api.calls.teamwork import CustodyMove, CustodyStep, MoveRow, MovesRequest
 from node.api.errors import not_understood
 from node.api.request import send
-from node.api.row_duties import holders
+from node.api.row_duties import holders, is_pending
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
@@ -87,6 +87,33 @@ def check_taker(session: Session, target: Target, give_ids: Sequence[str]) -> No
     for move in load_moves(session, target):
         if move["give"]["id"] in give_ids and not move.get("may_take", True):
             raise not_addressee_error(move)
+
+
+def may_call_off(move: CustodyMove, step: str) -> bool:
+    """Return whether the officer who asked for the row has the right to its step `recall`, or to `reject`."""
+    return bool(move.get("may_recall") if step == "recall" else move.get("may_take"))
+
+
+def check_calling_off(session: Session, target: Target, step: str, give_id: str) -> None:
+    """Raise UsageError unless this `give` step is pending, and the officer may withdraw or decline it."""
+    move = next((move for move in load_moves(session, target) if move["give"]["id"] == give_id), None)
+    if move is not None and move["take"] is not None:
+        raise UsageError(
+            "{name} has already signed for this exhibit; nothing was written",
+            name=move["take"]["author"]["name"],
+            hint=translatable("to get it back, its holder must hand it over: hamkor evidence give"),
+        )
+    if move is None or not is_pending(move):
+        raise UsageError("no handover is pending")
+    if "called_off" not in move:
+        raise UsageError("the node runs an earlier version, which cannot call off a handover; restart it")
+    if not may_call_off(move, step):
+        giver, taker = _unit_or_agency(move["give"]["author"]), str(move["give"].get("to", "-"))
+        raise UsageError(
+            "{unit} gave this exhibit to {taker}. Only the giver can withdraw that, and only the receiver can decline.",
+            unit=giver,
+            taker=taker,
+        )
 
 
 def list_reclaimable(session: Session, target: Target, give_id: str | None = None) -> list[CustodyStep]:

@@ -33,7 +33,7 @@ from protocol.entry import EntryId
 from protocol.frame import Draft
 from protocol.schema import Problem, record_problems, resolve, step_problems, type_names, type_schema
 
-_SEEING_STEPS: Final = ("amend", "accept", "retract", "review")  # with removals, the steps that state what they saw
+_SEEING_STEPS: Final = ("amend", "accept", "retract", "review", "give")  # with removals, they state what they saw
 _OWN_COMMANDS: Final = {"tags": "tag", "links": "link"}  # a new record has them as fields, but later they are steps
 
 
@@ -106,6 +106,8 @@ def _list_refs(target: Target, step: str, fields: Mapping[str, Value]) -> tuple[
         answered = [str(proposal)]
     new_values = changes(Operation(EntryId(b""), b"", "", 0, step, fields))
     replaced = [slot for slot, value in new_values if value is None or slot.startswith((FIELD, RETRACTED, REVIEWED))]
+    if step == "give":  # it is compared with the corrections that it saw (SPEC.md 11.4)
+        replaced += [FIELD + "seal_no", FIELD + "net_mass_g"]
     return target.refs(replaced, *answered)
 
 

@@ -22,6 +22,8 @@ from ledger.search.alert_chain import (
     find_rival_updates,
     follow_chain,
     list_chain,
+    list_earlier_cancellations,
+    list_predecessors,
     load_alerts,
     rank,
     relation_of,
@@ -102,14 +104,22 @@ def chain_members(ledger: Ledger, index: Index, alert: Document) -> list[ChainMe
     """Return a row for an alert, and for each other one of its chain in this ledger."""
     chain = list_chain(ledger, index, alert)
     standing = [member for member in chain if member.retracted is None and relation_of(member) == "updates"]
-    replaced_ids = {earlier for update in standing for earlier in earlier_alerts(update)}
+    predecessors = {member.record: list_predecessors(ledger, index, member) for member in chain}
+    replaced_ids = {earlier for update in standing for earlier in predecessors[update.record]}
+    final_ids = {
+        update.record
+        for update in standing
+        if update.record not in replaced_ids
+        and any(earlier not in predecessors for earlier, _end in list_earlier_cancellations(ledger, index, update))
+    }
     return [
         {
             "id": member.record.hex(),
             "relation": relation_of(member),
             "is_retracted": member.retracted is not None,
             "cause": "replaced" if member.record in replaced_ids else cause_of_chain_end(ledger, index, member),
-            "follows": [earlier.hex() for earlier in earlier_alerts(member)],
+            "follows": [earlier.hex() for earlier in predecessors[member.record]],
+            "is_final": member.record in final_ids,
         }
         for member in chain
     ]

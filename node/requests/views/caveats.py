@@ -11,10 +11,11 @@ from typing import cast
 from ledger.entries.ledger import Ledger
 from ledger.records.amendments import CONTENT_FIELDS, outdated_responses
 from ledger.records.document import ENDED, WITHDRAWN, Document
-from ledger.records.exhibits import Receivers, compute_possession, custody, find_changes_in_custody
+from ledger.records.exhibits import Receivers
 from ledger.records.view import plain_map
 from ledger.records.withdrawals import find_withdrawn
 from ledger.search.alert_ends import list_ends
+from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
 from ledger.search.index import Index
 from ledger.search.language.folding import fold
 from ledger.search.merges import replaced_by_proposals
@@ -26,7 +27,8 @@ from protocol.ids import EntryId
 def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document, rows: Iterable[StepCaveat]) -> None:
     """Set "caveat" in those of the rows of a record's steps that have one, and "replaces" in open proposals.
 
-    A step that gives an exhibit with another seal or mass than its unit had recorded gets "last_recorded".
+    A step that gives an exhibit with another seal or mass than its unit had recorded gets "last_recorded", and
+    "maybe_recorded" where it is unknown what that was.
     """
     rows = list(rows)
     has_open_proposal = any(bytes.fromhex(row["id"]) in document.proposals for row in rows)
@@ -43,18 +45,14 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
     steps = step_operations(ledger, index.workflow_steps_of(document.record))
     if type_name == "evidence":
         receivers = Receivers(ledger, index.voices(ledger), fold)
-        handovers = custody(steps, receivers)
-        caveats = {take.id: "completes_nothing" for handover in handovers for take in handover.other_takes}
-        registrar = receivers.author(document.author, document.record)
-        possession = compute_possession(registrar, handovers, receivers)
-        for handover in handovers:
-            if handover.give.id not in possession.reclaimed:
-                caveats |= {reclaim.id: "no_effect" for reclaim in handover.reclaims}
-        caveats |= possession.doubts
-        changes = find_changes_in_custody(registrar, document.fields(), handovers, receivers)
+        state = compute_exhibit_state(document.record, document.author, steps, receivers)
+        caveats = _list_custody_caveats(state)
         for row in rows:
-            if last_recorded := changes.get(EntryId(bytes.fromhex(row["id"]))):
-                row["last_recorded"] = last_recorded
+            comparison = state.comparisons.get(EntryId(bytes.fromhex(row["id"])))
+            if comparison and comparison.last_recorded:
+                row["last_recorded"] = {**comparison.last_recorded}
+            if comparison and comparison.alternatives:
+                row["maybe_recorded"] = comparison.alternatives
     else:
         caveats = dict.fromkeys(outdated_responses(type_name, document.agency, steps), "changed_since")
     if type_name == "alert":
@@ -64,6 +62,18 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
     for row in rows:
         if row["id"] in by_hex_id:
             row["caveat"] = by_hex_id[row["id"]]
+
+
+def _list_custody_caveats(state: ExhibitState) -> dict[EntryId, str]:
+    caveats = {take.id: "completes_nothing" for handover in state.handovers for take in handover.other_takes}
+    for handover in state.handovers:
+        if handover.give.id not in state.possession.reclaimed:
+            caveats |= {reclaim.id: "no_effect" for reclaim in handover.reclaims}
+        valid_ids = {step.id for step in handover.called_off}
+        caveats |= {step.id: "no_effect" for step in handover.objections if step.id not in valid_ids}
+        if handover.take is not None:
+            caveats |= dict.fromkeys(valid_ids, "taken_anyway")
+    return {**caveats, **state.possession.doubts}
 
 
 def _is_attachment(row: Mapping[str, object]) -> bool:

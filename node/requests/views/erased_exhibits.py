@@ -6,72 +6,49 @@ from typing import TYPE_CHECKING
 
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
-from ledger.records.custody_tags import PLAIN_SECRET, Custody, TagReader
+from ledger.records.custody_tags import Custody
 from ledger.records.exhibits import Receivers
 from ledger.records.view import short_id
+from ledger.search.erased_holdings import ErasedHoldings, Holding
 from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
+from ledger.search.remains import find_stored
 from node.requests.views.erasures import gone_view, read_erasure
 from node.requests.views.rows import writer_row
 from protocol.entry import Entry, EntryId
 
 if TYPE_CHECKING:
     from ledger.search.index import Index
-    from node.api.calls.records import ErasedState
     from node.api.calls.teamwork import ExhibitRow
 
 
 def list_erased_exhibits(ledger: Ledger, index: "Index") -> list["ExhibitRow"]:
     """Return a row without text for each closed or erased exhibit whose holder can still be told."""
-    stored = ledger.beside if isinstance(ledger, InMemory) else ledger
+    stored = find_stored(ledger)
     if stored is None:
         return []
     receivers = Receivers(ledger, index.voices(ledger), fold)
-    custodies = dict(_read_remaining_steps(ledger, index, receivers)) if isinstance(ledger, InMemory) else {}
-    custodies |= reversed([*_read_orders(ledger, stored, index, receivers)])
+    remaining = _read_remaining_steps(ledger, index, receivers) if isinstance(ledger, InMemory) else ()
+    holdings = {record: Holding(custodies) for record, custodies in remaining}
+    reader = ErasedHoldings(ledger, index, receivers)
+    for exhibit in stored.entries_of(_list_tagged_texts(stored, index)):
+        if holding := reader.find(exhibit):
+            holdings[exhibit.id] = holding
     return [
-        _make_row(stored, exhibit, gone["state"], custodies[exhibit.id])
-        for exhibit in stored.entries_of(custodies)
-        if custodies[exhibit.id] and (gone := gone_view(stored, exhibit))
+        _make_row(stored, exhibit, gone["state"], holdings[exhibit.id])
+        for exhibit in sorted(stored.entries_of(holdings), key=lambda exhibit: (exhibit.time_ms, exhibit.id))
+        if holdings[exhibit.id].custodies and (gone := gone_view(stored, exhibit))
     ]
 
 
-def _read_orders(
-    ledger: Ledger, stored: Ledger, index: "Index", receivers: Receivers
-) -> Iterator[tuple[EntryId, list[Custody]]]:
-    """Yield what the tags of each order that stands say about its exhibit, the latest order first."""
-    reader = None
+def _list_tagged_texts(stored: Ledger, index: "Index") -> set[EntryId]:
+    """Return the ids that the orders with tags name."""
+    ids = set[EntryId]()
     for order_id, rows in groupby(index.named_by_erasures(), key=lambda row: row[0]):
-        refs = [ref for _order, ref in rows]
-        has_tags = any(stored.entry(ref) is None for ref in refs)  # the other refs are acts
-        order = read_erasure(stored.entry(order_id)) if has_tags else None
-        for exhibit in stored.entries_of(order.entries if order else ()):
-            reader = reader or TagReader(receivers.list_places())
-            for secret in _list_secrets(ledger, exhibit):
-                custodies = reader.read(secret, exhibit.id, refs)
-                if custodies and _stands(order_id, gone_view(stored, exhibit)):
-                    yield exhibit.id, custodies
-
-
-def _list_secrets(ledger: Ledger, exhibit: Entry) -> list[bytes]:
-    """Return the secrets with which the tags for an entry of this ledger may have been made."""
-    if isinstance(ledger, InMemory):
-        return [*ledger.find_secrets(exhibit.space).values()] if exhibit.space is not None else []
-    return [PLAIN_SECRET] if exhibit.kind == "record" else []
-
-
-def _stands(order_id: EntryId, gone: "ErasedState | None") -> bool:
-    """Return whether an order counts, and its author has not cancelled it since."""
-    words = gone["words"] if gone else []
-    return any(
-        order["id"] == order_id.hex()
-        and order["counts"]
-        and not any(
-            later["ground"] is None and later["author"]["key"] == order["author"]["key"] and later["seq"] > order["seq"]
-            for later in words
-        )
-        for order in words
-    )
+        has_tags = any(stored.entry(ref) is None for _order, ref in rows)  # the other refs are acts
+        if has_tags and (order := read_erasure(stored.entry(order_id))):
+            ids.update(order.entries)
+    return ids
 
 
 def _read_remaining_steps(
@@ -94,8 +71,8 @@ def _read_remaining_steps(
             yield record, [Custody("held", place) for place, step in last.items() if step == "take"]
 
 
-def _make_row(ledger: Ledger, exhibit: Entry, state: str, custodies: list[Custody]) -> "ExhibitRow":
-    return {
+def _make_row(ledger: Ledger, exhibit: Entry, state: str, holding: Holding) -> "ExhibitRow":
+    row: ExhibitRow = {
         "id": exhibit.id.hex(),
         "short": short_id(ledger, exhibit.id),
         "type": "evidence",
@@ -107,11 +84,13 @@ def _make_row(ledger: Ledger, exhibit: Entry, state: str, custodies: list[Custod
         "for_us": False,
         "marked": "",
         "text_state": state,
-        "held_by": [place for role, place in custodies if role == "held"],
-        "awaited_by": [place for role, place in custodies if role == "awaited"],
         "exhibit_no": None,
         "object": None,
         "seal_no": None,
         "net_mass_g": None,
         "moves": [],
     }
+    held_by = [place for role, place in holding.custodies if role == "held"]
+    if not holding.is_certain:
+        return {**row, "maybe_held_by": held_by}
+    return {**row, "held_by": held_by, "awaited_by": [place for role, place in holding.custodies if role == "awaited"]}

@@ -11,16 +11,14 @@ from keys.translatable import translatable
 from ledger.authority.erasure_orders import KEYS_MIN, ErasureOrder, agencies_of, agreed, may_erase
 from ledger.entries.eraser import goes_with, is_erased, text_state, void_texts, words_on
 from ledger.entries.versions import versions
-from ledger.records.custody_tags import PLAIN_SECRET, make_tags
-from ledger.records.exhibits import Receivers, list_custodies
+from ledger.records.custody_tags import PLAIN_SECRET
 from ledger.records.view import short_id
-from ledger.search.language.folding import fold
-from ledger.search.operations import step_operations
 from node.requests.views.key_lookup import best_matching_keys, key_name_error
+from node.requests.views.order_tags import make_chain_tags, make_custody_tags
 from node.requests.views.rows import author_row, reader_row, writer_row
 from protocol.body import parse_consultation
 from protocol.erasure import TEXTS, parse_erasure
-from protocol.limits import CLOCK_QUIET_MS, REFS_MAX, SEQ_MAX
+from protocol.limits import CLOCK_QUIET_MS, SEQ_MAX
 from protocol.version import RELEASED
 
 if TYPE_CHECKING:
@@ -77,18 +75,8 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
         "may": key is not None and may_erase(ledger.authority, PublicKey(key), agencies),
         "sealed_steps": _erased_together(ledger, entry, [order_id for _, _, order_id in text.orders]),
         "custody_tags": make_custody_tags(ledger, search, entry.id, key, PLAIN_SECRET),
+        "chain_tags": make_chain_tags(ledger, search, entry.id, PLAIN_SECRET),
     }
-
-
-def make_custody_tags(ledger: Ledger, search: Index, record: EntryId, key: bytes | None, secret: bytes) -> list[str]:
-    """Return the refs for an order by `key` to erase a record (SPEC.md 11.4). Only an exhibit has any."""
-    for type_name, _entry, exhibit in list(search.documents(ledger, [record])):
-        if type_name == "evidence":
-            steps = step_operations(ledger, search.workflow_steps_of(record))
-            receivers = Receivers(ledger, search.voices(ledger), fold)
-            custodies = list_custodies(exhibit, steps, receivers, ledger.authority.of(PublicKey(key or b"")))
-            return [tag.hex() for tag in make_tags(secret, record, custodies[: REFS_MAX // 2])]
-    return []
 
 
 def _count_steps_by_others(ledger: Ledger, search: Index, entry: Entry) -> dict[str, int]:

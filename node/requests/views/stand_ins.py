@@ -1,5 +1,7 @@
 """Lists what others have done in place of an agency or a unit, so that it can object (SPEC.md 11.6).
 
+Both sides of a handover also learn here that it was called off, or was completed all the same (SPEC.md 11.4).
+
 The rows say who wrote which kind of step on which record, and nothing of a record's content. So marked records have
 them too, without a purpose.
 """
@@ -7,7 +9,7 @@ them too, without a purpose.
 from collections.abc import Iterator
 
 from ledger.records.document import Document, Operation, SlotValue
-from ledger.records.exhibits import Receivers, compute_possession, custody
+from ledger.records.exhibits import Handover, Receivers, compute_possession, custody
 from ledger.records.view import short_id
 from ledger.search.alert_ends import list_ends
 from ledger.search.operations import step_operations
@@ -22,10 +24,13 @@ def list_stand_ins(sources: Sources, unit: str, agency: str) -> list[StandInRow]
     ids = sources.index.stood_in_for({unit, agency}, sources.clock())
     for type_name, _entry, record in list(sources.index.documents(ledger, ids)):
         if type_name == "alert":
-            steps = [("end", end.op, end.author) for end in _list_foreign_ends(sources, record, agency)]
+            steps = [("end", end.op, end.author) for end in _list_foreign_ends(sources, record, agency)[:1]]
         else:
-            losses = _list_losses(sources, record, unit or agency, sources.boards.receivers())
-            steps = [(step.step, step.id, step.author) for step in losses]
+            receivers = sources.boards.receivers()
+            handovers = custody(step_operations(ledger, sources.index.workflow_steps_of(record.record)), receivers)
+            losses = [*_list_losses(record, handovers, unit or agency, receivers)][:1]
+            outcomes = _list_outcomes(handovers, unit, agency, receivers)
+            steps = [(step.step, step.id, step.author) for step in (*losses, *outcomes)]
         rows += [
             {
                 "id": step_id.hex(),
@@ -34,7 +39,7 @@ def list_stand_ins(sources: Sources, unit: str, agency: str) -> list[StandInRow]
                 "record": record.record.hex(),
                 "short": short_id(ledger, record.record),
             }
-            for name, step_id, author in steps[:1]
+            for name, step_id, author in steps
         ]
     return rows
 
@@ -45,11 +50,26 @@ def _list_foreign_ends(sources: Sources, alert: Document, agency: str) -> list[S
     return [] if any(end.agency == agency for end in ends) else ends
 
 
-def _list_losses(sources: Sources, exhibit: Document, unit: str, receivers: Receivers) -> Iterator[Operation]:
+def _list_losses(exhibit: Document, handovers: list[Handover], unit: str, receivers: Receivers) -> Iterator[Operation]:
     """Yield the steps by which others have given an exhibit for `unit`, or have reclaimed it from there."""
-    handovers = custody(step_operations(sources.ledger, sources.index.workflow_steps_of(exhibit.record)), receivers)
     possession = compute_possession(receivers.author(exhibit.author, exhibit.record), handovers, receivers)
     takers = {receivers.workplace(receivers.signer(handover.take)) for handover in handovers if handover.take}
     yield from (handover.give for handover in handovers if possession.dissolved.get(handover.give.id) == unit)
     if unit in takers - possession.holders:
         yield from possession.reclaimed.values()
+
+
+def _list_outcomes(handovers: list[Handover], unit: str, agency: str, receivers: Receivers) -> Iterator[Operation]:
+    """Yield what a unit must learn of its handovers that were called off.
+
+    That is the `take` that has completed one all the same, or else the other side's step that has ended the latest.
+    """
+    for handover in handovers:
+        if not handover.called_off or receivers.list_parties(handover).isdisjoint((unit, agency)):
+            continue
+        if handover.take is not None:
+            yield handover.take
+        elif handover is handovers[-1]:
+            writers = {receivers.workplace(receivers.signer(step)) for step in handover.called_off}
+            if (unit or agency) not in writers:
+                yield handover.called_off[0]

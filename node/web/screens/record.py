@@ -26,7 +26,7 @@ from node.app.records.show import displayed_fields, load_entry
 from node.app.records.steps import list_withdrawable_steps, removable_tags
 from node.app.subjects.identity import mentions_in
 from node.app.submission.link_lines import USUAL_RELATIONS
-from node.app.teamwork.exhibits import can_give, takeable_gives
+from node.app.teamwork.exhibits import can_give, list_gives_to_call_off, takeable_gives
 from node.app.writing.duplicates import TwinCheck
 from node.web.core.request import PageCall, Responder
 from node.web.screens.case import case_values
@@ -56,6 +56,7 @@ def record(call: PageCall) -> Response:
     if view["type"] == "evidence" and exhibits:
         impossible = {"give": not can_give(call.session, exhibits[0]), "take": not takeable_gives(exhibits)}
         impossible["reclaim"] = not any(move.get("may_reclaim") for move in exhibits[0].get("moves") or ())
+        impossible |= {step: not list_gives_to_call_off(exhibits[0], step) for step in ("recall", "reject")}
         steps = [step for step in steps if not impossible.get(step.name)]
     return call.screen(
         "case" if is_case else "record",

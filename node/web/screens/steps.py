@@ -19,7 +19,15 @@ from node.app.sealing.share import share_records
 from node.app.teamwork.alert_ends import restore_alert
 from node.app.teamwork.alerts import send_alert
 from node.app.teamwork.assets import move_asset, record_service
-from node.app.teamwork.exhibits import ExhibitCondition, begin_taking, find_held_exhibit, give_exhibit, take_exhibit
+from node.app.teamwork.exhibits import (
+    ExhibitCondition,
+    begin_calling_off,
+    begin_taking,
+    call_off_handover,
+    find_held_exhibit,
+    give_exhibit,
+    take_exhibit,
+)
 from node.app.teamwork.reviews import keep_records
 from node.app.teamwork.rfi import delay, refuse, reply_to
 from node.app.teamwork.sending import Audience, stated_fields
@@ -42,6 +50,8 @@ _TITLES: Final = {
     "give": noted("Hand over"),
     "take": noted("Take over"),
     "reclaim": noted("Reclaim"),
+    "recall": noted("Withdraw the handover"),
+    "reject": noted("Decline the exhibit"),
     "move": noted("Hand over"),
     "service": noted("Report its condition"),
     "grade": noted("Grade it again"),
@@ -137,6 +147,11 @@ def _take(call: PageCall, id_: str) -> WriteResult:
     return take_exhibit(call.session, handover, ExhibitCondition(seal_no, parse_grams(mass)), fields)
 
 
+def _call_off(call: PageCall, id_: str) -> WriteResult:
+    reason = call.required("reason")
+    return call_off_handover(call.session, begin_calling_off(call.session, id_, call.part("step")), reason)
+
+
 def _settle(call: PageCall, id_: str) -> WriteResult:
     """Choose one value of a field, or of each of its elements that are in conflict.
 
@@ -184,6 +199,8 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "give": _give,
     "take": _take,
     "reclaim": _take,
+    "recall": _call_off,
+    "reject": _call_off,
     "move": lambda call, id_: move_asset(call.session, id_, _read_fields(call, "asset", "move")),
     "service": lambda call, id_: record_service(call.session, id_, _read_fields(call, "asset", "service")),
 }

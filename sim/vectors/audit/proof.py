@@ -6,6 +6,7 @@ from protocol.acts import Admit, Propose, Rekey, Remove, Threshold, Unit
 from protocol.body import encode_step
 from protocol.charter import Agency
 from protocol.codec import unpack_row
+from protocol.entry import Entry
 from protocol.proof import Item, Proof, write_proof
 from sim.vectors.audit.erased_proofs import sound_erased
 from sim.vectors.audit.proof_refusals import file_case, refused_proofs
@@ -23,11 +24,12 @@ def proofs() -> tuple[str, list[Case], list[Case]]:
         *_make_council_cases(),
         *_make_sealed_cases(),
         *_make_erased_cases(),
+        *_make_correction_cases(),
     ]
     about = (
         "SPEC.md 16. `file` is the proof's file (or `hex`, where that is not UTF-8), `result` what it comes to, or"
         " `reason` why it is refused; the charter"
-        " is that of charter.json."
+        " is that of charter.json. Some have `fields`: the values that stand by the attested entries."
     )
     return about, valid, refused_proofs()
 
@@ -187,6 +189,31 @@ def _make_council_cases() -> list[Case]:
     votes = town.decide(Remove("scc", cutoffs), "mia", "ncdc")
     proof = town.proof([*town.acts, *votes], [town.record], *checkpoints)
     cases.append(_make_valid_case("by an agency that was removed since", proof, ("scc", "mia")))
+    return cases
+
+
+def _make_correction_cases() -> list[Case]:
+    """Return cases about which steps make the record that is proven."""
+    town = Town()
+    record = town.record.id
+
+    def correct(who: str, **fields: str) -> Entry:
+        return town.write(who, "step", encode_step(record, "amend", {"set": fields}), [record])
+
+    attested = [correct("scc officer", place="Termiz"), correct("scc officer", place="Denov")]
+    proposal = correct("mia officer", amount="9")
+    first = town.attest("mia node")
+    late = correct("scc officer", amount="0.001")
+    second = town.attest("scc node")
+    cases = []
+    for name, more, amount in (
+        ("a correction that too few agencies attest changes nothing", [], "1.250"),
+        ("it counts once enough of them do", [town.attest("mia node")], "0.001"),
+    ):
+        proof = town.proof(town.acts, [town.record, *attested, proposal, late], first, second, *more)
+        rows = {proposal.id: ("mia", "mia scc"), late.id: ("scc", "mia scc" if more else "scc")}
+        case = _make_valid_case(name, proof, *(rows.get(entry.id, ("scc", "mia scc")) for entry in proof.entries))
+        cases.append(case | {"fields": {"amount": [amount], "place": ["Denov"]}})
     return cases
 
 

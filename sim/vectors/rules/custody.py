@@ -7,11 +7,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from protocol.acts import Revoke
-from protocol.body import encode_record
+from protocol.body import encode_record, encode_step
 from protocol.entry import EntryId
 from protocol.team import encode_team, team
 from sim.vectors.fixtures.record_story import RecordStory
 from sim.vectors.fixtures.vector_cast import ROOTS, Case
+from sim.vectors.rules.remains import make_erased_exhibit_cases
 
 _POLICE: Final = "mia/mia-hq officer"
 _CUSTOMS: Final = "scc/scc-hq officer"
@@ -55,6 +56,19 @@ class _CustodyStory(RecordStory):
     def reclaim(self, who: str, give: EntryId) -> None:
         self.step(who, self.exhibit, "reclaim", [give], give=give.hex(), **_AS_REGISTERED)
 
+    def call_off(self, who: str, give: EntryId, name: str) -> EntryId:
+        return self.step(who, self.exhibit, name, [give], give=give.hex(), reason="a mistake")
+
+    def correct(self, who: str, **fields: str) -> EntryId:
+        return self.step(who, self.exhibit, "amend", set=fields)
+
+    def give_after(self, *corrections: EntryId, **fields: str) -> EntryId:
+        """Let the registrar write a `give` that says what it saw: these corrections, and no others."""
+        body = encode_step(self.exhibit, "give", {"to": "scc-hq", **_AS_REGISTERED, **fields}, {})
+        give = self.write(_POLICE, "step", body, [self.exhibit, *corrections]).id
+        self.takes[give] = None
+        return give
+
     def expect(
         self,
         name: str,
@@ -62,6 +76,8 @@ class _CustodyStory(RecordStory):
         doubts: Mapping[EntryId, str] | None = None,
         differing: Sequence[EntryId] = (),
         changed: Sequence[EntryId] = (),
+        unordered: Sequence[EntryId] = (),
+        called_off: Sequence[EntryId] = (),
     ) -> Case:
         """Return a case of all that was signed so far."""
         return self.bundle(name) | {
@@ -71,6 +87,8 @@ class _CustodyStory(RecordStory):
             "doubts": {give.hex(): doubt for give, doubt in (doubts or {}).items()},
             "differing": sorted(map(bytes.hex, differing)),
             "changed": sorted(map(bytes.hex, changed)),
+            "unordered": sorted(map(bytes.hex, unordered)),
+            "called_off": sorted(map(bytes.hex, called_off)),
         }
 
 
@@ -178,6 +196,74 @@ def _make_condition_cases() -> Iterator[Case]:
     yield story.expect(name, "mia-hq", differing=[lighter, resealed], changed=[changed])
 
 
+def _make_correction_cases() -> Iterator[Case]:
+    """Yield cases about which corrections came before a handover."""
+    colleague = "mia/mia-south officer"
+    story = _CustodyStory()
+    give = story.give(_POLICE, "scc-hq", net_mass_g="90")
+    story.correct(_POLICE, net_mass_g="90")
+    yield story.expect("a later correction in the giver's log hides nothing", "mia-hq", changed=[give])
+
+    story = _CustodyStory()
+    story.correct(_POLICE, net_mass_g="90")
+    story.correct(_CUSTOMS, seal_no="B 1")
+    story.give_after(net_mass_g="90")
+    yield story.expect("an earlier one counts, and a proposal does not", "mia-hq")
+
+    story = _CustodyStory()
+    story.give_after(story.correct(colleague, net_mass_g="90"), net_mass_g="90")
+    story.correct(colleague, seal_no="B 1")
+    yield story.expect("a correction that a give names counts, and another creates no difference", "mia-hq")
+
+    story = _CustodyStory()
+    story.correct(colleague, net_mass_g="90")
+    give = story.give_after(net_mass_g="90")
+    yield story.expect("a correction that it did not see hides nothing, whatever its date", "mia-hq", changed=[give])
+
+    story = _CustodyStory()
+    give = story.give(_POLICE, "scc-hq", net_mass_g="90")
+    story.correct(colleague, net_mass_g="90")
+    yield story.expect("the order is unknown if a give does not say what it saw", "mia-hq", unordered=[give])
+
+    story = _CustodyStory()
+    give = story.give(_POLICE, "mia-south", net_mass_g="90")
+    story.take(colleague, give, net_mass_g="90")
+    story.correct(colleague, net_mass_g="90")
+    yield story.expect("a correction is later if its writer has answered the give", "mia-south", changed=[give])
+
+    story = _CustodyStory()
+    other = story.add_officer("A. Colleague", "mia", "mia-hq")
+    story.hours = 9
+    give = story.give(_POLICE, "Colleague", net_mass_g="90")
+    story.hours = 2
+    story.take(other, give, net_mass_g="90")
+    yield story.expect("a give is never compared with its own take", "mia-hq", changed=[give])
+
+
+def _make_calling_off_cases() -> Iterator[Case]:
+    """Yield cases about handovers that are withdrawn or declined."""
+    story = _CustodyStory()
+    first, second = story.give(_POLICE, "ncdc-hq"), story.give(_POLICE, "scc-hq")
+    story.entries["Post"] = []
+    story.hire("mia", "Post", "node", "mia", unit="mia-hq")
+    for who in (_CENTRE, "mia/mia-south officer", "Post"):
+        story.call_off(who, first, "recall")
+    for who in (_POLICE, _CUSTOMS):
+        story.call_off(who, first, "reject")
+    doubts = dict.fromkeys((first, second), "given_twice")
+    yield story.expect("only the giver withdraws, and only the receiver declines", "mia-hq", doubts=doubts)
+    recall = story.call_off(story.add_officer("A. Colleague", "mia", "mia-hq"), first, "recall")
+    story.take(_CUSTOMS, second)
+    yield story.expect("a withdrawn handover is not counted", "scc-hq", called_off=[recall])
+    story.take(_CENTRE, first)
+    yield story.expect("a take completes it all the same", "ncdc-hq", "scc-hq", doubts=doubts, called_off=[recall])
+
+    story = _CustodyStory()
+    reject = story.call_off(_CUSTOMS, story.give(_POLICE, "scc-hq"), "reject")
+    story.give(_POLICE, "ncdc-hq")
+    yield story.expect("a declined handover is not counted", "mia-hq", called_off=[reject])
+
+
 def _make_departure_cases() -> Iterator[Case]:
     """Yield cases about an exhibit whose custodian has moved or left."""
     story = _CustodyStory()
@@ -278,7 +364,10 @@ def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
     about = (
         "SPEC.md 11.4. Bundles of the network in charter.json, each with the exhibit `record`. `handovers`: for each"
         " `give` the `take` that completes it, or null; `holders`; `doubts` by `give`; `differing`: the `give`s whose"
-        " `take` states another seal or mass; `changed`: those that state another than their unit had recorded."
+        " `take` states another seal or mass; `changed`: those that state another than their unit had recorded;"
+        " `unordered`: those for which it is unknown what that was; `called_off`: the steps that validly withdraw or"
+        " decline. Or `erased`: how the exhibit is listed without its text, by the bundle or by one `order`."
     )
     cases = [*_make_addressee_cases(), *_make_holder_cases(), *_make_condition_cases(), *_make_departure_cases()]
-    return about, [*cases, *_make_vacancy_cases()], []
+    cases += [*_make_vacancy_cases(), *_make_correction_cases(), *_make_calling_off_cases()]
+    return about, [*cases, *make_erased_exhibit_cases()], []

@@ -218,6 +218,7 @@ def _make_erasure_cases() -> Iterator[Case]:
     own_steps = [story.step(record, "comment", where, text="ours") for where in (BOTH, HOME)]
     story.step(record, "comment", BOTH, "dilya", text="theirs")
     story.step(other, "comment", BOTH, text="on another")
+    story.step(record, "end", BOTH, cause="cancelled")  # it has no text, and stays
     case: Case = {"is": "erases", "record": record.hex()}
     yield (
         story.at("an order names the sealed steps of its own agency", "ali")

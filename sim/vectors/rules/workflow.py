@@ -13,6 +13,7 @@ from protocol.team import encode_team, team
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.record_story import RecordStory, hour
 from sim.vectors.fixtures.vector_cast import ROOTS, Case
+from sim.vectors.rules.remains import make_erased_alert_cases
 
 _ASKER: Final = "mia/mia-hq officer"
 _OFFICER: Final = "scc/scc-hq officer"
@@ -265,6 +266,13 @@ def _make_cancellation_cases() -> Iterator[Case]:
     ends = {update: [second, cancel], second: [cancel], later: []}
     yield story.ending_case("a cancellation of the first alert ends its updates, but not those dated later", ends)
 
+    story = _WorkflowStory().at(1)
+    middle = story.alert("update", story.alert())
+    last = story.at(2).alert("update", middle)
+    cancel = story.at(3).alert("cancel", middle)
+    story.step(_ASKER, middle, "retract", reason="a mistake")
+    yield story.ending_case("a cancellation of any earlier alert ends an update", {last: [cancel]})
+
 
 def _make_end_cases() -> Iterator[Case]:
     """Yield cases about the step that ends an alert."""
@@ -426,5 +434,6 @@ def make_workflow_vectors() -> tuple[str, list[Case], list[Case]]:
         *_make_abandoned_alert_cases(),
         *_make_review_cases(),
         *_make_handling_mark_cases(),
+        *make_erased_alert_cases(),
     ]
     return about, cases, []

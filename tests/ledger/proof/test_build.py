@@ -102,6 +102,8 @@ def test_view_tells_every_name_of_a_file_that_several_attached(case: Case) -> No
         case.step(who, record, "attach", name=name, **same)
         for who, name in ((case.officer, "IMG_0001.jpg"), (case.other, "yuk.jpg"))
     ]
+    assert proof_view(case.verdict(record, *steps), case.charter)["files"] == []
+    case.attest()
     found = proof_view(case.verdict(record, *steps), case.charter)["files"]
     assert isinstance(found, list)
     assert sorted(str(file["name"]) for file in found if isinstance(file, dict)) == ["IMG_0001.jpg", "yuk.jpg"]

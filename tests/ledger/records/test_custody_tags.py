@@ -18,3 +18,10 @@ def test_tags_are_read_in_any_order_among_other_refs_and_only_with_their_secret_
     reader, refs = TagReader(["imt-4", "scc", "mia"]), [bytes(32), *reversed(make_tags(SECRET, EXHIBIT, CUSTODIES))]
     assert reader.read(SECRET, EXHIBIT, refs) == CUSTODIES
     assert reader.read(PLAIN_SECRET, EXHIBIT, refs) == reader.read(SECRET, bytes(32), refs) == []
+
+
+def test_two_orders_with_their_own_nonces_share_no_mask():
+    first, second = (make_tags(SECRET, EXHIBIT, CUSTODIES, nonce * 24) for nonce in (b"1", b"2"))
+    assert set(first).isdisjoint(second)
+    reader = TagReader(["imt-4", "scc"])
+    assert reader.read(SECRET, EXHIBIT, sorted(first)) == reader.read(SECRET, EXHIBIT, second) == CUSTODIES

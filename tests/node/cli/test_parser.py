@@ -31,7 +31,8 @@ def test_issue_commands_are_all_there() -> None:
         |stick
             |export|heads|import|audit|forks|reindex|amend|comment|link|tag|retract|accept|history|conflicts|attach|fetch
         |same|rfi new|rfi ack|rfi reply|rfi refuse|rfi delay|rfi list|rfi due|alert send|alert ack|alert list
-        |evidence give|evidence take|evidence list|op add|op list|sop publish|sop ack|sop list|asset add|asset list
+        |evidence give|evidence take|evidence withdraw|evidence decline|evidence list|op add|op list
+        |sop publish|sop ack|sop list|asset add|asset list
         |asset move|asset service|roster add|roster list|sitrep add|sitrep list|stats|types|searches|watch|import-csv
         |report|council propose admit|council propose remove|council propose rekey|council propose threshold
         |council approve|council list|council show|revoke|authority|stolen|rekey|checkpoint show|checkpoint export

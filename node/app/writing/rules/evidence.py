@@ -10,7 +10,7 @@ from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.writing.change import RecordChange
-from node.app.writing.custody import check_holder, check_taker, list_reclaimable
+from node.app.writing.custody import check_calling_off, check_holder, check_taker, list_reclaimable
 from node.app.writing.read import read_steps
 from node.app.writing.rules.amounts import doubt_large_changes
 from node.app.writing.rules.common import RuleFinding, Rules
@@ -30,6 +30,8 @@ class ExhibitRules(Rules):
             check_taker(self.session, change.target, [str(change.fields["give"])])
         if change.target is not None and change.step == "reclaim":
             list_reclaimable(self.session, change.target, str(change.fields["give"]))
+        if change.target is not None and change.step in ("recall", "reject"):
+            check_calling_off(self.session, change.target, change.step, str(change.fields["give"]))
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
         may_read = can_ask() and not (self.session.json or change.position or change.is_imported)

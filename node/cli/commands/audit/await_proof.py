@@ -1,11 +1,11 @@
-"""Asks other nodes to attest a record now, and waits for their checkpoints."""
+"""Asks other nodes to attest the entries of a proof now, and waits for their checkpoints."""
 
 import time
 from collections.abc import Callable
 from typing import Final
 
 from keys.errors import BusyError, UsageError
-from ledger.proof.verdict import PROVEN, Verdict
+from ledger.proof.verdict import Verdict
 from node.api.calls.checkpoints import AttestRequest
 from node.api.request import send
 from node.app.core.session import Session
@@ -18,14 +18,14 @@ _CALL_S: Final = 6.0  # after this, other nodes are asked, since the first may n
 
 
 def await_proof(session: Session, verdict: Verdict, again: Callable[[], Verdict], wait_s: int) -> None:
-    """Wait up to `wait_s` until `again` finds the record proven. Returns at once if too few agencies are reached."""
+    """Wait up to `wait_s` until `again` finds every entry attested. Returns at once if too few agencies can help."""
     began_s = time.perf_counter()
     calls = 0
-    while verdict.verdict != PROVEN and (waited_s := time.perf_counter() - began_s) < wait_s:
+    while (unattested := verdict.list_unattested()) and (waited_s := time.perf_counter() - began_s) < wait_s:
         if waited_s >= calls * _CALL_S:
-            attesting = verdict.entries[0].agencies
-            called = _request_checkpoints(session, attesting)
-            if len(attesting) + len(called) < verdict.threshold:
+            attesting_all = set.intersection(*(set(proved.agencies) for proved in unattested))
+            called = _request_checkpoints(session, tuple(sorted(attesting_all)))
+            if all(len({*proved.agencies, *called}) < verdict.threshold for proved in unattested):
                 return
             if not calls:
                 note(_("waiting for nodes of {agencies} to attest it ...").format(agencies=", ".join(called)))

@@ -1,6 +1,6 @@
 """`hamkor prove`: write a proof of a record, as a file that can be checked without a node."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -24,8 +24,9 @@ from node.cli.commands.audit.sealed_proof import Shown, confirm_disclosure, show
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, runs
 from node.cli.terminal.output import note, print_json, say
 from node.client.offline import up_to_date
-from node.reports.proof import attested_by, erased_by, render_proof, shortfall
+from node.reports.proof import attested_by, erased_by, render_proof, shortfall, step_name, unattested_lines, who
 from node.system.suggested_commands import suggesting_with
+from node.text.formatting import when
 from node.text.i18n import _, language
 from protocol.body import parse_step
 from protocol.charter import Charter
@@ -50,7 +51,7 @@ def declare(parser: Parser) -> None:
         "--wait",
         type=int,
         metavar="SECONDS",
-        help=_("ask other nodes to attest the record now, and wait this long (default: 60 at a terminal, else 0)"),
+        help=_("ask other nodes to attest every entry now, and wait this long (default: 60 at a terminal, else 0)"),
     )
     add_why(parser)
     add_own_key(parser)
@@ -82,10 +83,9 @@ def prove(
 
     proof, charter, mark, verdict = build()
     wait_s = wait if wait is not None else WAIT_S if can_ask() and not partial else 0
-    if verdict.verdict != PROVEN and wait_s > 0:
+    if verdict.list_unattested() and wait_s > 0:
         await_proof(session, verdict, lambda: build()[-1], wait_s)
         proof, charter, mark, verdict = build()
-    seals = sum(item.seal is not None for item in proof.entries)
     view: dict[str, Any] = proof_view(verdict, charter)
     proven = verdict.verdict == PROVEN
     if not proven and not partial:
@@ -108,13 +108,22 @@ def prove(
     _require_valid(verify_file(raw, charter))
     _write(output, raw)
     if session.json:
-        print_json({"file": str(output), "bytes": len(raw), **verdict.to_json()})
+        unattested_ids = [proved.entry.id.hex() for proved in verdict.list_unattested()]
+        print_json({"file": str(output), "bytes": len(raw), "not_attested": unattested_ids, **verdict.to_json()})
         return 0
     size = _("{count} bytes").format(count=len(raw))
     say(_("{file}: {count} entries, {size}").format(file=output, count=len(verdict.entries), size=size))
     say(attested_by(view, _) if proven else shortfall(view, _))
+    _print_unattested(view)
     if view["erased"]:
         say(erased_by(view, _))
+    _print_disclosure(view, sum(item.seal is not None for item in proof.entries))
+    say(_("check it with: {command}").format(command=f"hamkor verify {output} --charter CHARTER"))
+    return 0
+
+
+def _print_disclosure(view: Mapping[str, Any], seals: int) -> None:
+    """Say what anybody can read with the file. `seals` is the number of sealed texts in it."""
     if seals and view["opens_files"]:
         text = _(
             "anyone with this file can read the sealed texts in it ({count}), and can decrypt these attached files: "
@@ -127,8 +136,20 @@ def prove(
                 count=seals
             )
         )
-    say(_("check it with: {command}").format(command=f"hamkor verify {output} --charter CHARTER"))
-    return 0
+
+
+def _print_unattested(view: Mapping[str, Any]) -> None:
+    """Name each later entry that too few agencies attest, and the agencies that have not."""
+    lines = unattested_lines(view, _)
+    for entry in (entry for entry in (*view["steps"], *view["erased"]) if not entry["is_attested"]):
+        name = _("erasure") if "ground" in entry else step_name(entry, _) or _(entry["state"])
+        missing = [member["agency"] for member in view["members"] if member["agency"] not in entry["agencies"]]
+        lines.append(f"  {entry['id'][:7]}  {when(entry['time_ms'])}  {who(entry, _)}  {name}")
+        lines.append("      " + _("not attested by {agencies}").format(agencies=", ".join(missing)))
+    if lines:
+        lines.append(_("to ask the other nodes again, repeat the command with --force --wait 60"))
+    for line in lines:
+        say(line)
 
 
 def _render_page(session: Session, view: dict[str, Any], file_name: str) -> str:

@@ -1,25 +1,36 @@
 """`hamkor verify`: check a proof, trusting only the charter."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
 from keys.errors import HamkorError, LocalError
-from ledger.proof.summary import proof_view
+from ledger.proof.summary import proof_view, signed_text
 from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file
 from node.app.core.file_input import handed
 from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, red, say
-from node.reports.custody import CUSTODY_LIMIT, CUSTODY_TITLE, describe_custody_step
+from node.reports.custody import (
+    CUSTODY_APART_TITLE,
+    CUSTODY_LIMIT,
+    CUSTODY_TITLE,
+    NOT_ATTESTED,
+    describe_custody_step,
+    summarise_differences,
+)
 from node.reports.proof import (
+    APART_MEANING,
+    APART_TITLE,
     attested_by,
     chain_lines,
+    list_steps,
     sealed_lines,
     shortfall,
     step_name,
     step_text,
     text_line,
+    unattested_lines,
     value_authors,
     who,
 )
@@ -69,8 +80,10 @@ def verify(session: Session, *, file: Path, charter: Path) -> int:
         note(f"hamkor: {charter}: {translate(error.told)}")
         return UNREADABLE
     verdict = verify_file(raw, trusted)
-    if session.json:
+    if session.json and verdict.verdict == REFUSED:
         print_json(verdict.to_json())
+    elif session.json:
+        print_json({**verdict.to_json(), "text": signed_text(verdict)})
     else:
         _print_verdict(file, verdict, trusted)
     if verdict.reason == "form":
@@ -95,6 +108,11 @@ def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
     say()
     if view["custody"]:
         _print_custody(view)
+    if apart := list_steps(view, attested=False):
+        say(red(_(APART_TITLE)))
+        say(_(APART_MEANING))
+        _print_steps(apart)
+        say()
     for person in view["people"]:
         say(f"{who(person, _)}  {person['key'][:16]}")
         for line in chain_lines(person, _)[1:]:
@@ -116,9 +134,12 @@ def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
         )
     say()
     say(_("A proof cannot show whether a revocation or a step was left out. An audit can."))
+    say(_("Nobody signs the page of a proof. Compare it with this output; where they differ, this output holds."))
     say()
     say(outcome)  # repeated, because the first line has scrolled away
     say(attested_by(view, _) if proven else shortfall(view, _))
+    for line in (*summarise_differences(view, _), *unattested_lines(view, _)):
+        say(red(line))
 
 
 def _print_record(view: Mapping[str, Any]) -> None:
@@ -140,7 +161,11 @@ def _print_record(view: Mapping[str, Any]) -> None:
             first, *more = page_lines(field["field"], version["value"]).split("\n")
             for line in (f"{label(field['field'])}: {first}", *(f"  {line}" for line in more)):
                 say(f"  {line}{by}")
-    for step in view["steps"]:
+    _print_steps(list_steps(view, attested=True))
+
+
+def _print_steps(steps: Sequence[Mapping[str, Any]]) -> None:
+    for step in steps:
         state = f" [{_(step['state'])}]" if step["state"] else ""
         say(f"  {when(step['time_ms'])}  {who(step, _)}  {step_name(step, _)}{state}")
         for line in step_text(step, _).split("\n"):
@@ -149,13 +174,21 @@ def _print_record(view: Mapping[str, Any]) -> None:
 
 def _print_custody(view: Mapping[str, Any]) -> None:
     say(_(CUSTODY_TITLE))
-    for row in view["custody"]:
-        action, *details = (" ".join(line.split()) for line in describe_custody_step(row, _))
+    _print_custody_rows([row for row in view["custody"] if not row["is_apart"]])
+    say(_(CUSTODY_LIMIT))
+    say()
+    if apart := [row for row in view["custody"] if row["is_apart"]]:
+        say(red(_(CUSTODY_APART_TITLE)))
+        _print_custody_rows(apart)
+        say()
+
+
+def _print_custody_rows(rows: Sequence[Mapping[str, Any]]) -> None:
+    for row in rows:
+        action, *details = describe_custody_step(row, _)
         say(f"  {when(row['time_ms'])}  {who(row, _)}  {action}")
         for line in details:
             say(f"      {line}")
-    say(_(CUSTODY_LIMIT))
-    say()
 
 
 def _print_erased(view: Mapping[str, Any]) -> None:
@@ -165,7 +198,7 @@ def _print_erased(view: Mapping[str, Any]) -> None:
     message = _("signed by {who} on {time}, in the network {network}")
     say("  " + message.format(who=who(created, _), time=when(created["time_ms"]), network=view["network"]))
     say(f"  {text_line(view, _)}")
-    for step in view["steps"]:
+    for step in list_steps(view, attested=True):
         say(f"  {when(step['time_ms'])}  {who(step, _)}  {step_text(step, _)}")
     for item in view["erased"]:
         ground = translate(GROUND_DESCRIPTIONS[item["ground"]])
@@ -175,3 +208,5 @@ def _print_erased(view: Mapping[str, Any]) -> None:
                 time=when(item["time_ms"]), who=who(item, _), ground=ground, reason=item["reason"]
             )
         )
+        if not item["is_attested"]:
+            say("      " + red(_(NOT_ATTESTED)))

@@ -10,8 +10,11 @@ from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.teamwork.exhibits import (
+    begin_calling_off,
     begin_taking,
+    call_off_handover,
     condition_in,
+    describe_corrections,
     find_held_exhibit,
     give_exhibit,
     last_condition,
@@ -23,12 +26,14 @@ from node.cli.commands.teamwork.exhibit_questions import (
     ask_condition,
     ask_receiver,
     choose_exhibit,
+    choose_handover,
     register_exhibit,
     split_trailing_id,
 )
 from node.cli.parsing.adapter import Adapter
 from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_signing, add_why, command, subcommands
 from node.cli.terminal.output import note, say_lines, say_row, terminal_width
+from node.cli.terminal.prompt import needed
 from node.cli.terminal.row_lines import warning_lines
 from node.system.clock import wall_ms
 from node.text.formatting import fit, masked_text, when, who_of
@@ -68,6 +73,24 @@ def declare(parser: Parser) -> None:
     sub.add_argument("--reclaim", action="store_true", help=_("undo a handover that was written for your unit"))
     _add_condition(sub)
 
+    sub = command(
+        commands,
+        "withdraw",
+        evidence_withdraw,
+        _("withdraw a handover that has not been taken"),
+        "hamkor evidence withdraw 3fa9c1d --reason 'the wrong unit'",
+    )
+    _add_reason(sub)
+
+    sub = command(
+        commands,
+        "decline",
+        evidence_decline,
+        _("decline an exhibit that was handed over"),
+        "hamkor evidence decline 3fa9c1d --reason 'the seal is broken'",
+    )
+    _add_reason(sub)
+
     sub = command(commands, "list", evidence_list, _("list exhibits and their handovers"), "hamkor evidence list")
     add_all(sub)
     add_why(sub)
@@ -81,7 +104,18 @@ def _add_condition(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--seal", help=_("the seal number, as you see it"), **options)
     parser.add_argument("--mass", metavar="GRAMS", help=_("the net mass, as you weighed it"), **options)
     parser.set_defaults(fields=[])
-    key = argparse.SUPPRESS if is_interactive else None  # None would undo `evidence --key FILE give`
+    _add_key(parser)
+
+
+def _add_reason(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of the commands that call off a handover."""
+    add_id_or_choice(parser)
+    parser.add_argument("--reason", required=not can_ask(), help=_("why; it stays in the chain of custody"))
+    _add_key(parser)
+
+
+def _add_key(parser: argparse.ArgumentParser) -> None:
+    key = argparse.SUPPRESS if can_ask() else None  # None would undo `evidence --key FILE give`
     parser.add_argument("--key", metavar="FILE", type=Path, default=key, help=_("your key file (default: HAMKOR_KEY)"))
     add_signing(parser)
 
@@ -89,15 +123,20 @@ def _add_condition(parser: argparse.ArgumentParser) -> None:
 def evidence_menu(session: Session) -> int | WriteResult:
     """Ask what the officer wants to do. This is `evidence` alone at a terminal."""
     options = (_("register an exhibit"), _("hand over an exhibit"), _("accept an exhibit"), _("show the list"))
-    match choose(_("What do you want to do?"), Unranked(options)):
+    calling_off = (_("withdraw a handover"), _("decline an exhibit"))
+    match choose(_("What do you want to do?"), Unranked((*options, *calling_off))):
         case 0:
             return register_exhibit(session)
         case 1:
             return evidence_give(session, id_=None, to=None, reason=None, seal=None, mass=None, fields=[])
         case 2:
             return evidence_take(session, id_=None, remark=None, seal=None, mass=None, fields=[])
-        case _:
+        case 3:
             return evidence_list(session)
+        case 4:
+            return evidence_withdraw(session, id_=None, reason=None)
+        case _:
+            return evidence_decline(session, id_=None, reason=None)
 
 
 def evidence_give(
@@ -139,6 +178,21 @@ def evidence_take(
     return take_exhibit(session, handover, ask_condition(seal, mass), option_fields(fields, remark=remark))
 
 
+def evidence_withdraw(session: Session, *, id_: str | None, reason: str | None) -> WriteResult:
+    return _call_off(session, id_, "recall", reason)
+
+
+def evidence_decline(session: Session, *, id_: str | None, reason: str | None) -> WriteResult:
+    return _call_off(session, id_, "reject", reason)
+
+
+def _call_off(session: Session, id_: str | None, step: str, reason: str | None) -> WriteResult:
+    handover = begin_calling_off(session, id_ or choose_handover(session, step), step)
+    if handover is not None and reason is None:
+        reason = needed(_("Why?"))
+    return call_off_handover(session, handover, reason or "")
+
+
 def evidence_list(session: Session, *, all_: bool = False) -> int:
     """List the exhibits with all their handovers. Exit with 1 if there is none."""
     if not is_shortened(session, all_=all_):
@@ -156,7 +210,7 @@ def _urgency_of(exhibit: ExhibitRow) -> int | None:
     """Put the exhibits that wait to be taken before those with a handover that went wrong."""
     if pending_gives(exhibit):
         return 0
-    return 1 if any(map(move_warnings, exhibit.get("moves") or ())) else None
+    return 1 if exhibit.get("corrections") or any(map(move_warnings, exhibit.get("moves") or ())) else None
 
 
 def _print_exhibits(board: CustodyAnswer) -> None:
@@ -178,6 +232,7 @@ def _print_exhibits(board: CustodyAnswer) -> None:
             say_row(f"    {label('holder_unit')}: {holder(exhibit)}")
         for move in exhibit["moves"]:
             _print_move(move)
+        say_lines(warning_lines(describe_corrections(exhibit), 4))
 
 
 def _print_move(move: CustodyMove) -> None:

@@ -13,7 +13,7 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.defaults import other_units
 from node.app.forms.questions import Answers, parse_grams
-from node.app.teamwork.exhibits import ExhibitCondition, can_give, list_exhibits, takeable_gives
+from node.app.teamwork.exhibits import ExhibitCondition, can_give, list_exhibits, list_gives_to_call_off, takeable_gives
 from node.app.writing.target import Target, target_of
 from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.prompt import line, needed
@@ -85,6 +85,21 @@ def choose_exhibit(session: Session, id_: str | None, *, giving: bool) -> str:
     print_ids(session, registered)
     print_notices(registered.notices)
     return registered.ids[0].hex()
+
+
+def choose_handover(session: Session, step: str) -> str:
+    """Offer the handovers that the officer may withdraw or decline, and return the id of one. Raises UsageError."""
+    handovers = [(row, give) for row in list_exhibits(session) for give in list_gives_to_call_off(row, step)]
+    if not handovers:
+        raise UsageError("no handover is pending")
+    listed = cut_list(handovers, list_limits.MENU_ROWS, "hamkor evidence list --all")
+    print_cut_notice(listed)
+    options = [
+        f"{row['object']}, {row['exhibit_no']}, " + _("given to {unit}").format(unit=give.get("to", "-"))
+        for row, give in listed.rows
+    ]
+    index = choose(_("Which exhibit?"), Unranked([fit(option, terminal_width() - 12) for option in options]))
+    return listed.rows[index][1]["id"]
 
 
 def ask_receiver(session: Session) -> str:

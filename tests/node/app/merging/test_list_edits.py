@@ -10,6 +10,7 @@ import pytest
 from keys.errors import LocalError
 from node.cli.commands.write import fix
 from node.text.changes import proposal_lines
+from tests.support.raw_writing import attest_everywhere
 from tests.support.sealed_town import answering
 from tests.support.two_correctors import HERE, ITEMS, OTHER_AGENCY, Correctors
 
@@ -180,7 +181,8 @@ def test_sealed_record_merges(town: Correctors) -> None:
 
 def test_proof_shows_the_merge_and_names_both_authors(town: Correctors) -> None:
     record = town.fix_apart("suspects+=Boboev", "suspects+=Choriev")
-    town.run(f"prove {record} -o merged.proof --partial")
+    attest_everywhere(town)
+    town.ok(f"prove {record} -o merged.proof")
     lines = town.run("verify merged.proof --charter charter")[1].splitlines()
     [line] = [line for line in lines if line.strip().startswith("Choriev") and "Saidov" in line and "Karimov" in line]
     assert any(other.strip().startswith("Boboev") and other.endswith(line.partition("  (")[2]) for other in lines)

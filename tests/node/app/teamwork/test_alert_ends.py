@@ -1,17 +1,12 @@
 """An alert ends once, and an update keeps what it does not change."""
 
-from pathlib import Path
-
 import pytest
 
-from keys.keyfile import load_key_file
 from node.api.row_duties import units_owing
-from node.client import open_node
-from node.client.writing import write
-from node.home import open_home
 from protocol import list_limits
 from protocol.body import encode_step
 from protocol.erasure import Erasure, encode_erasure
+from tests.support.raw_writing import sign
 from tests.support.sealed_town import answering, town
 
 __all__ = ["town"]
@@ -36,13 +31,6 @@ def follow_as_released(town, kind, alert, more=""):
 
 def wanted(town, at="mia-hq"):
     return sorted({target["value"] for target in town.json("wanted --why check", at=at)["targets"]})
-
-
-def sign(name, kind, body, refs=()):
-    """Sign an entry without hamkor's guards, as another program may."""
-    path = Path(f"{name}.key").resolve()
-    with open_node(open_home(Path("mia-hq"))) as node:
-        return write(node, load_key_file(path, b"a long pass phrase 1")[0], path, kind, [(kind, body, refs)])[0]
 
 
 def test_update_keeps_what_it_does_not_name_and_shows_the_difference(town):
@@ -172,3 +160,19 @@ def test_checks_use_all_later_alerts_and_a_cut_list_of_them_says_so(town, monkey
     follow(town, "update", updated, "Left --to imt-4")  # the first update has relieved scc-hq
     (row,) = (row for row in town.json("alert list --all")["rows"] if row["id"] == updated)
     assert (len(row["followed_by"]), units_owing(row)) == (2, [])
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_updates_keep_their_conflict_and_their_end_when_the_first_alert_is_erased(town):
+    disputed, cancelled = send(town), send(town)
+    town.carry("mia-hq", "imt-4")
+    ours = follow(town, "update", disputed)
+    theirs, late = (follow(town, "update", alert, "Too", "Yusupov", "imt-4") for alert in (disputed, cancelled))
+    follow(town, "cancel", cancelled)
+    town.ok(f"erase {disputed} {cancelled} {ERASE}", "Karimov")
+    town.carry("imt-4", "mia-hq")
+    assert {row["id"]: row["rivals"] for row in town.json("conflicts")} == {ours: [theirs], theirs: [ours]}
+    assert "cannot be put back in force" in town.refused(f"alert cancel {late} --undo", "Karimov")
+    follow(town, "cancel", ours)
+    assert wanted(town) == []

@@ -21,7 +21,7 @@ def test_each_give_is_compared_with_what_its_unit_had_recorded(town: Town) -> No
     assert differences(town, f"show {exhibit}") == differences(town, "evidence list") == expected
 
     town.ok(f"fix {exhibit} net_mass_g=450", "Karimov")
-    assert differences(town, f"show {exhibit}") == differences(town, "evidence list") == expected[1:]
+    assert differences(town, f"show {exhibit}") == differences(town, "evidence list") == expected
 
     town.ok(f"fix {exhibit} handling.tlp=AMBER", "Karimov")
     assert "A1" not in town.ok("evidence list --json")

@@ -171,3 +171,29 @@ def test_a_joint_teams_node_does_not_list_an_erased_exhibit_that_is_sealed_for_o
     town.carry("scc-hq", "imt-4", "mia-hq")
     assert find_row(town.json("evidence list", at="scc-hq")["rows"], exhibit)["held_by"] == ["imt-4"]
     assert not find_row(town.json("evidence list", at="imt-4")["rows"], exhibit)
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize("readers", ["", "--to mia,scc --yes"])
+def test_a_take_that_an_order_missed_moves_the_exhibit_or_makes_its_holder_uncertain(town: Town, readers: str) -> None:
+    taker = f"Taker{len(readers)}"
+    town.hire(taker, "scc", "scc-hq")
+    between, after = (give_to_customs(town, number, readers, is_taken=False) for number in ("E-41", "E-42"))
+    write(town, f"comment {between} seen", "Tosheva")  # that gives the newcomer the keys
+    town.carry("mia-hq", "scc-hq")
+    town.ok(f"erase {between} {after} --reason expired --yes", "Karimov")
+    town.ok(f"erase {after} --reason expired --yes", "mia")
+    for exhibit in (between, after):
+        town.ok(f"evidence take {exhibit} --seal A1 --mass 3200", taker, "scc-hq")
+    town.carry("scc-hq", "mia-hq")
+    town.ok(f"erase {between} --reason expired --yes", "mia")
+    town.carry("mia-hq", "scc-hq")
+    for home in ("mia-hq", "scc-hq"):
+        rows = town.json("evidence list", at=home)["rows"]
+        assert (find_row(rows, between)["held_by"], find_row(rows, between)["awaited_by"]) == (["scc-hq"], [])
+        if readers:  # another agency's sealed step keeps its text
+            assert find_row(rows, after)["held_by"] == ["scc-hq"]
+        else:
+            assert find_row(rows, after)["maybe_held_by"] == ["mia-hq", "scc-hq"]
+            assert "HOLDER IS UNCERTAIN" in town.ok("evidence list", at=home)

@@ -12,7 +12,7 @@ from node.system.clock import wall_ms
 from protocol.body import encode_step, with_time
 from protocol.erasure import Erasure, encode_erasure
 from tests.support.page_world import serving_home
-from tests.support.sealed_town import town
+from tests.support.sealed_town import first_screen, town
 
 __all__ = ["town"]
 
@@ -38,12 +38,6 @@ def sign(name, kind, body, refs=()):
 def sign_step(name, record, step, time_ms=None, **fields):
     body = encode_step(bytes.fromhex(record), step, fields)
     return sign(name, "step", body if time_ms is None else with_time(body, time_ms), (bytes.fromhex(record),)).hex()
-
-
-def first_screen(town, monkeypatch, name, at="mia-hq"):
-    with monkeypatch.context() as patch:
-        patch.setenv("HAMKOR_KEY", f"{name}.key")
-        return " ".join(town.run("", at=at)[1].split())
 
 
 def holders(town, at="mia-hq"):

@@ -1,7 +1,15 @@
 """The proof of an exhibit shows its chain of custody, on its page and in what `verify` prints."""
 
+import json
 from pathlib import Path
+from unittest.mock import Mock
 
+import pytest
+
+from ledger.proof.verdict import PROVEN, Proved, Verdict
+from node.cli.commands.audit import await_proof
+from protocol import verify_proof
+from tests.support.raw_writing import attest_everywhere
 from tests.support.sealed_town import Town, town  # noqa: F401  the fixture
 
 
@@ -34,5 +42,58 @@ def test_every_output_says_that_a_field_was_removed(town: Town) -> None:  # noqa
     for command in ("log --limit 1", f"show {step}", f"show {step} --all", f"history {vehicle}"):
         assert "None" not in town.ok(command), command
     assert "removed" in town.ok("log --limit 1")
+    attest_everywhere(town)
     town.ok(f"prove {vehicle} --partial -o proof.html")
     assert "make: removed  (Karimov" in town.run("verify proof.html --charter charter")[1]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_only_what_is_attested_is_proven(town: Town, capsys: pytest.CaptureFixture[str]) -> None:  # noqa: F811
+    fields = "exhibit_no=1 object=героин seal_no=A1 net_mass_g=24350"
+    exhibit = town.json(f"add evidence {fields} --yes", "Karimov")["ids"][0]
+    town.ok(f"evidence give {exhibit} --to imt-4 --seal A1 --mass 24350", "Karimov")
+    town.ok(f"evidence withdraw {exhibit} --reason 'the wrong unit'", "Karimov")
+    town.ok(f"evidence give {exhibit} --to scc-hq --seal B9 --mass 21000", "Karimov")
+    town.ok(f"fix {exhibit} net_mass_g=21000 seal_no=B9", "Saidov")
+    attest_everywhere(town)
+    take = town.json(f"evidence take {exhibit} --seal B9 --mass 20999", "Tosheva")["ids"][0]
+    fix = town.json(f"fix {exhibit} object=flour", "Karimov")["ids"][0]
+    said = town.ok(f"prove {exhibit} -o proof.html")
+    assert (take[:7] in said, fix[:7] in said, said.count("not attested by mia, scc")) == (True, True, 2)
+
+    printed, page = town.ok("verify proof.html --charter charter"), Path("proof.html").read_text()
+    proven_parts = [text.partition("Further steps in the chain")[0] for text in (printed, page)]
+    for text, proven in zip((printed, page), proven_parts, strict=True):
+        flags = ["WITHDREW", "the wrong unit", "SEAL DIFFERS: it was A1", "by -3350 g", "NO ATTESTED STEP", "CORRECTED"]
+        assert sorted(flags, key=proven.partition("Chain of custody")[2].index) == flags
+        assert [word in proven for word in ("героин", "Saidov", "flour", "Tosheva", "20999")] == [1, 1, 0, 0, 0]
+        assert all(
+            word in text for word in ("flour", "SIGNED, BUT NOT ATTESTED", "by -1 g", "Compare", "mass differs: 1.")
+        )
+
+    assert verify_proof.main(["proof.html", "charter"]) == 0
+    line = capsys.readouterr().out
+    text = json.loads(line)["text"]
+    assert ("героин" in line, text) == (True, town.json("verify proof.html --charter charter")["text"])
+    assert (text["fields"]["object"], [row["id"] for row in text["not_attested"]]) == (["героин"], [take, fix])
+    verify_proof.main(["--text", "proof.html", "charter"])
+    proven, _title, apart = capsys.readouterr().out.partition("SIGNED, BUT NOT ATTESTED")
+    assert ("flour" in proven, "flour" in apart) == (False, True)
+
+    attest_everywhere(town)
+    assert town.json(f"prove {exhibit} --force -o proof.html")["not_attested"] == []
+    printed = town.ok("verify proof.html --charter charter")
+    assert ("object: flour" in printed, "not attested" in printed.lower()) == (True, False)
+
+
+def test_prove_waits_until_every_entry_is_attested(monkeypatch: pytest.MonkeyPatch) -> None:
+    def make_verdict(*step_agencies: str) -> Verdict:
+        entries = (Proved(Mock(), "mia", ("mia", "scc")), Proved(Mock(), "mia", step_agencies))
+        return Verdict(PROVEN, None, threshold=2, entries=entries)
+
+    request, later = Mock(return_value=["scc"]), [make_verdict("mia", "scc"), make_verdict("mia")]
+    monkeypatch.setattr(await_proof, "_request_checkpoints", request)
+    monkeypatch.setattr(await_proof, "_POLL_S", 0)
+    await_proof.await_proof(Mock(), make_verdict("mia"), later.pop, 60)
+    assert (later, request.call_args.args[1]) == ([], ("mia",))

@@ -9,35 +9,18 @@ from pathlib import Path
 
 import pytest
 
-from keys.keyfile import load_key_file
-from ledger.entries.checkpoint_store import latest, survey
-from node.app.reading.store import open_reader
-from node.client import open_node
-from node.client.writing import write
-from node.home import open_home
 from protocol import verify_proof
-from protocol.checkpoint import draft
 from protocol.limits import PROOF_BYTES_MAX
 from protocol.proof import BEGIN
 from tests.support.cluster import until
 from tests.support.paths import ROOT
+from tests.support.raw_writing import attest
 from tests.support.released import released_program
 from tests.support.report_page import Page
 from tests.support.shell import SECRET
 from tests.support.typed_network import Network, network  # noqa: F401  the fixture
 
 pytestmark = pytest.mark.live
-
-
-def attest(folder: Path, name: str) -> None:
-    """The node of that home signs a checkpoint of what it holds."""
-    home = open_home(folder / name)
-    signer, _ = load_key_file(home.key_path, b"")
-    with open_reader(home) as ledger, ledger.storage.read() as reader:
-        found, mine = survey(reader), latest(reader, signer.public)
-    bodies = draft(signer, home.charter().network_id, found.root, found.heads, None if mine is None else mine.state)
-    with open_node(home) as node:
-        write(node, signer, home.key_path, "checkpoint", [("checkpoint", body, ()) for body in bodies])
 
 
 @pytest.fixture
