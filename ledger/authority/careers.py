@@ -14,6 +14,7 @@ from typing import NamedTuple
 from keys.signing import PublicKey
 from ledger.authority.council import ActEntry
 from ledger.authority.evaluate import Authority, Standing, act_of, has_consent, list_certificates
+from ledger.authority.units import owner_of
 from protocol.acts import Propose, Remove, Revoke
 from protocol.entry import EntryId
 
@@ -42,6 +43,7 @@ class Careers:
         found = defaultdict(list)
         for entry, act, certificate in list_certificates(authority, self.acts.values()):
             found[certificate.key].append((entry, act, certificate))
+        self._staff: dict[str, Sequence[Standing]] = {}
         self._certificates: dict[PublicKey, tuple[Standing, ...]] = {}
         for key, rows in found.items():
             if len(rows) > 1:
@@ -66,6 +68,21 @@ class Careers:
         """Return a key's certificates in ascending order of precedence, so that the present one is last."""
         present = self.authority.of(key)
         return self._certificates.get(key, () if present is None else (present,))
+
+    def list_staff(self, unit: str) -> Sequence[Standing]:
+        """Return the officers who can respond for a unit now, or its nodes if there is none. Cost: O(keys), once.
+
+        An officer without a unit speaks for the units of their agency (SPEC.md 11.1).
+        """
+        if unit not in self._staff:
+            authority = self.authority
+            owner = owner_of(unit, authority.agencies)
+            active = [key for key in authority.standings.values() if key.ended is None]
+            serving = [key for key in active if authority.unit_under(key) == unit]
+            at_large = [key for key in active if not key.unit and key.agency == owner]
+            officers = [key for key in (*serving, *at_large) if key.rank == "officer"]
+            self._staff[unit] = officers or [key for key in serving if key.rank == "node"]
+        return self._staff[unit]
 
     @cached_property
     def dissolved_units(self) -> dict[str, list[str]]:

@@ -9,7 +9,7 @@ from ledger.authority.units import owner_of
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.people import People
 from ledger.compartments.scope import readers_of
-from protocol.compartment import Grantee, Space
+from protocol.compartment import Definition, Grantee, Space
 
 
 def find_other_agency_users(people: People, node: PublicKey) -> frozenset[PublicKey]:
@@ -29,9 +29,18 @@ def find_other_agency_users(people: People, node: PublicKey) -> frozenset[Public
 def find_hidden_spaces(catalogue: Catalogue, node: PublicKey) -> frozenset[Space]:
     """Return the compartments that a node must not show, because one of its users is not known to be a reader."""
     users = find_other_agency_users(catalogue.people, node)
+    if not users:
+        return frozenset()
+    definitions = catalogue.definitions
+    return frozenset(space for space in catalogue.epochs if not _are_readers(catalogue, users, definitions.get(space)))
 
-    def is_read_by_all_users(space: Space) -> bool:
-        grantees = readers_of(catalogue, catalogue.definitions[space])[0] if space in catalogue.definitions else ()
-        return not users.difference(*map(catalogue.people.of, grantees))
 
-    return frozenset(space for space in catalogue.epochs if not is_read_by_all_users(space)) if users else frozenset()
+def is_shown_by_node(catalogue: Catalogue, node: PublicKey, definition: Definition) -> bool:
+    """Return whether a node decrypts the records of a compartment, which need not exist yet."""
+    users = find_other_agency_users(catalogue.people, node)
+    return _are_readers(catalogue, users | {node}, definition)
+
+
+def _are_readers(catalogue: Catalogue, keys: frozenset[PublicKey], definition: Definition | None) -> bool:
+    grantees = () if definition is None else readers_of(catalogue, definition)[0]
+    return not keys.difference(*map(catalogue.people.of, grantees))

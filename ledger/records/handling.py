@@ -29,6 +29,18 @@ def strictest(*marks: str) -> str:
     return _format_mark({word for mark in marks for word in mark.split()})
 
 
+def with_mark(handling: Value, mark: str) -> dict[str, Value]:
+    """Return a `handling` value whose level is at least as strict as that of `mark`, and that has its codes too."""
+    marked = dict(handling) if isinstance(handling, dict) else {}
+    words = strictest(handling_level(handling), mark).split()
+    if words != handling_level(handling).split():
+        if codes := [word for word in words if word in _CODES]:
+            marked["codes"] = [*codes]
+        if words[0] in _TLP:
+            marked["tlp"] = words[0]
+    return marked
+
+
 def _format_mark(words: Container[Value]) -> str:
     """Join the strictest TLP level and all handling codes among `words` into a mark."""
     tlp = [word for word in _TLP if word in words][:1]

@@ -116,6 +116,9 @@ class OpenWorkIndex(Protocol):
     def stood_in_for(self, names: Collection[str], now_ms: int) -> list[EntryId]:
         """Return the exhibits and unexpired alerts on which somebody claims to act for these agencies or units."""
 
+    def list_receivers(self) -> list[str]:
+        """Return the folded names to which exhibits were given and not taken yet. Cost: O(names in open work)."""
+
     def given_to(self, folded_names: Collection[str]) -> list[EntryId]:
         """Return the ids of the exhibits that were given to one of these names and not taken yet, newest first."""
 

@@ -41,11 +41,16 @@ def pending_gives(row: ExhibitRow) -> list[CustodyStep]:
     return [move["give"] for move in row.get("moves") or () if is_pending(move)]
 
 
-def pending_gives_to(row: ExhibitRow, takers: Iterable[str]) -> list[CustodyStep]:
-    """Return the pending steps that gave an exhibit to one of these names, except those that the caller cannot take."""
-    folded_takers = {fold(name) for name in takers if name}
-    gives = (move["give"] for move in row.get("moves") or () if is_pending(move) and move.get("may_take", True))
-    return [give for give in gives if fold(str(give.get("to"))) in folded_takers]
+def pending_gives_to(row: ExhibitRow, takers: Collection[str]) -> list[CustodyStep]:
+    """Return the pending steps that call one of these names, except those that the caller cannot take."""
+    moves = (move for move in row.get("moves") or () if is_pending(move) and move.get("may_take", True))
+    return [
+        move["give"] for move in moves if have_name_in_common(move.get("calls", [str(move["give"].get("to"))]), takers)
+    ]
+
+
+def have_name_in_common(first: Iterable[str], second: Iterable[str]) -> bool:
+    return not {fold(name) for name in first if name}.isdisjoint(map(fold, second))
 
 
 def holders(registrar: Author, moves: Sequence[CustodyMove]) -> list[Author]:

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from node.api.calls.any_row import AnyAuthoredRow
     from node.api.calls.heard import QuietLink
     from node.api.calls.rows import EntryView, Maskable, SilentNode
-    from node.api.calls.teamwork import ExhibitRow, RfiUnit
+    from node.api.calls.teamwork import AlertUnit, CustodyMove, ExhibitRow, RfiUnit
     from protocol.codec import Value  # help uses this module, so it must load nothing slow
 
 
@@ -81,10 +81,18 @@ def span(time_ms: int) -> str:
     return message.format(hours=hours, minutes=minutes)
 
 
+def obstacle_text(addressee: "AlertUnit | CustodyMove | RfiUnit") -> str:
+    """Say why nothing will come back from an addressee, or return "" if nothing is known to prevent it."""
+    texts = {"cannot_read": _("CANNOT READ IT"), "no_officers": _("NO OFFICERS LEFT")}
+    return texts.get(addressee.get("obstacle", ""), "")
+
+
 def time_left(unit: "RfiUnit", now_ms: int) -> str:
     """Say how long a unit still has to answer a question, or how late it is; "" once it has answered."""
     if unit["state"] in ("replied", "refused"):
         return ""
+    if obstacle := obstacle_text(unit):
+        return obstacle
     if unit["due_ms"] is None:
         return _("not received yet")
     left_ms = unit["due_ms"] - now_ms

@@ -32,6 +32,7 @@ class Action:
     level: int = PLAIN
     type: str = ""  # of the record that it creates
     protection: str = ""  # what the command gets in the second history
+    other_way: str = ""  # what an officer tries next if the command is refused there; the plain history follows suit
 
 
 @dataclass
@@ -60,9 +61,9 @@ class History:
         self.actions.append(Action(officer, line, protection=protection))
 
     def link(self, officer, command, first, second, more=""):
-        """A plain record cannot name a sealed one, so the link starts at the better protected record."""
-        source, target = sorted((first, second), key=lambda number: -self.actions[number].level)
-        self.do(officer, f"{command} {{{source}}} {{{target}}} {more}")
+        """Link from either side, whatever is protected."""
+        line, other_way = (f"{command} {{{a}}} {{{b}}} {more}" for a, b in ((first, second), (second, first)))
+        self.actions.append(Action(officer, line, other_way=other_way))
 
     def seizure(self, officer, level, day, plate, counting):
         items = "".join(
@@ -92,7 +93,6 @@ class History:
     def create(self, officer, level):
         to, text = UNITS[OTHER[officer]], self.word(level)
         seizure = self.pick("seizure")
-        level_of_exhibit = max(level, self.actions[seizure].level)
         type_name, fields = self.draw.choice([
             ("alert", f"kind=alert status=actual to={to} instruction={text} targets={self.word(level, is_plate=True)}"),
             ("rfi", f"to={to} urgency=routine question={text}"),
@@ -100,7 +100,10 @@ class History:
             ("person", f"names={text} handling.review_at=2026-01-05"),
             ("evidence", f"exhibit_no={len(self.actions)} object={text} record={{{seizure}:.9}}"),
         ])  # fmt: skip
-        self.add(officer, type_name, level_of_exhibit if type_name == "evidence" else level, fields)
+        number = self.add(officer, type_name, level, fields)
+        if type_name == "evidence" and level <= (inherited := self.actions[seizure].level):
+            exhibit = self.actions[number]  # nobody thinks of protecting it, and it must follow its seizure
+            exhibit.level, exhibit.protection, self.words[text] = inherited, "", inherited
 
     def organise(self, officer, level):
         """Write one of the records that have only a board of their own."""

@@ -117,6 +117,9 @@ class World:
                 line = f"{action.line.format(*self.ids)} {action.protection * is_protected}"
                 line = re.sub(r"(add \w+)(.*) (handling\.tlp=\w+)", r"\1 \3\2", line)  # fields come before options
                 status, out, err = self.town.run(f"{line} --json", action.officer)
+                if action.other_way and "would reveal it" in out + err:
+                    action.line = action.other_way
+                    status, out, err = self.town.run(f"{action.line.format(*self.ids)} --json", action.officer)
                 assert status in (0, 8), (line, out, err)  # 8 says that operations overlap
                 self.ids.append([*json.loads(out)["ids"], ""][0])
 
@@ -283,7 +286,7 @@ def test_every_reading_command_and_screen_is_compared_or_is_an_exception():
 def test_entitled_reader_gets_the_answers_of_plain_records_and_an_outsider_no_word(seed, tmp_path):
     """With an even seed, the node runs while it is read."""
     history, asked, ask = draw_history(seed, 12 if seed == 4 else 40), set(), ReadingNode.ask
-    plain, protected = (World(tmp_path / str(flag), history, is_protected=flag) for flag in (False, True))
+    protected, plain = (World(tmp_path / str(flag), history, is_protected=flag) for flag in (True, False))
     with patch.object(ReadingNode, "ask", lambda node, op, **fields: asked.add(op) or ask(node, op, **fields)):
         differences = [*list_differences(*(world.read(is_running=seed % 2 == 0) for world in (plain, protected)))]
     lines = [f"#{n} {made.officer}: {made.line} {made.protection}" for n, made in enumerate(history.actions)]

@@ -32,6 +32,14 @@ _IS_UNCERTAIN_ALERT: Final = (
 _CONCERNS_UNIT: Final = (
     "EXISTS (SELECT 1 FROM work_units u WHERE u.doc = w.doc AND u.unit = :unit AND u.type = :type {})"
 )
+# It jumps from one name to the next, since the rows under a unit's name grow with the ledger.
+_RECEIVERS: Final = """
+WITH RECURSIVE names(unit) AS (
+  SELECT min(unit) FROM work_units
+  UNION ALL SELECT (SELECT min(unit) FROM work_units WHERE unit > names.unit) FROM names WHERE unit IS NOT NULL
+)
+SELECT unit FROM names WHERE EXISTS (SELECT 1 FROM work_units u WHERE u.unit = names.unit AND u.type = :type)
+"""
 _URGENT_FIRST: Final = "w.stage, w.due_ms, w.doc DESC"
 _NEWEST_FIRST: Final = "w.doc DESC"
 
@@ -149,6 +157,10 @@ class BoardTables(NewsTables):
     def named_by_erasures(self) -> list[tuple[EntryId, EntryId]]:
         with self.connection() as db:
             return db.execute("SELECT erasure, ref FROM erasure_refs ORDER BY arrival DESC, ref").fetchall()
+
+    def list_receivers(self) -> list[str]:
+        with self.connection() as db:
+            return [name for (name,) in db.execute(_RECEIVERS, {"type": GIVE})]
 
     def given_to(self, folded_names: Collection[str]) -> list[EntryId]:
         return self._list_concerning(GIVE, folded_names, 0)

@@ -44,6 +44,7 @@ class RfiUnit(TypedDict):
     overdue: bool
     answer: str | None  # the id of the reply or refusal
     changed_since: NotRequired[bool]  # it waits again: the unit has responded only to an earlier text
+    obstacle: NotRequired[str]  # why it cannot respond: "cannot_read" or "no_officers"
     others: list[UnauthorisedStep]
 
 
@@ -85,6 +86,7 @@ class AlertUnit(TypedDict):
     acknowledged_ms: int | None
     acknowledged_by: NotRequired[list[Author]]  # only for a `WaitingRequest` with `recent_max`, and for its unit
     changed_since: NotRequired[bool]  # it waits again: the unit has acknowledged only an earlier text
+    obstacle: NotRequired[str]  # as in `RfiUnit`
     others: list[UnauthorisedStep]
 
 
@@ -172,6 +174,8 @@ class CustodyMove(TypedDict):
     difference_g: str | None  # between the two masses, as a decimal number
     seal_differs: bool
     # A node of an older release leaves out the following keys.
+    calls: NotRequired[list[str]]  # while it is pending on a board: "to", and the full names of the officers it means
+    obstacle: NotRequired[str]  # with that: as in `RfiUnit`
     others: NotRequired[list[UnauthorisedStep]]  # further steps that take it, which complete nothing
     doubt: NotRequired[str]  # "given_twice", "not_held", "reclaimed" or "": see `StepCaveat`
     last_recorded: NotRequired[Fields]  # the seal and mass that the giver's unit had recorded; {} if "give" agrees

@@ -1,9 +1,9 @@
 """Look up earlier records of the plates, phones and persons in a new record. The result is not stored."""
 
 import re
-from collections.abc import Container, Iterable, Mapping, Sequence
-from dataclasses import replace
-from itertools import groupby, islice
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
+from itertools import groupby
 from typing import Final
 
 from ledger.search.language.selectors import phone_key
@@ -41,16 +41,34 @@ def describe_prior_records(session: Session, about: str, value: str) -> str:
     `about` is "plate", "phone" or "name". Returns "" if `value` is too short to look for. The officer's sealed
     records are searched if their key is unlocked. Otherwise the answer says that they were not; it asks nothing.
     """
-    session = replace(session, memory=replace(session.memory, opened={}))  # what is decrypted now may soon be outdated
-    with session.node() as node:
-        is_locked = reader(session) is None
-        records = _look_up(session, about, value, node if is_locked else ReadingNode(session, node))
-        if records is None:
-            return ""
-        verdict = _describe_verdict(value, records)
-        if is_locked and fetch_officer_sealed_facts(session, node)["arrivals"]:
-            return f"{verdict}; {_('your sealed records were NOT searched, because your key is locked')}"
-    return verdict
+    with _open_search(session, is_secret=session.memory.has_secret_names) as (search, gaps):
+        records = _look_up(session, about, value, search)
+    return "" if records is None else "; ".join([_describe_verdict(value, records), *gaps])
+
+
+@contextmanager
+def _open_search(session: Session, *, is_secret: bool) -> Iterator[tuple[RequestTarget, list[str]]]:
+    """Provide what searches the records that the officer reads without a prompt, and a clause for each that it lacks.
+
+    With `is_secret`, the words of the searches do not reach a running node.
+    """
+    is_locked, gaps = reader(session) is None, []
+    locked_gap = _("your sealed records were NOT searched, because your key is locked")
+    with session.node() as node, ExitStack() as at_end:
+        at_end.callback(session.memory.opened.clear)  # what is decrypted now may soon be outdated
+        if not (is_secret and node.running):
+            if is_locked and fetch_officer_sealed_facts(session, node)["arrivals"]:
+                gaps.append(locked_gap)
+            yield node if is_locked else ReadingNode(session, node), gaps
+            return
+        from node.app.reading.private_search import open_private_search  # imported late: it loads the index
+
+        with open_private_search(session, node) as search:
+            if is_locked:
+                gaps.append(locked_gap)
+            if not search.has_plain_records:
+                gaps.append(_("unencrypted records were NOT searched, because the node would learn the name"))
+            yield search, gaps
 
 
 def _describe_verdict(value: str, records: Sequence[SearchMatch]) -> str:
@@ -138,11 +156,14 @@ def notify_prior_records(
     records: Iterable[Mapping[str, Value]],
     left: int = LOOKED_UP_MAX,
     corrected: Mapping[str, Mapping[str, Value]] | None = None,
+    *,
+    is_secret: bool = False,
 ) -> int:
     """Before records are signed, notify the person of each plate, phone or person in them that is on record.
 
     At most `left` are looked up, and the person is told if that is not all. Returns how many more may be.
     `corrected` has, by id, the earlier fields of the records that are being corrected. What those name is no news.
+    `is_secret` says that the node cannot read the records, and so must not learn what they name.
     """
     if session.json or not left:
         return left
@@ -152,8 +173,10 @@ def notify_prior_records(
     subjects = [subject for subject in named if subject not in old_subjects and subject[1] not in told]
     if not subjects:
         return left
-    with session.node() as node:
-        summaries = [(text, known_as(session, about, text, node, corrected)) for about, text in islice(subjects, left)]
+    with _open_search(session, is_secret=is_secret) as (search, gaps):
+        summaries = [(text, known_as(session, about, text, search, corrected)) for about, text in subjects[:left]]
+    for gap in gaps:
+        notify(Notice(gap))
     for text, summary in summaries:
         told.add(text)
         if summary:

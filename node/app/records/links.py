@@ -4,7 +4,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from keys.errors import UsageError
-from keys.translatable import translatable
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.seizures import SeizureBrief, SeizureQuestionsAnswer, SeizureQuestionsRequest
@@ -39,9 +38,7 @@ def read_link(session: Session, prefix: str, other: str, relation: str, *, remov
 
 def _find_ends(session: Session, prefix: str, other: str, relation: str, *, content: bool) -> tuple[Target, Target]:
     """Return the two records of a link. Raises UsageError if they cannot be linked in this way."""
-    source = target_of(session, prefix, content=content)
-    refusal = translatable("{id} is sealed, and an unencrypted link would reveal it", id=other)
-    target = target_of(session, other, sealed="" if source.mine is not None else refusal)
+    source, target = target_of(session, prefix, content=content), target_of(session, other)
     if source.record == target.record:
         raise UsageError("a record cannot be linked to itself")
     check_relation(relation, source.type, target.type)

@@ -3,7 +3,6 @@
 from typing import cast
 
 from keys.errors import UsageError
-from keys.translatable import translatable
 from node.api.calls.status import WRITTEN_AGAIN
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
@@ -11,11 +10,8 @@ from node.app.records.show import load_entry
 from protocol.codec import Value
 
 
-def copy_void_record(session: Session, id_prefix: str, *, has_readers: bool) -> tuple[str, dict[str, Value]]:
-    """Return the type and the fields of a void record as it was created, with a link to it. Raises UsageError.
-
-    `has_readers` says whether the copy will be sealed. The copy of a sealed record must be.
-    """
+def copy_void_record(session: Session, id_prefix: str) -> tuple[str, dict[str, Value]]:
+    """Return the type and the fields of a void record as it was created, with a link to it. Raises UsageError."""
     with open_reading(session) as node:
         record = load_entry(session, node, id_prefix).entry
     if record is None or record["kind"] != "record" or not record["fields"] or record.get("masked"):
@@ -24,8 +20,6 @@ def copy_void_record(session: Session, id_prefix: str, *, has_readers: bool) -> 
         raise UsageError("{id} is not void, so it need not be written again", id=record["short"])
     if copies := [link["short"] for link in record.get("linked_from") or () if link["relation"] == WRITTEN_AGAIN]:
         raise UsageError("{id} has already been written again as {copy}", id=record["short"], copy=copies[0])
-    if record.get("sealed") and not has_readers:
-        raise UsageError("{id} is sealed", id=record["short"], hint=translatable("name its readers again with --to"))
     fields = cast("dict[str, Value]", dict(record["fields"]))
     if fields.get("counting_agency") == record["author"]["agency"]:
         del fields["counting_agency"]  # that was the default, and the new author's agency is the default now

@@ -22,7 +22,7 @@ from node.app.hits.auto_watch import SealedRecord, keep_record_targets
 from node.app.reading.sealed import describe_readers, seal
 from node.app.sealing.parse_readers import Directory, build_directory
 from node.client import Node
-from node.client.sealed_access import Sealed, fetch, fetch_keys
+from node.client.sealed_access import Sealed, fetch_keys
 from node.requests.views.reader_names import list_text, reader_text
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -35,9 +35,16 @@ _TYPES_FOR_OTHERS: Final = frozenset({"alert", "evidence", "operation", "rfi", "
 
 
 def write_sealed(
-    session: Session, type_name: str, records: Sequence[tuple[Mapping[str, Value], Draft]], *, readers: Readers = None
+    session: Session,
+    type_name: str,
+    records: Sequence[tuple[Mapping[str, Value], Draft]],
+    *,
+    readers: Readers = None,
+    told: Sequence[Definition] = (),
 ) -> WriteResult:
     """Write new records, given as (fields, draft). Each is sealed for `readers`, or else as its handling says.
+
+    `told` are the audiences with which the caller will share them, so that they are named among the readers.
 
     Raises:
         UsageError: a name is unknown, or the readers were not confirmed. Nothing has been signed then.
@@ -49,17 +56,17 @@ def write_sealed(
         send(node, PrepareRequest(key=signer.public, kind="sealed"))  # fails early if the key may not write
         sealed = fetch_keys(session.home, node, signer.public)
         directory = build_directory(sealed, node, signer.public)
-        readers = _clarify_readers(session, node, directory, readers)
+        readers = clarify_readers(session, node, directory, readers)
         groups: dict[Definition, list[int]] = {}  # the indexes of the records for each audience
         for index, (fields, _draft) in enumerate(records):
-            audience = _choose_audience(directory, type_name, fields, readers)
+            audience = choose_audience(directory, type_name, fields, readers)
             groups.setdefault(audience, []).append(index)
         addressees: set[str] = set()
         for audience in groups:
             warn_of_old_nodes(node, sealed, audience, "sealed")
             levels = [never_plain(records[index][0]) for index in groups[audience]]
             is_warned = warn_of_open_list(sealed, audience, levels) and can_ask() and not session.json
-            _confirm_audience(session, sealed, audience, signer.public, readers, is_warned=is_warned)
+            _confirm_audience(session, sealed, [audience, *told], signer.public, readers, is_warned=is_warned)
             if can_ask():
                 addressees |= _other_places(session, sealed, audience)
         written: dict[int, SealedRecord] = {}
@@ -69,22 +76,10 @@ def write_sealed(
                 written[index] = SealedRecord(entry_id, audience, records[index][0])
             if len(groups) > 1:
                 sealed = fetch_keys(session.home, node, signer.public)  # now with the keys that were just made
-        is_follow_up = isinstance(readers, Definition)  # such as an alert that cancels another: it has no new targets
+        is_follow_up = type_name == "alert" and isinstance(readers, Definition)  # it has no new targets
         notices = [] if is_follow_up else keep_record_targets(session, node, type_name, [*written.values()])
     ids = tuple(written[index].id for index in range(len(records)))
     return WriteResult(ids, frozenset(addressees), tuple(notices))
-
-
-def readers_sentence(session: Session, type_name: str, fields: Mapping[str, Value], readers: Readers) -> str:
-    """Return a sentence that says who will read a sealed record. Needs no passphrase.
-
-    Raises UsageError if a name is unknown.
-    """
-    with session.node() as node:
-        sealed = fetch(session.home, node, ())
-        directory = build_directory(sealed, node, session.key[1].public)
-        audience = _choose_audience(directory, type_name, fields, _clarify_readers(session, node, directory, readers))
-    return describe_audiences(sealed, [audience])
 
 
 def describe_audiences(sealed: Sealed, audiences: Sequence[Definition]) -> str:
@@ -124,7 +119,7 @@ def unconfirmed_readers_error() -> UsageError:
     )
 
 
-def _clarify_readers(session: Session, node: Node, directory: Directory, readers: Readers) -> Readers:
+def clarify_readers(session: Session, node: Node, directory: Directory, readers: Readers) -> Readers:
     """If a person is there, accept readers as people say them, such as "customs", and ask about unclear ones."""
     if not isinstance(readers, list) or not can_ask() or session.yes or session.json:
         return readers
@@ -133,7 +128,7 @@ def _clarify_readers(session: Session, node: Node, directory: Directory, readers
     return [name for typed in readers for name in clarify_names(session, node, directory, typed)]
 
 
-def _choose_audience(directory: Directory, type_name: str, fields: Mapping[str, Value], readers: Readers) -> Definition:
+def choose_audience(directory: Directory, type_name: str, fields: Mapping[str, Value], readers: Readers) -> Definition:
     """Return the compartment that a record is sealed for: one list, or the named readers and the writer's circle.
 
     Under TLP RED the writer takes the place of their circle. Without names, AMBER+STRICT means the writer's agency.
@@ -187,17 +182,23 @@ def _other_places(session: Session, sealed: Sealed, audience: Definition) -> set
 
 
 def _confirm_audience(
-    session: Session, sealed: Sealed, audience: Definition, key: PublicKey, readers: Readers, *, is_warned: bool
+    session: Session,
+    sealed: Sealed,
+    audiences: Sequence[Definition],
+    key: PublicKey,
+    readers: Readers,
+    *,
+    is_warned: bool,
 ) -> None:
     """Say who will read the record, and have named readers confirmed unless this key has written for them before.
 
     After a warning, they are always confirmed.
     """
-    space = audience.space(sealed.held.network_id)
+    space = audiences[0].space(sealed.held.network_id)
     is_familiar = readers and sealed.has_written(key, space)
-    sentence = describe_audiences(sealed, [audience])
+    sentence = describe_audiences(sealed, audiences)
     is_shown = sentence == session.memory.readers_shown
-    if not is_shown and (can_ask() or not is_familiar):
+    if not is_shown and (can_ask() or not is_familiar or len(audiences) > 1):
         notify(Notice(sentence))
     are_new = isinstance(readers, list) and readers and not is_familiar and not is_shown
     if session.yes or not (is_warned or are_new):

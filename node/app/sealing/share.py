@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from shlex import quote
 
 from keys.entropy import system_entropy
 from keys.errors import LocalError, UsageError
@@ -23,7 +24,7 @@ from node.app.reading.suggestions import no_such
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error, warn_of_old_nodes, warn_of_open_list
 from node.client import Node
-from node.client.sealed_access import DecryptedView
+from node.client.sealed_access import DecryptedView, Sealed
 from node.client.sealed_threads import complete_threads, fetch_threads, refetch_threads
 from node.client.writing import date_for_sealing
 from node.requests.views.reader_names import compartment_text
@@ -51,7 +52,7 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
 
     Nothing is signed if the officer may not share one of the records.
     """
-    path, owner = session.key
+    owner = session.key[1]
     with session.node() as node:
         send(node, PrepareRequest(key=owner.public, kind="sealed"))  # fails early if the key may not write
         entry_ids = [_find_sealed_entry(node, prefix) for prefix in ids]
@@ -59,37 +60,78 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
         grantees, lists = build_directory(sealed, node, owner.public).resolve(to)
         with as_usage_error():
             audiences = [definition(grantees), *lists] if grantees else lists
-        readers = tuple(compartment_text(sealed.held, audience) for audience in audiences)
-        close_to_others()
-        decrypted = complete_threads(node, sealed.open(session.signer(path)[0]), entry_ids)
-        accesses = (_check_shareable(decrypted, entry_id) for entry_id in entry_ids)
-        records = {access.record: access for access in accesses}
-        pending = {
-            audience: [access for access in records.values() if _may_add_reader(decrypted, access, audience)]
-            for audience in audiences
-        }
-        for audience, unshared in pending.items():
-            for access in unshared:
-                _check_tlp(decrypted, access.record, audience)
-        if not any(pending.values()):
-            return ShareResult(notices=(Notice(_("they can already read it; nothing was written")),), readers=readers)
-        for audience, name in zip(audiences, readers, strict=True):
-            if not compartment(sealed.held, audience).people:
-                raise UsageError("there is nobody in {readers} now; nothing was written", readers=name)
-            warn_of_old_nodes(node, sealed, audience, "grant")
-            marks = [decrypted.opened.mark(access.record) for access in pending[audience]]
-            warn_of_open_list(sealed, audience, marks)
-        if not _confirm_sharing(session, decrypted, list(records), audiences):
-            return ShareResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
-        signed_ids: list[EntryId] = []
-        for audience, unshared in pending.items():
-            # fetched again, because the question took time
-            current = refetch_threads(session.home, node, decrypted, entry_ids)
-            signed_ids += _sign_grants(session, node, current, unshared, audience)
-        share_step_keys(session, node, decrypted, entry_ids)
+        return _share(session, node, sealed, entry_ids, audiences, is_agreed=False)
+
+
+def share_as_agreed(session: Session, records: Sequence[EntryId], audiences: Sequence[Definition]) -> ShareResult:
+    """Do what `share_records` does, as a part of a write whose readers the officer has been shown."""
+    with session.node() as node:
+        sealed = fetch_threads(session.home, node, session.key[1].public, records)
+        return _share(session, node, sealed, records, audiences, is_agreed=True)
+
+
+def _share(
+    session: Session,
+    node: Node,
+    sealed: Sealed,
+    entry_ids: Sequence[EntryId],
+    audiences: Sequence[Definition],
+    *,
+    is_agreed: bool,
+) -> ShareResult:
+    """Share the records with these ids, whose threads `sealed` has."""
+    readers = tuple(compartment_text(sealed.held, audience) for audience in audiences)
+    close_to_others()
+    decrypted = complete_threads(node, sealed.open(session.signer(session.key[0])[0]), entry_ids)
+    accesses = (_check_shareable(decrypted, entry_id) for entry_id in entry_ids)
+    records = {access.record: access for access in accesses}
+    pending = {
+        audience: [access for access in records.values() if _may_add_reader(decrypted, access, audience)]
+        for audience in audiences
+    }
+    for audience, unshared in pending.items():
+        for access in unshared:
+            _check_tlp(decrypted, access.record, audience)
+    if not any(pending.values()):
+        return ShareResult(notices=(Notice(_("they can already read it; nothing was written")),), readers=readers)
+    for audience, name in zip(audiences, readers, strict=True):
+        if not is_agreed and not compartment(sealed.held, audience).people:
+            raise UsageError("there is nobody in {readers} now; nothing was written", readers=name)
+        warn_of_old_nodes(node, sealed, audience, "grant")
+        marks = [decrypted.opened.mark(access.record) for access in pending[audience]]
+        warn_of_open_list(sealed, audience, marks)
+    if not is_agreed and not _confirm_sharing(session, decrypted, list(records), audiences):
+        return ShareResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
+    signed_ids: list[EntryId] = []
+    for audience, unshared in pending.items():
+        # fetched again, because the question took time
+        current = refetch_threads(session.home, node, decrypted, entry_ids)
+        signed_ids += _sign_grants(session, node, current, unshared, audience)
+    share_step_keys(session, node, decrypted, entry_ids)
     template = _("{id} is shared with {readers}")
     notices = tuple(Notice(template.format(id=record.hex()[:7], readers=", ".join(readers))) for record in records)
     return ShareResult(tuple(signed_ids), notices=notices, records=tuple(records), readers=readers)
+
+
+def check_may_share(decrypted: DecryptedView, record: EntryId, audiences: Sequence[Definition]) -> None:
+    """Raise HamkorError unless the officer may show these audiences what a record says. It may be a void one."""
+    access = decrypted.courier.audiences(record)
+    if access is None:
+        raise cannot_decrypt_error(record.hex())
+    _check_right_to_share(decrypted, access)
+    for audience in audiences:
+        _check_tlp(decrypted, record, audience)
+
+
+def tell_command(record: EntryId, names: Sequence[str]) -> str:
+    """Return the command line that shares a record with these readers."""
+    return f"hamkor tell {record.hex()[:10]} --to {quote(','.join(names))}"
+
+
+def notify_of_sharing(sealed: Sealed, audiences: Sequence[Definition]) -> None:
+    """Say who the new readers are, and what they get."""
+    notify(Notice(describe_audiences(sealed, audiences)))
+    notify(Notice(_("They also get its comments and files, and everything added later. This cannot be undone.")))
 
 
 def _find_sealed_entry(node: Node, prefix: str) -> EntryId:
@@ -104,7 +146,7 @@ def _find_sealed_entry(node: Node, prefix: str) -> EntryId:
 
 def _check_shareable(decrypted: DecryptedView, entry_id: EntryId) -> Audiences:
     """Check that the officer may share a record, and return who reads it now."""
-    records, people, key = decrypted.opened.records, decrypted.sealed.held.people, decrypted.ring.public
+    records = decrypted.opened.records
     if entry_id not in records.items:
         raise cannot_decrypt_error(entry_id.hex())
     record = records.record_of(entry_id)
@@ -113,14 +155,21 @@ def _check_shareable(decrypted: DecryptedView, entry_id: EntryId) -> Audiences:
     access, short_id = decrypted.courier.audiences(record), record.hex()[:7]
     if access is None or not records.thread(record):
         raise UsageError("{id} is not a valid sealed record, so it cannot be shared", id=short_id)
-    if records.is_withdrawn(people.authority, record):
+    _check_right_to_share(decrypted, access)
+    return access
+
+
+def _check_right_to_share(decrypted: DecryptedView, access: Audiences) -> None:
+    """Check that the officer is a reader of a record, and that neither its agency nor its handling code forbids it."""
+    people, key, record = decrypted.sealed.held.people, decrypted.ring.public, access.record
+    short_id = record.hex()[:7]
+    if decrypted.opened.records.is_withdrawn(people.authority, record):
         raise UsageError("{id} was retracted by its agency, so it cannot be shared", id=short_id)
     if not access.admits(key):
         hint = translatable("one of its readers can share it; to see who they are: hamkor show {id}", id=short_id)
         raise LocalError("you are no longer a reader of {id}", id=short_id, hint=hint)
     if decrypted.courier.restricted_to(record) not in (None, people.agency(key)):
         raise _refusal(decrypted, record)
-    return access
 
 
 def _check_tlp(decrypted: DecryptedView, record: EntryId, audience: Definition) -> None:
@@ -183,8 +232,7 @@ def _confirm_sharing(
         about = view["marked"] or view.get("summary", "")  # the text of a marked record is shown only for a purpose
         line = f"{record.hex()[:7]} {type_label(view['type'])}: {about}"
         notify(Notice(" ".join(line.split())))
-    notify(Notice(describe_audiences(decrypted.sealed, audiences)))
-    notify(Notice(_("They also get its comments and files, and everything added later. This cannot be undone.")))
+    notify_of_sharing(decrypted.sealed, audiences)
     if not session.yes and not can_ask():
         raise unconfirmed_readers_error()
     return confirmed(yes=session.yes)

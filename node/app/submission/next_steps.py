@@ -7,13 +7,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from keys.errors import UsageError
 from ledger.records.field_values import names
 from ledger.search.likeness import SAME_EVENT
-from node.api.calls.records import RecordRequest, ShowAnswer
+from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import Fields
-from node.api.request import send
-from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
 from node.app.forms.questions import Answers
 from node.app.records.links import check_relation
@@ -79,7 +76,7 @@ def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> Form
     return start if is_exhibit else replace(start, source=record["id"])
 
 
-def complete_links(session: Session, answers: Answers, source: str, readers: Readers) -> None:
+def complete_links(session: Session, answers: Answers, source: str) -> None:
     """Add to a new record's links the one to `source`, from which it follows, if any. Then check them all.
 
     Raises UsageError.
@@ -88,29 +85,15 @@ def complete_links(session: Session, answers: Answers, source: str, readers: Rea
     if source and source_link not in answers.values.get("links", ()):
         answers.values.setdefault("links", []).append(source_link)
         answers.lines.setdefault("links", []).append(link_text(source_link))
-    is_plain = not is_sealed(answers.given, readers=readers)
     for relation, other in _typed_links(answers):
-        if is_plain and is_sealed_record(session, other):
-            raise UsageError("{id} is sealed, and an unencrypted link would reveal it", id=other[:7])
         if relation == SAME_EVENT:
             check_relation(relation, answers.type, target_of(session, other).type)
-
-
-def names_sealed_record(session: Session, answers: Answers) -> bool:
-    """Return whether a form refers to a sealed record, as an exhibit's seizure or in a link."""
-    ids = [*map(str, answers.values.get("record", ())), *(other for _relation, other in _typed_links(answers))]
-    return any(is_sealed_record(session, record_id) for record_id in ids)
 
 
 def _typed_links(answers: Answers) -> list[tuple[str, str]]:
     """Return (relation, id) for each link of a form."""
     links = answers.values.get("links", ())
     return [(str(link["relation"]), str(link["to"])) for link in links if isinstance(link, dict)]
-
-
-def is_sealed_record(session: Session, record_id: str) -> bool:
-    answer = send(session, RecordRequest(prefix=record_id))
-    return answer is not None and "record" not in answer
 
 
 def _handling_texts(fields: Fields) -> dict[str, Sequence[str]]:

@@ -1,19 +1,15 @@
-"""Decides who may read the record of a form, and makes sure that the officer has seen that before they sign."""
+"""Asks a form's writer who may read the record. The write path adds what follows from its sources and addressees."""
 
 from collections.abc import Mapping
 from typing import Final
 
 from keys.errors import UsageError
-from ledger.records.field_values import names
-from node.api.calls.records import RecordRequest
-from node.api.request import send
-from node.app.core.interaction import Unranked, ask_text, choose, confirmed, notify
+from node.app.core.interaction import Unranked, ask_text, choose, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
 from node.app.forms.questions import Answers
 from node.app.reading.reader import agency_titles
-from node.app.writing.addressees import ADDRESSED
-from node.app.writing.target import target_of
+from node.app.writing.protection import Protector
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 from protocol.codec import Value
@@ -61,39 +57,7 @@ def choose_readers(session: Session, answers: Answers, readers: Readers) -> Read
     return None if answers.is_for_everybody else [code]
 
 
-def complete_readers(session: Session, type_name: str, fields: Mapping[str, Value], readers: Readers) -> Readers:
-    """Return the readers that follow from a record's fields together with those that were named.
-
-    The addressees of a sealed record can read it, unless --yes leaves nobody to confirm that. An exhibit of a sealed
-    seizure is sealed for the seizure's readers, since unencrypted it would reveal the seizure.
-    """
-    if readers and isinstance(readers, list) and type_name in ADDRESSED and not session.yes:
-        return [*dict.fromkeys([*names(fields.get("to")), *readers])]
-    seizure_id = fields.get("record") if type_name == "evidence" else None
-    if isinstance(seizure_id, str) and not is_sealed(fields, readers=readers):
-        seizure = send(session, RecordRequest(prefix=seizure_id))
-        if seizure is not None and "sealed" in seizure:
-            return target_of(session, seizure_id).readers
-    return readers
-
-
 def describe_readers(session: Session, type_name: str, fields: Mapping[str, Value], readers: Readers) -> str:
-    """Return a sentence on who will read a record. Raises UsageError if a name matches nobody."""
-    if not is_sealed(fields, readers=readers):
-        return _("Every agency will read it.")
-    from node.app.sealing.seal import readers_sentence  # imported late: few forms are sealed
-
-    return readers_sentence(session, type_name, fields, readers)
-
-
-def confirm_readers(session: Session, type_name: str, fields: Mapping[str, Value], readers: Readers) -> None:
-    """Have the officer confirm the readers of a sealed record, unless the form has shown exactly these.
-
-    Every form says by itself that a plain record is for all. Raises UsageError if the officer declines.
-    """
-    sentence = describe_readers(session, type_name, fields, readers)
-    if is_sealed(fields, readers=readers) and sentence != session.memory.readers_shown:
-        notify(Notice(sentence))
-        if not confirmed(yes=session.yes):
-            raise UsageError("nothing was signed")
-    session.memory.readers_shown = sentence
+    """Return a sentence on who will read a record. Raises HamkorError if a name matches nobody, or may not read it."""
+    protector = Protector(session)
+    return protector.describe_readers(type_name, protector.plan(type_name, fields, readers))

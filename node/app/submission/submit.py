@@ -12,8 +12,8 @@ from node.app.core.session import Session
 from node.app.forms.questions import Answers, Question
 from node.app.records.drafts import drop
 from node.app.submission.answers import add_implied_answers, move_plate_words
-from node.app.submission.readers import choose_readers, complete_readers, confirm_readers
-from node.app.writing.path import preview, write_changes
+from node.app.submission.readers import choose_readers
+from node.app.writing.path import WriteBatch, preview, write_changes
 from node.app.writing.read import read_record
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
@@ -50,12 +50,12 @@ def submit_form(
     add_implied_answers(session, questions, answers)
     move_plate_words(questions, answers)
     readers = choose_readers(session, answers, readers)
-    record = read_record(session, answers.type, answers.fields(questions))
-    record.readers = complete_readers(session, answers.type, record.fields, readers)
-    preview(session, [record])
-    confirm_readers(session, answers.type, record.fields, record.readers)
+    record, batch = read_record(session, answers.type, answers.fields(questions), readers=readers), WriteBatch()
+    preview(session, [record], batch)
+    protector = batch.protector(session)
+    protector.confirm_readers(answers.type, protector.plan(answers.type, record.fields, readers))
     try:
-        written = write_changes(session, [record])
+        written = write_changes(session, [record], batch)
     except BaseException as error:
         if is_kept(error):  # it is signed, and will be sent by itself
             with suppress(OSError, HamkorError):  # on a full disk, this must not hide that the record is signed

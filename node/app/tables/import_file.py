@@ -57,6 +57,7 @@ from node.app.tables.rows.header_columns import FROM
 from node.app.tables.sheet import Sheet, sheet_of
 from node.app.tables.table_rows import ImportedRow, Table
 from node.app.tables.write_workbook import HEAD
+from node.app.writing.protection import Protection, Protector
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import Unattended, prompting
@@ -320,11 +321,7 @@ def _confirm(session: Session, preview: ImportPreview, options: ImportOptions) -
     if unread:
         text = _("NOT READ: {columns}. To import one of these columns, answer no.")
         notify(Notice(text.format(columns=", ".join(unread))))
-    if options.readers:
-        from node.app.sealing.seal import readers_sentence  # imported late: few imports seal
-
-        session.memory.readers_shown = readers_sentence(session, preview.type, {}, list(options.readers))
-    else:
-        session.memory.readers_shown = _("Every agency will read it.")
+    protection = Protection({}, list(options.readers or ()))
+    session.memory.readers_shown = Protector(session).describe_readers(preview.type, protection)
     notify(Notice(session.memory.readers_shown))
     return agreed(_("Is this right?"))

@@ -6,7 +6,7 @@ from typing import Final
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.field_values import expiry_ms, names
-from ledger.records.handling import handling_level
+from ledger.records.handling import handling_level, with_mark
 from node.app.core.session import Session
 from node.app.teamwork.alert_ends import AlertChain
 from node.app.writing.target import Target
@@ -88,9 +88,5 @@ def _rank_precedence(precedence: Value) -> int:
 
 def _join_handlings(handlings: Sequence[Value]) -> Value:
     """Return the first of these `handling` values, with the strictest level and all the codes of any of them."""
-    joined = dict(next((handling for handling in handlings if isinstance(handling, dict)), {}))
-    if (mark := handling_level(*handlings)) != handling_level(joined):
-        codes: list[Value] = [word for word in mark.split() if word.startswith("H")]
-        joined |= {"codes": codes} if codes else {}
-        joined |= {"tlp": mark.split()[0]} if mark.split()[0] not in codes else {}
-    return joined or None
+    first = next((handling for handling in handlings if isinstance(handling, dict)), None)
+    return with_mark(first, handling_level(*handlings)) or None

@@ -40,7 +40,7 @@ from node.text.changes import (
     describe_handover_differences,
     describe_uncertain_condition,
 )
-from node.text.formatting import when, who_of
+from node.text.formatting import obstacle_text, when, who_of
 from node.text.i18n import _
 from node.text.labels import amount_text, format_amount_for_reader
 from node.text.notices import Notice
@@ -309,6 +309,8 @@ def move_doubts(move: CustodyMove) -> list[str]:
     doubts = [caveat_text(doubt)] if (doubt := move.get("doubt")) else []
     if unit := move.get("for_dissolved"):
         doubts.append(_("handed on for the dissolved unit {unit}").format(unit=unit))
+    if obstacle := obstacle_text(move):
+        doubts.append(f"{move['give'].get('to')}: {obstacle}")
     doubts += describe_condition_changes(move.get("last_recorded"), move["give"])
     doubts += describe_uncertain_condition(move.get("maybe_recorded"), move["give"])
     doubts += describe_calling_off(move)

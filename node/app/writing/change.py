@@ -1,8 +1,8 @@
 """A record or a step that is ready to be signed, and what it will do to its record."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ledger.records.document import FIELD, REPORTING_STEPS, RETRACTED, Document, Operation, SlotValue, changes
 from node.app.core.plain_text_rules import Readers, is_sealed
@@ -11,6 +11,9 @@ from protocol.body import parse_step
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.frame import Draft
+
+if TYPE_CHECKING:
+    from protocol.compartment import Definition
 
 _UNSIGNED_ID: Final = EntryId(b"unsigned")  # stands for the id that the step will get
 
@@ -26,6 +29,9 @@ class RecordChange:
     step: str = ""
     target: Target | None = None
     readers: Readers = None  # of a new record, or of a step that is sealed apart from its unsealed record
+    told: "tuple[Definition, ...]" = ()  # the further readers with whom a new record is shared at once
+    is_mark_chosen: bool = False  # the writer has edited the mark that the record had taken from its source
+    kept_ids: Collection[str] = ()  # that it takes over from an earlier plain record, so that they are no secret
     position: str = ""  # in a file of many
     is_imported: bool = False  # it repeats another register, which may be old and imperfect
     # For each tag and link that the step names: the agencies that assert it before and after. Empty if not known.

@@ -5,7 +5,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from keys.errors import UsageError
+from keys.errors import HamkorError, UsageError
 from keys.translatable import translatable
 from node.app.core.interaction import can_ask, notify
 from node.app.core.officer_files import own_file, read_own, write_own
@@ -13,11 +13,12 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
 from node.text.i18n import _
-from node.text.notices import Notice
+from node.text.notices import Notice, notice_of
 from protocol.entry import EntryId
 
 if TYPE_CHECKING:
     from node.client.writing import BeforeSubmit
+    from protocol.compartment import Definition
 
 _FINDING_STEPS: Final = ("attach", "comment")  # steps whose writer may have no other copy
 _CHANGING_STEPS: Final = ("amend", "accept", "retract")  # steps after which a record may name other targets
@@ -55,7 +56,7 @@ def _group_of(change: RecordChange) -> tuple[object, ...]:
         return (change.draft[0],)
     if change.target is not None and change.target.mine is not None:
         return change.target.readers, id(change.target.mine)
-    return change.step, change.type, id(change.readers)
+    return change.step, change.type, repr(change.readers), change.told
 
 
 def _sign_group(session: Session, changes: Sequence[RecordChange]) -> WriteResult:
@@ -67,7 +68,25 @@ def _sign_group(session: Session, changes: Sequence[RecordChange]) -> WriteResul
     from node.app.sealing.seal import write_sealed  # imported late: few commands seal
 
     records = [(change.assigned, change.draft) for change in changes]
-    return write_sealed(session, first.step or first.type, records, readers=first.readers)
+    written = write_sealed(session, first.step or first.type, records, readers=first.readers, told=first.told)
+    if not first.told:
+        return written
+    before_submit, session.memory.before_submit = session.memory.before_submit, None  # it expects only the records
+    try:
+        share_with(session, written.ids, first.told)
+    except HamkorError as error:  # the records are written: whoever tried again would have them twice
+        text = _("It is written, but not shared with all of its readers yet: {why}").format(why=notice_of(error).text)
+        return written.with_notices(Notice(text, command=f"hamkor tell {written.ids[0].hex()[:7]}", is_alarm=True))
+    finally:
+        session.memory.before_submit = before_submit
+    return written
+
+
+def share_with(session: Session, records: Sequence[EntryId], audiences: "Sequence[Definition]") -> Sequence[Notice]:
+    """Share sealed records with readers who have been shown and agreed to. Return a sentence for each record."""
+    from node.app.sealing.share import share_as_agreed  # imported late: few commands seal
+
+    return share_as_agreed(session, records, audiences).notices
 
 
 def _sign_plain(session: Session, changes: Sequence[RecordChange]) -> WriteResult:

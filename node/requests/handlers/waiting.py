@@ -6,7 +6,6 @@ The index knows which records are open, so the oldest of them is found behind an
 from functools import partial
 
 from keys.signing import PublicKey
-from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
 from node.api.calls.teamwork import (
     ProgressAnswer,
@@ -16,7 +15,8 @@ from node.api.calls.teamwork import (
     WaitingRequest,
     WaitingRow,
 )
-from node.api.row_duties import is_awaited_by, is_held_by, pending_gives_to, units_owing
+from node.api.row_duties import have_name_in_common, is_awaited_by, is_held_by, pending_gives_to, units_owing
+from node.requests.views.addressees import list_called_names
 from node.requests.views.boards import clamp_rows
 from node.requests.views.erased_exhibits import list_erased_exhibits
 from node.requests.views.rows import writer_row
@@ -125,8 +125,12 @@ def _add_exhibits(
             for exhibit in list_erased_exhibits(sources.ledger, sources.index)
             if is_held_by(exhibit, request.unit) or is_awaited_by(exhibit, request.given)
         ]
-    given_ids = sources.index.given_to({fold(name) for name in request.given if name})
-    for exhibit in map(exhibit_row, boards.documents(given_ids)):
+    receivers = [
+        to
+        for to in (sources.index.list_receivers() if request.given else ())
+        if have_name_in_common(list_called_names(sources.ledger, to), request.given)
+    ]
+    for exhibit in map(exhibit_row, boards.documents(sources.index.given_to(receivers))):
         may_be_listed = request.why or not exhibit["marked"]  # and so is to whom it was given
         if may_be_listed and pending_gives_to(exhibit, request.given) and exhibit not in outgoing:
             incoming.append(exhibit)

@@ -16,7 +16,6 @@ from ledger.compartments.catalogue import Catalogue, GrantEntry
 from ledger.compartments.encryption import Encryptor, find_body_key, prepare_for_any_writer
 from ledger.compartments.key_repair import Draft
 from ledger.compartments.ring import Ring
-from ledger.records.sharing_limits import has_own_agency_code
 from node.requests.sealed.index import DecryptedIndex
 from protocol.compartment import Space
 from protocol.entry import Entry, EntryId
@@ -46,10 +45,7 @@ class KeyDistributor:
 
     def restricted_to(self, record: EntryId) -> PublicKey | None:
         """Return the only agency that may share a decrypted record marked H1 or H2, or None if any reader may."""
-        arrived = self.decrypted.records.items.get(record)
-        if arrived is None or not has_own_agency_code(self.decrypted.mark(record)):
-            return None
-        return self.catalogue.people.agency(arrived.entry.key)
+        return self.decrypted.restricted_to(record)
 
     def audiences(self, record: EntryId) -> Audiences | None:
         """Return who reads a sealed record; None if the record or its compartment's definition has not arrived."""
@@ -78,13 +74,7 @@ class KeyDistributor:
 
     def admits(self, record: EntryId) -> bool:
         """Return whether this ring's owner is a reader of a decrypted record now, or of the alert that it updates."""
-        shared_records = {
-            handed.grant.record for handed in self.catalogue.handed.get(record, ())
-        } & self.decrypted.records.items.keys()
-        records = {
-            record,
-            *(shared for shared in shared_records if record in self.decrypted.records.with_sequels(shared)),
-        }
+        records = self.decrypted.list_shared_with(record, self.catalogue)
         return any(
             audiences is not None and audiences.admits(self.ring.public) for audiences in map(self.audiences, records)
         )

@@ -27,7 +27,7 @@ from node.app.records.show import load_entry
 from node.app.subjects.alerts import find_alerts_about
 from node.app.submission.all_fields import POINT_FIELDS, all_questions, as_draft
 from node.app.submission.answers import add_implied_answers, describe_plate_words
-from node.app.submission.next_steps import FormStart, complete_links, names_sealed_record, start_from_record
+from node.app.submission.next_steps import FormStart, complete_links, start_from_record
 from node.app.submission.readers import EVERY_AGENCY, must_choose_readers, reader_choices
 from node.app.submission.submit import submit_form
 from node.app.writing.addressees import ADDRESSED
@@ -147,7 +147,6 @@ def keep_draft(call: PageCall) -> Response:
     answers, _lines = _parse_form(call, questions)
     readers = _named_readers(call)
     is_secret = call.field(":sealed") or call.field(":origin") or must_choose_readers(answers, readers)
-    is_secret = is_secret or names_sealed_record(call.session, answers)
     if names := [file.name for file in listed_uploads(call, call.fields(":file"))]:
         answers.open_texts["photos"] = names  # the files themselves are held only in memory
     is_sent = call.shift.sent_forms.get(str(answers.began_ms))
@@ -179,7 +178,7 @@ def write(call: PageCall) -> Response:
     def sign() -> WriteResult:
         nonlocal record
         readers = _require_readers(call, answers)
-        complete_links(session, answers, source, readers)
+        complete_links(session, answers, source)
         try:
             with open_uploads(call) as files:
                 written = submit_form(session, questions, answers, readers=readers, files=files).written

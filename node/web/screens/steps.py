@@ -1,6 +1,6 @@
 """The forms with which an officer adds a step to a record, and the action that each of them runs."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from starlette.responses import Response
@@ -34,6 +34,7 @@ from node.app.teamwork.sending import Audience, stated_fields
 from node.app.teamwork.steps import acknowledge, available_steps
 from node.app.teamwork.waiting import own_unit
 from node.app.writing.path import write_step
+from node.app.writing.receivers import list_receivers
 from node.app.writing.target import target_of
 from node.text.i18n import _, noted
 from node.text.labels import label
@@ -80,12 +81,14 @@ class StepForm(NamedTuple):
     name: str
     title: str
     questions: list[Question]
+    receivers: Sequence[tuple[str, str]] = ()  # (name, label) of those who are offered for the field `to`
 
 
 def offered_steps(call: PageCall, record: ShowAnswer) -> list[StepForm]:
     """Return a form for each step that the officer is offered on a record."""
     steps = available_steps(record, unit=own_unit(call.session, call.status), agency=call.shift.owner.agency)
-    return [StepForm(step, _(_TITLES[step]), _build_questions(record["type"], step)) for step in steps]
+    receivers = list_receivers(call.session) if "give" in steps else []
+    return [StepForm(step, _(_TITLES[step]), _build_questions(record["type"], step), receivers) for step in steps]
 
 
 def take_step(call: PageCall) -> Response:

@@ -100,7 +100,7 @@ def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     assert "no exhibit is waiting" in sit("evidence take", by="Aliyev", status=2).err
     assert "2.5 g LESS" in sit("evidence take --seal А 004411", "", "some", "2.408", "2", "", by="Tosheva").err
     (row,) = town.json("evidence list")["rows"]
-    sit(f"evidence give --to lab --mass 2408 --seal B7 {row['short']}", "y", by="Tosheva")
+    sit(f"evidence give --to lab --mass 2408 --seal B7 {row['short']}", "y", "y", by="Tosheva")
     first, second = town.json("evidence list")["rows"][0]["moves"]
     assert (first["give"]["to"], first["difference_g"], first["seal_differs"]) == ("scc-hq", "-2.5", False)
     assert second["give"]["seal_no"] == "B7"
@@ -108,7 +108,7 @@ def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
 
 def test_a_seizure_without_an_exhibit_leads_to_registering_one(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "90").replace("Buxoro", "Xorazm"), "Karimov")["ids"][0]
-    sit(f"evidence give {seizure} --to lab", "", "1", "", "C 1", "90 kg", "", "", "", "", "")
+    sit(f"evidence give {seizure} --to lab", "", "1", "", "C 1", "90 kg", "", "", "", "", "", "y")
     (move,) = next(row for row in town.json("evidence list")["rows"] if row["seal_no"] == "C 1")["moves"]
     assert (move["give"]["to"], move["give"]["net_mass_g"]) == ("lab", "90000")
 

@@ -48,7 +48,7 @@ class Desk:
         monkeypatch.setattr(TerminalPrompter, "is_present", lambda _self: True)
         monkeypatch.setattr(questions, "describe_prior_records", lambda *_: "")
         monkeypatch.setattr(questions, "suggested_answers", lambda *_: {})
-        monkeypatch.setattr("node.app.reading.prior_records.notify_prior_records", lambda *_: 0)
+        monkeypatch.setattr("node.app.reading.prior_records.notify_prior_records", lambda *_, **__: 0)
         monkeypatch.setattr("node.app.writing.rules.operation.OperationRules.follow_up", lambda *_: [])
         monkeypatch.setattr("node.app.writing.rules.seizure.SeizureRules.complete", lambda _self, changes: changes)
         monkeypatch.setattr("node.app.writing.path.sign_changes", self.write)
@@ -164,7 +164,8 @@ def test_answer_that_is_no_choice_is_told_what_is(desk, capsys):
 
 
 def test_draft_of_what_is_to_be_sealed_is_not_left_in_plain(desk, monkeypatch):
-    monkeypatch.setattr("node.app.sealing.seal.readers_sentence", lambda *_: "Tosheva")
+    monkeypatch.setattr("node.app.writing.protection.Protector.describe_readers", lambda *_: "Tosheva")
+    monkeypatch.setattr("node.app.writing.protection.Protector.is_secret_from_node", lambda *_: False)
     assert desk.run(*SEIZURE[:8], fields=("handling.tlp=RED",)) == 130
     assert not desk.drafts.exists()
 

@@ -465,7 +465,7 @@ def test_audit_of_a_damaged_bundle_ends_with_1_and_names_the_entry(founded: Shel
     assert {"verdict", "logs", "entries", "signatures", "faults", "network", "root"} <= set(answer)
     assert answer["verdict"] == "faulty"
     fields = {"kind", "key", "seq", "id", "owner", "agency", "found", "expected", "means", "detail", "source"}
-    assert all(set(fault) == fields for fault in answer["faults"])
+    assert all(set(fault) - {"cause"} == fields for fault in answer["faults"])
     assert "signature" in {fault["kind"] for fault in answer["faults"] if fault["seq"] == 0}
     shown = founded("audit", tmp_path / "damaged", "--charter", "charter")[1]
     assert "DAMAGED" in shown

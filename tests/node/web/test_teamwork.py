@@ -167,3 +167,12 @@ def test_exhibit_that_is_given_lighter_than_it_was_registered_is_flagged(units: 
     units.write("karimov", "evidence", "give", exhibit, "--to=lab", "--seal=A1", "--mass=60")
     for address in ("/custody", f"/r/{exhibit}", f"/r/{seizure}"):
         assert "the mass differs: last recorded 70 g, now 60 g" in window.get(address), address
+
+
+def test_a_handover_offers_units_and_officers_and_shares_a_sealed_exhibit(units: Units, window: Window) -> None:
+    exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=E-19", "object=bag", "--to=Z. Tosheva", "--yes")
+    offered = re.findall(r'<option value="([^"]*)"', window.get(f"/r/{exhibit}").partition('id="receivers"')[2])
+    assert {"oct", "A. Karimov"} <= set(offered)
+    fields = {"to": "Karimov", "seal_no": "A1", "net_mass_g": "5"}
+    assert "cannot read it" in window.post(f"/r/{exhibit}/step/give", fields).json["dialog"]
+    assert "is shared with" in window.get(window.send(f"/r/{exhibit}/step/give", fields, press=["Yes"]))

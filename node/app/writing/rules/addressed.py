@@ -1,6 +1,6 @@
 """The rules for writing questions, procedures and alerts, which are for the units in their field `to`."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
 from ledger.records.field_values import names
@@ -18,6 +18,15 @@ class AddressedRules(Rules):
     def list_new_addressees(self, change: RecordChange) -> list[str]:
         """Return the units that the change brings in."""
         return [unit for unit in names(change.after.get("to")) if unit not in names(change.before.get("to"))]
+
+    def list_shut_out(self, step: RecordChange) -> Sequence[str]:
+        """Another agency's proposal addresses nobody until it is accepted."""
+        from node.app.sealing.addressee_access import find_shut_out_units  # imported late: few commands seal
+
+        target, units = step.target, self.list_new_addressees(step)
+        if target is None or target.mine is None or target.agency != self.agency or not units:
+            return ()
+        return find_shut_out_units(target.mine.sealed, target.mine.opened.list_compartments(target.record), units)
 
     def list_addressees(self, change: RecordChange) -> Iterable[str]:
         """The sender's steps are for the addressees, and theirs for the sender."""

@@ -147,6 +147,10 @@ class Rules:
         """Return the changes with what only the ledger or the person's answer can add to them. Raises UsageError."""
         return changes
 
+    def list_shut_out(self, step: RecordChange) -> Sequence[str]:
+        """Return those whom a step on a sealed record newly addresses, although they cannot read the record."""
+        return ()
+
     def list_earlier_steps(self, change: RecordChange) -> Sequence[RecordChange]:
         """Return the steps that must be signed before a change, so that it changes nothing else."""
         return ()

@@ -1,7 +1,8 @@
 """The rules for writing exhibits: the mass fits the seizure, only the holder gives, and only the receiver takes."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Final
+from functools import cached_property
+from typing import TYPE_CHECKING, Final
 
 from ledger.records.field_values import decimal, names
 from node.api.calls.records import ShowRequest
@@ -19,6 +20,9 @@ from node.text.labels import amount_text, describe_item
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.entry import EntryId
+
+if TYPE_CHECKING:
+    from node.app.writing.receivers import ReceiverCheck
 
 _RATIO_MAX: Final = 100  # one packet of many is usual, and a wrong unit makes a factor of 1000
 
@@ -49,7 +53,18 @@ class ExhibitRules(Rules):
         fields = {**give.fields, **for_dissolved}
         if can_ask() and not (self.session.json or self.session.yes or give.position):
             fields["to"] = self._resolve_receiver(str(fields["to"]))
-        return read_steps(self.session, give.target, "give", [(give.position, fields)])[0]
+        completed = read_steps(self.session, give.target, "give", [(give.position, fields)])[0]
+        self._receiver_check.confirm_outsider(completed)
+        return completed
+
+    def list_shut_out(self, step: RecordChange) -> Sequence[str]:
+        return self._receiver_check.list_shut_out(step) if step.step == "give" else ()
+
+    @cached_property
+    def _receiver_check(self) -> "ReceiverCheck":
+        from node.app.writing.receivers import ReceiverCheck  # imported late: only a handover needs the members
+
+        return ReceiverCheck(self.session)
 
     def _resolve_receiver(self, typed_name: str) -> str:
         """Return the unit that a word such as "customs" means, if the person agrees: it could be an officer's name."""

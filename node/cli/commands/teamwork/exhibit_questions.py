@@ -32,13 +32,13 @@ NO_DEFAULTS: Final = ExhibitCondition("", "")
 
 
 def register_exhibit(session: Session, seizure: Target | None = None) -> int | WriteResult:
-    """Fill in the form of a new exhibit. An exhibit of a sealed seizure is sealed for the same readers."""
+    """Fill in the form of a new exhibit."""
     from node.cli.commands.write.form import write_form  # imported late: a handover needs no form
 
     answers = Answers("evidence", began_ms=wall_ms())
     if seizure is not None:
         answers.lines["record"], answers.values["record"] = [seizure.record.hex()[:10]], [seizure.record.hex()]
-    return write_form(session, answers, readers=seizure.readers if seizure else None)
+    return write_form(session, answers)
 
 
 def split_trailing_id(

@@ -9,12 +9,13 @@ from keys.errors import UsageError
 from keys.keyfile import KeyOwner
 from keys.translatable import translatable
 from node.app.core.interaction import can_ask
-from node.app.core.plain_text_rules import Readers, is_sealed, refuse_editor
+from node.app.core.plain_text_rules import Readers, refuse_editor
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.fields import parse_fields
 from node.app.forms.normalize import fill_record
 from node.app.writing.path import write_changes, write_record
+from node.app.writing.protection import Protector
 from node.app.writing.read import read_records
 from node.cli.parsing.arguments import Parser, add_fields_from, add_why, list_of, runs
 from node.cli.parsing.field_input import given_fields
@@ -69,7 +70,7 @@ def add(
 
         if type_ or file or edit:
             raise UsageError("--again takes the type and the fields from the void record; correct them afterwards")
-        return write_record(session, *copy_void_record(session, again, has_readers=bool(readers)), readers=readers)
+        return write_record(session, *copy_void_record(session, again), readers=readers)
     if type_ is None and not can_ask():
         fault = translatable("the following arguments are required: {names}", names="type")
         raise UsageError("{fault}; see: {command} --help", fault=fault, command="hamkor add")
@@ -85,7 +86,7 @@ def add(
         return _add_table(session, readers=readers, file=file, type_=type_)
     if edit:
         template = _build_template(type_=type_, fields=fields, file=file)
-        refuse_editor(sealed=is_sealed(template, readers=readers))
+        refuse_editor(sealed=Protector(session).plan(type_, template, readers).is_sealed)
         with typed(session, type_) as text:
             return write_record(session, type_, _edit_until_valid(type_, template, owner, text), readers=readers)
     return write_changes(

@@ -20,6 +20,7 @@ from node.app.forms.questions import questions_of
 from node.app.merging.list_edits import assigned_names
 from node.app.records.correct import changed_fields, current_answers, read_form_correction
 from node.app.writing.path import preview, show_difference, warn_of_plain_step, write_changes
+from node.app.writing.protection import Protector
 from node.app.writing.read import read_correction
 from node.app.writing.target import Target, shown_target
 from node.cli.commands.write.amending import amend
@@ -74,6 +75,7 @@ def fix(session: Session, *, id_: str, fields: list[str], unset: list[str] | Non
 def _fix_by_questions(session: Session, target: Target) -> WriteResult:
     """Ask for the changes, or offer those that were not signed the last time, and sign them."""
     record_id = target.record.hex()
+    session.memory.has_secret_names = Protector(session).is_hidden_record(target)
     changed, earlier_target = _load_unsent(session, target)
     if changed and _confirm_unsent(session, earlier_target, changed):
         target = earlier_target

@@ -14,10 +14,19 @@ from node.app.core.session import Session
 from node.app.forms.fields import parse_fields
 from node.app.forms.normalize import fill_record
 from node.app.forms.questions import Answers, Question, photo_of, questions_of, summarize_answers
-from node.app.records.drafts import drop, keep, list_drafts, may_be_saved
-from node.app.submission.readers import choose_readers, complete_readers, describe_readers, must_choose_readers
+from node.app.records.drafts import (
+    drop,
+    follows_protected_record,
+    keep,
+    list_drafts,
+    may_be_saved,
+    read_drafts,
+    references_in,
+)
+from node.app.submission.readers import choose_readers, describe_readers, must_choose_readers
 from node.app.submission.submit import FormFile, SubmittedRecord, attach_files, submit_form
 from node.app.writing.path import preview, write_record
+from node.app.writing.protection import Protector
 from node.app.writing.read import check_named_fields, read_record
 from node.cli.parsing.arguments import Parser, add_key, list_of
 from node.cli.parsing.options import add_hit, add_readers
@@ -117,9 +126,12 @@ def write_form(session: Session, answers: Answers, *, readers: Readers = None) -
     is_asked = not session.yes and must_choose_readers(answers, readers)
     readers = choose_readers(session, answers, readers)
     answers.given = {name: value for name, value in answers.given.items() if name != "counting_agency"}
-    is_secret = is_sealed(answers.given, readers=readers)
-    is_saved = may_be_saved(answers, readers)
-    who_reads = describe_readers(session, type_, answers.given, readers)  # a wrong name shows before anything is typed
+    protector = Protector(session)
+    protection = protector.plan(type_, answers.given | references_in(answers), readers)
+    who_reads = protector.describe_readers(type_, protection)  # a wrong name shows before anything is typed
+    is_secret = protection.is_sealed
+    is_saved = may_be_saved(answers, readers) and not follows_protected_record(session, answers)
+    session.memory.has_secret_names = protector.is_secret_from_node(type_, protection)
     hint = _("To limit who can read it: Ctrl-C, then hamkor {command} --to WHO").format(
         command=_resume_command(session, answers)
     )
@@ -149,9 +161,11 @@ def _review_until_valid(session: Session, questions: Sequence[Question], answers
     """Show the summary with the record's readers, until the officer wants to sign answers that fit together."""
 
     def show_readers() -> None:
-        fields = answers.fields(questions)
-        all_readers = complete_readers(session, answers.type, fields, readers)
-        session.memory.readers_shown = describe_readers(session, answers.type, fields, all_readers)
+        try:
+            session.memory.readers_shown = describe_readers(session, answers.type, answers.fields(questions), readers)
+        except HamkorError as error:  # the officer can still change the answer that causes it
+            alarm(translate(error.told))
+            return
         _print_wrapped(session.memory.readers_shown)
 
     while True:
@@ -187,7 +201,7 @@ def _submit_with_retries(
             if not agreed(_("Try again?")):
                 raise KeyboardInterrupt from None
         except HamkorError as error:
-            if not is_kept(error) and not is_sealed(answers.given, readers=readers):
+            if not is_kept(error) and str(answers.began_ms) in read_drafts(session):
                 command = _resume_command(session, answers)
                 note(_("Not sent, but saved as a draft; to continue: hamkor {command}").format(command=command))
             raise

@@ -11,11 +11,9 @@ from typing import NamedTuple
 
 import pytest
 
-from node.cli.parsing.reading_commands import READING
-from node.cli.toplevel.parser import build_parser
 from node.text.changes import change_lines
 from node.text.labels import is_bookkeeping
-from tests.support.command_table import leaves
+from tests.support.command_table import list_writing_commands
 from tests.support.record_examples import add_example, example_words
 
 PLATE = "01A555AA"
@@ -182,11 +180,6 @@ CASES = {
     "erase": [Case("case", "erase {id} --reason Unlawful --yes")],
     "review erase": [Case("case", "review erase {id} --reason Old --yes")],
 }
-WRITE_NO_RECORD = """
-    agency audit backup certify charter completion copy council found heads help hit init invite join lock officer
-    offline online peers reindex rekey restore revoke run setup stick stolen team text types unit unlink unlock verify
-    version
-""".split()  # noqa: SIM905  # with their subcommands
 ENDINGS = {  # the ways in which a record of a type ends
     "alert": ["alert cancel {id} Found", "alert send --update {id} Armed", "fix {id} valid_until=2025-01-01"],
     "case": ["fix {id} status=closed"],
@@ -202,9 +195,7 @@ QUICK = {"link"}
 
 
 def test_every_writing_command_has_a_case():
-    commands = {name.removeprefix("hamkor ") for name, _parser in leaves(build_parser())}
-    writing = {name for name in commands - READING if name.split()[0] not in WRITE_NO_RECORD}
-    assert writing | {"conflicts"} == CASES.keys()
+    assert list_writing_commands() == CASES.keys()
 
 
 def read_all(town):

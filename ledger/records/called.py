@@ -1,0 +1,31 @@
+"""Decides whom the `to` of a handover calls (SPEC.md 11.4). Taking, the lists and the write rules all ask here."""
+
+import re
+from collections.abc import Callable
+from typing import Final
+
+from ledger.authority.evaluate import Authority, Standing
+
+_WORD: Final = re.compile(r"\w+")
+
+
+def is_called(authority: Authority, standing: Standing, name: str, fold: Callable[[str], str]) -> bool:
+    """Return True if the folded `name` is a key's unit or agency, or consists of words of its officer's name.
+
+    `fold` makes different spellings of a name equal.
+    """
+    if is_called_by_place(authority, standing, name):
+        return True
+    words = set(_WORD.findall(name))
+    return standing.rank == "officer" and bool(words) and words <= set(_WORD.findall(fold(standing.name)))
+
+
+def is_called_by_place(authority: Authority, standing: Standing, name: str) -> bool:
+    """Return True if the folded `name` is a key's unit or agency."""
+    return bool(name) and name in (standing.agency, authority.unit_under(standing))
+
+
+def list_called(authority: Authority, to: object, fold: Callable[[str], str]) -> list[Standing]:
+    """Return the present certificates of all keys that `to` calls, also of those that have ended. Cost: O(keys)."""
+    name = fold(to).strip() if isinstance(to, str) else ""
+    return [standing for standing in authority.standings.values() if is_called(authority, standing, name, fold)]

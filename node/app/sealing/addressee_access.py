@@ -1,0 +1,67 @@
+"""Checks that whoever a sealed record is addressed to can read it, and offers to share it with those who cannot."""
+
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING
+
+from keys.errors import HamkorError, UsageError
+from keys.signing import PublicKey
+from keys.translatable import translatable
+from ledger.compartments.scope import compartment
+from node.app.core.input_errors import as_usage_error
+from node.app.core.interaction import agreed, notify
+from node.app.core.session import Session
+from node.app.sealing.parse_readers import build_directory
+from node.app.sealing.share import check_may_share, notify_of_sharing, tell_command
+from node.client.sealed_access import DecryptedView, Sealed
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
+from protocol.compartment import Definition, definition
+from protocol.entry import EntryId
+
+if TYPE_CHECKING:
+    from ledger.authority.evaluate import Standing
+
+
+def find_shut_out_units(sealed: Sealed, audiences: Iterable[Definition], units: Iterable[str]) -> list[str]:
+    """Return those of the units in which nobody who could respond is among these audiences."""
+    readers, careers = _list_readers(sealed, audiences), sealed.postings.careers
+    return [unit for unit in units if _are_shut_out(careers.list_staff(unit), readers)]
+
+
+def can_any_read(view: DecryptedView, record: EntryId, people: "Sequence[Standing]") -> bool:
+    """Return whether one of these people is a reader of a decrypted record."""
+    return not _are_shut_out(people, _list_readers(view.sealed, view.opened.list_compartments(record)))
+
+
+def cannot_read_notice(names: Iterable[str]) -> Notice:
+    return Notice(_("{units} cannot read it.").format(units=", ".join(names)), is_alarm=True)
+
+
+def offer_to_share(session: Session, view: DecryptedView, record: EntryId, names: Sequence[str]) -> Definition:
+    """Return the audience of these names, once the person has agreed to share a record with them. Nothing is signed.
+
+    Raises UsageError for a script, if the person declines, or if they may not share the record.
+    """
+    with session.node() as node, as_usage_error():
+        audience = definition(build_directory(view.sealed, node, view.ring.public).resolve(names)[0])
+    hint = translatable("share it first: {command}", command=tell_command(record, names))
+    try:
+        check_may_share(view, record, [audience])
+    except HamkorError as error:
+        notify(notice_of(error))
+        hint = translatable("somebody who may share it must first run: {command}", command=tell_command(record, names))
+    else:
+        if session.is_answering:
+            notify(cannot_read_notice(names))
+            notify_of_sharing(view.sealed, [audience])
+            if agreed(_("Share {id} with them?").format(id=record.hex()[:7]), default=False):
+                return audience
+    raise UsageError("{units} cannot read it, so nothing was written", units=", ".join(names), hint=hint)
+
+
+def _list_readers(sealed: Sealed, audiences: Iterable[Definition]) -> set[PublicKey]:
+    return {key for audience in audiences for key in compartment(sealed.held, audience).people}
+
+
+def _are_shut_out(people: "Sequence[Standing]", readers: set[PublicKey]) -> bool:
+    return bool(people) and readers.isdisjoint(person.key for person in people)

@@ -1,0 +1,75 @@
+"""Checks the receiver of an exhibit before a handover is signed: whom the name calls, and whether they can read it."""
+
+from collections.abc import Sequence
+from functools import cached_property
+
+from keys.errors import UsageError
+from ledger.authority.evaluate import Authority, Standing
+from ledger.records.called import is_called_by_place, list_called
+from ledger.search.language.folding import fold
+from node.app.core.interaction import agreed, notify
+from node.app.core.session import Session
+from node.app.forms.defaults import other_units
+from node.app.writing.change import RecordChange
+from node.client.sealed_access import fetch_people
+from node.text.i18n import _
+from node.text.notices import Notice
+
+
+class ReceiverCheck:
+    """Checks the handovers of one command."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+
+    def confirm_outsider(self, give: RecordChange) -> None:
+        """Warn of a name that calls nobody who could take the exhibit. Raises UsageError unless a person confirms."""
+        to = str(give.fields["to"])
+        if self._list_takers(to):
+            return
+        if list_called(self._authority, to, fold):
+            text = _("No other officer answers to {name} now, so the exhibit will wait for nobody.")
+            question = _("Hand it over?")
+        else:
+            text = _("{name} is no unit or officer of this network, so the exhibit will wait for nobody.")
+            question = _("Is the receiver outside the network?")
+        notify(Notice(text.format(name=f"«{to}»"), is_alarm=True))
+        if give.is_sealed:
+            notify(Notice(_("The exhibit is sealed, so only one of its readers can sign for them.")))
+        if self._session.is_answering and not give.position and not agreed(question, default=False):
+            raise UsageError("nothing was changed; nothing was written")
+
+    def list_shut_out(self, give: RecordChange) -> list[str]:
+        """Return the names under which to share a sealed exhibit, if none of those whom it is given to can read it."""
+        from node.app.sealing.addressee_access import can_any_read  # imported late: few exhibits are sealed
+
+        to, exhibit = str(give.fields["to"]), give.target
+        takers = self._list_takers(to)
+        if exhibit is None or exhibit.mine is None or can_any_read(exhibit.mine, exhibit.record, takers):
+            return []
+        if is_called_by_place(self._authority, takers[0], place := fold(to).strip()):
+            return [place]
+        return sorted({f"{taker.agency} {taker.name}" for taker in takers})
+
+    def _list_takers(self, to: str) -> Sequence[Standing]:
+        """Return the officers for whom an exhibit that is given to this name will wait."""
+        giver = self._session.key[1].public
+        called = list_called(self._authority, to, fold)
+        return [key for key in called if key.rank == "officer" and key.ended is None and key.key != giver]
+
+    @cached_property
+    def _authority(self) -> Authority:
+        with self._session.node() as node:
+            return fetch_people(self._session.home.charter(), node).authority
+
+
+def list_receivers(session: Session) -> list[tuple[str, str]]:
+    """Return (name, label) for each other unit, and then for each other officer, to whom an exhibit can be given."""
+    with session.node() as node:
+        authority = fetch_people(session.home.charter(), node).authority
+    giver = session.key[1].public
+    officers = (key for key in authority.standings.values() if key.rank == "officer" and key.ended is None)
+    labels = {
+        (key.name, f"{key.name}, {authority.unit_under(key) or key.agency}") for key in officers if key.key != giver
+    }
+    return [*other_units(session), *sorted(labels)]

@@ -1,0 +1,153 @@
+"""Works out the readers of a new sealed record, from its sources, its addressees and the names that were given."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from keys.errors import LocalError, UsageError
+from keys.translatable import translatable
+from ledger.compartments.lists import members_of
+from ledger.compartments.scope import compartment
+from ledger.compartments.shared_node import is_shown_by_node
+from ledger.records.field_values import names
+from node.app.core.input_errors import as_usage_error
+from node.app.core.plain_text_rules import Readers, never_plain
+from node.app.core.session import Session
+from node.app.sealing.addressee_access import cannot_read_notice, find_shut_out_units
+from node.app.sealing.parse_readers import Directory, build_directory
+from node.app.sealing.seal import choose_audience, clarify_readers, describe_audiences
+from node.app.sealing.share import check_may_share, tell_command
+from node.app.writing.addressees import ADDRESSED
+from node.app.writing.sources import RecordSource
+from node.client.sealed_access import DecryptedView, Sealed, fetch
+from node.text.i18n import _
+from node.text.notices import Notice
+from protocol.codec import Value
+from protocol.compartment import Definition, definition
+
+
+@dataclass(frozen=True, slots=True)
+class PlannedReaders:
+    """The readers for whom a record is sealed, and those with whom it is then shared. See `Protection`."""
+
+    readers: Readers
+    told: tuple[Definition, ...] = ()
+    notices: tuple[Notice, ...] = ()
+    is_widened: bool = False
+
+
+class ReaderPlanner:
+    """Plans the readers of one command's records. It needs no passphrase, and fetches the members only if it must."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._audiences: dict[tuple[object, ...], Definition] = {}
+
+    def plan(
+        self, type_name: str, fields: Mapping[str, Value], readers: Readers, sources: Sequence[RecordSource]
+    ) -> PlannedReaders:
+        """Return the readers of a record that is sealed, or that is made from a sealed one. Raises HamkorError."""
+        sealed_sources = [(source, source.view) for source in sources if source.view is not None]
+        planned = PlannedReaders(readers)
+        if sealed_sources and not readers:
+            planned = self._inherit(*sealed_sources[0])
+        if type_name in ADDRESSED:
+            planned = self._reach_addressees(type_name, fields, planned, sources)
+        for source, view in sealed_sources:
+            audiences = [self.resolve(type_name, fields, planned.readers), *planned.told]
+            if further := self._list_further(audiences, view.opened.list_compartments(source.id)):
+                check_may_share(view, source.id, further)
+        return planned
+
+    def resolve(self, type_name: str, fields: Mapping[str, Value], readers: Readers) -> Definition:
+        """Return the compartment for which a record will be sealed. Raises UsageError if a name is unknown."""
+        if isinstance(readers, Definition):
+            return readers
+        key = type_name, tuple(readers or ()), never_plain(fields), "" if readers else repr(fields.get("handling"))
+        if key not in self._audiences:
+            directory = self._members[1]
+            with self._session.node() as node:
+                readers = clarify_readers(self._session, node, directory, readers)
+            self._audiences[key] = choose_audience(directory, type_name, fields, readers)
+        return self._audiences[key]
+
+    def describe(self, audiences: Sequence[Definition]) -> str:
+        """Return the sentence that names everybody in these audiences."""
+        return describe_audiences(self._members[0], audiences)
+
+    def is_read_by_node(self, audiences: Sequence[Definition]) -> bool:
+        """Return whether the home's node decrypts what is sealed for these audiences."""
+        sealed = self._members[0]
+        node_key = sealed.node_key
+        return node_key is not None and any(is_shown_by_node(sealed.held, node_key, where) for where in audiences)
+
+    @cached_property
+    def _members(self) -> tuple[Sealed, Directory]:
+        with self._session.node() as node:
+            sealed = fetch(self._session.home, node, ())
+            return sealed, build_directory(sealed, node, self._session.key[1].public)
+
+    def _inherit(self, source: RecordSource, view: DecryptedView) -> PlannedReaders:
+        """Return a source's present readers. A record must be sealed for a compartment that its writer is in."""
+        compartments, key = view.opened.list_compartments(source.id), self._session.key[1].public
+        home = next((where for where in compartments if key in compartment(view.sealed.held, where).people), None)
+        if home is None:
+            hint = translatable(
+                "one of its readers can share it; to see who they are: hamkor show {id}", id=source.short
+            )
+            raise LocalError("you are no longer a reader of {id}", id=source.short, hint=hint)
+        told = tuple(where for where in compartments if where != home)
+        return PlannedReaders(home, told, (Notice(_("It is sealed for the readers of {id}.").format(id=source.short)),))
+
+    def _reach_addressees(
+        self, type_name: str, fields: Mapping[str, Value], planned: PlannedReaders, sources: Sequence[RecordSource]
+    ) -> PlannedReaders:
+        """Add the new addressees who could not read a record, for a person to confirm. A script is refused."""
+        if not (addressees := names(fields.get("to"))):
+            return planned
+        audience = self.resolve(type_name, fields, planned.readers)
+        sealed, directory = self._members
+        shut_out = find_shut_out_units(sealed, [audience, *planned.told], addressees)
+        kept_units = {unit for source in sources for unit in source.addressees}
+        if warned := [unit for unit in shut_out if unit in kept_units]:
+            planned = replace(planned, notices=(*planned.notices, cannot_read_notice(warned)))
+        new_units = [unit for unit in shut_out if unit not in kept_units]
+        if not new_units:
+            return planned
+        if not self._session.is_answering:
+            raise _shut_out_error(new_units, planned.readers, sources)
+        text = _("{units} could not read what is addressed to them, so they are added to the readers.")
+        notices = (*planned.notices, Notice(text.format(units=", ".join(new_units))))
+        if isinstance(planned.readers, list) and audience.owner is None:
+            return PlannedReaders([*new_units, *planned.readers], planned.told, notices, is_widened=True)
+        with as_usage_error():
+            added = definition(directory.resolve(new_units)[0])
+        return PlannedReaders(planned.readers, (*planned.told, added), notices, is_widened=True)
+
+    def _list_further(self, audiences: Sequence[Definition], present: Sequence[Definition]) -> list[Definition]:
+        """Return the parts of these audiences that go beyond the `present` ones. Any other list does: it can grow."""
+        further = []
+        for audience in (audience for audience in audiences if audience not in present):
+            if audience.owner is not None:
+                further.append(audience)
+                continue
+            catalogue = self._members[0].held
+            readers = {reader for where in present for reader in members_of(catalogue, where)}
+            people = frozenset().union(*map(catalogue.people.of, readers))
+            others = [
+                reader
+                for reader in audience.readers
+                if reader not in readers and not frozenset() < catalogue.people.of(reader) <= people
+            ]
+            if others:
+                further.append(definition(others))
+        return further
+
+
+def _shut_out_error(units: Sequence[str], readers: Readers, sources: Sequence[RecordSource]) -> UsageError:
+    """Return the refusal for a script, with what it must do first."""
+    if isinstance(readers, list) or not sources:
+        hint = translatable("add them to the readers: --to {units}", units=",".join(units))
+    else:
+        hint = translatable("share it first: {command}", command=tell_command(sources[0].id, units))
+    return UsageError("{units} cannot read it, so nothing was written", units=", ".join(units), hint=hint)

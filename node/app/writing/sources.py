@@ -1,0 +1,138 @@
+"""Finds the records that a change refers to: those that a new record is made from, and any other that it names."""
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+from keys.errors import UsageError
+from ledger.records.field_values import names
+from ledger.records.imported import IMPORT_FIELDS
+from node.api.calls.records import RecordAnswer, RecordRequest, ShowRequest
+from node.api.calls.status import WRITTEN_AGAIN
+from node.api.request import as_value, send
+from node.app.core.session import Session
+from protocol.codec import Value
+from protocol.entry import EntryId
+
+if TYPE_CHECKING:
+    from node.client.sealed_access import DecryptedView
+
+_SOURCE_RELATIONS: Final = ("cancels", "updates", WRITTEN_AGAIN)
+_HASH_FIELDS: Final = IMPORT_FIELDS | {"sha256", "chunks", "key"}  # they look like ids, and are none
+_ID: Final = re.compile(r"(?<!\+)\b[0-9a-f]{7,64}\b")  # no output shows fewer digits, and + begins a phone number
+
+
+@dataclass(frozen=True, slots=True)
+class RecordSource:
+    """A record from which another is made. If it is sealed, `view` has it decrypted."""
+
+    id: EntryId
+    agency: str
+    mark: str
+    addressees: tuple[str, ...]
+    view: "DecryptedView | None" = None
+
+    @property
+    def short(self) -> str:
+        return self.id.hex()[:7]
+
+
+def list_source_ids(type_name: str, fields: Mapping[str, Value]) -> list[str]:
+    """Return the ids of what a new record is made from: an exhibit's seizure, an earlier alert, or a void original."""
+    ids = names(fields.get("record")) if type_name == "evidence" else []
+    links = fields.get("links")
+    for link in links if isinstance(links, list) else ():
+        if isinstance(link, dict) and link.get("relation") in _SOURCE_RELATIONS:
+            ids.append(str(link.get("to")))
+    return [id_ for id_ in map(str.lower, ids) if _ID.fullmatch(id_)]
+
+
+def find_ids(value: Value) -> Iterator[str]:
+    """Yield each word in a value that may be an id or its beginning, whichever field or text it stands in."""
+    if isinstance(value, str):
+        yield from _ID.findall(value)
+    elif isinstance(value, list):
+        for element in value:
+            yield from find_ids(element)
+    elif isinstance(value, dict):
+        for name, element in value.items():
+            if name not in _HASH_FIELDS:
+                yield from find_ids(element)
+
+
+class RecordFinder:
+    """Looks up the ids of one command, each only once. It logs no reading, since it returns no marked content."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._answers: dict[str, RecordAnswer | EntryId | None] = {}
+        self._views: dict[EntryId, DecryptedView | None] = {}
+
+    def find_sealed(self, prefix: str) -> EntryId | None:
+        """Return the id of the sealed entry that begins with `prefix`, or None if there is none."""
+        answer = self._look_up(prefix)
+        return answer if isinstance(answer, bytes) else None
+
+    def decrypt(self, entry_id: EntryId) -> "DecryptedView | None":
+        """Return a view that has a sealed entry with its record, or None if the officer cannot read it."""
+        from node.app.reading.sealed import decrypt_thread  # imported late: it loads the ciphers
+
+        if entry_id not in self._views:
+            with self._session.node() as node:
+                view = decrypt_thread(self._session, node, entry_id)
+            self._views[entry_id] = view if view is not None and entry_id in view.opened.records.items else None
+        return self._views[entry_id]
+
+    def find_source(self, prefix: str) -> RecordSource | None:
+        """Return the record with this id, or None if no record that counts has it.
+
+        Raises LocalError if it is sealed for others.
+        """
+        answer = self._look_up(prefix)
+        if isinstance(answer, bytes):
+            return self._describe_sealed(answer)
+        return None if answer is None else _to_source(answer)
+
+    def _describe_sealed(self, entry_id: EntryId) -> RecordSource:
+        from node.app.reading.sealed import cannot_decrypt_error  # imported late: it loads the ciphers
+
+        view = self.decrypt(entry_id)
+        if view is None:
+            raise cannot_decrypt_error(entry_id.hex())
+        record = view.opened.records.record_of(entry_id)
+        if view.opened.records.thread(record):
+            request = RecordRequest(prefix=record.hex(), merge_proposal=False)
+            answer = request.answer_from(view.desk.look_up(request.as_map()))
+            if answer is not None and "record" in answer:
+                return _to_source(answer, view)
+        # The record is void, so no index has it.
+        author = view.sealed.held.people.authority.of(view.opened.records.items[entry_id].entry.key)
+        return RecordSource(record, author.agency if author else "", view.opened.mark(record), (), view)
+
+    def _look_up(self, prefix: str) -> RecordAnswer | EntryId | None:
+        """Return the node's answer for a plain record, the whole id of a sealed entry, or None for anything else."""
+        if prefix not in self._answers:
+            try:
+                answer = send(self._session, RecordRequest(prefix=prefix, merge_proposal=False))
+            except UsageError:
+                self._answers[prefix] = self._find_erased_sealed(prefix)
+            else:
+                if answer is None or "record" in answer:
+                    self._answers[prefix] = answer
+                else:
+                    self._answers[prefix] = EntryId(bytes.fromhex(answer["sealed"]))
+        return self._answers[prefix]
+
+    def _find_erased_sealed(self, prefix: str) -> EntryId | None:
+        """Return the id of a sealed entry whose text is closed or erased. A tie to it is still a secret."""
+        try:
+            entry = send(self._session, ShowRequest(prefix=prefix))
+        except UsageError:  # several ids begin like this, so it names none of them
+            return None
+        return EntryId(bytes.fromhex(entry["id"])) if entry is not None and entry["kind"] == "sealed" else None
+
+
+def _to_source(answer: RecordAnswer, view: "DecryptedView | None" = None) -> RecordSource:
+    addressees = tuple(names(as_value(answer.get("to"))))
+    return RecordSource(EntryId(answer["record"]), answer["agency"], answer["marked"], addressees, view)

@@ -1,0 +1,58 @@
+"""What a new record names is looked up in sealed records too, and a node learns no name that it cannot read."""
+
+from contextlib import contextmanager, nullcontext
+from unittest.mock import patch
+
+import pytest
+
+from node.client import connection
+from tests.histories.shifts import running
+from tests.support.sealed_town import town
+
+__all__ = ["town"]
+PLATES = {"plain": "40C555DA", "for the officer": "30B123CA", "for the node": "10A111AA", "marked": "20D222DD"}
+SEIZURE = "add seizure seized_at=2026-03-14 region=Buxoro 'items=heroin 1 kg powder' suspects='Zarbofov Olim'"
+
+
+def add_known_plates(town):
+    town.ok(f"add vehicle plate={PLATES['plain']}", "Karimov")
+    town.ok(f"alert send --to scc-hq --target {PLATES['for the officer']} Stop --sealed --yes", "Tosheva")
+    town.ok(f"add vehicle plate={PLATES['for the node']} --to scc-hq --yes", "Karimov")
+    town.ok(f"add vehicle plate={PLATES['marked']} handling.tlp=AMBER", "Karimov")
+
+
+def list_warned(town, more):
+    said = town.ok(f"{SEIZURE} vehicles='{'; '.join(PLATES.values())}' --yes {more}", "Tosheva")
+    return [name for name, plate in PLATES.items() if f"{plate} is also known" in said], said
+
+
+@contextmanager
+def overhearing():
+    """Yield the list of all that is sent to a running node."""
+    sent, framed = [], connection.framed
+    with patch.object(connection, "framed", lambda *parts: sent.append(repr(parts)) or framed(*parts)):
+        yield sent
+
+
+def test_a_sealed_alert_that_only_the_officer_reads_warns_as_a_plain_one_does(town):
+    add_known_plates(town)
+    warned, said = list_warned(town, "")
+    assert warned == ["plain", "for the officer", "for the node"]
+    assert f"{PLATES['for the officer']} is also known: 1 alert" in said
+
+
+@pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize("is_home_closed", [False, True])
+def test_a_node_that_cannot_read_a_record_hears_none_of_its_names(town, is_home_closed):
+    add_known_plates(town)
+    closed = patch("node.app.reading.private_search.is_closed", lambda _home: True) if is_home_closed else nullcontext()
+    with running("mia-hq"), overhearing() as sent, closed:
+        town.ok("find type:vehicle")  # the index has caught up
+        warned, said = list_warned(town, "--to scc-hq --why 'case 7'")
+        assert sent
+        assert [request for request in sent if any(word in request for word in ("Zarbof", *PLATES.values()))] == []
+        assert warned == (["for the officer", "for the node"] if is_home_closed else [*PLATES])
+        assert ("NOT searched" in said) == is_home_closed
+        assert len(town.json("consultations")["pending"]) == (not is_home_closed)

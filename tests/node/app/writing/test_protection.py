@@ -1,0 +1,220 @@
+"""What a record takes from its source, and what a sender is told about addressees who cannot read it."""
+
+import json
+from pathlib import Path
+from unittest.mock import patch
+
+import pytest
+
+from node.app.writing.protection import Protector
+from node.app.writing.sources import find_ids
+from protocol.schema import step_schemas, type_names, type_schema
+from tests.support.record_examples import add_example
+from tests.support.sealed_town import answering
+
+WHY = "--why 'case 7'"
+GIVE = "evidence give {} --seal A1 --mass 10 --to "
+
+
+def exhibit_of(town, seizure, more="", by="Karimov"):
+    return town.json(f"add evidence exhibit_no=1 object=Zarbof record={seizure} {more}", by)["ids"][0]
+
+
+def reads(town, record, officer):
+    """Return whether an officer reads a record at a node that cannot."""
+    town.carry("mia-hq", "imt-4")
+    return town.json(f"show {record} {WHY}", officer, "imt-4")["kind"] == "record"
+
+
+def question(town, more=""):
+    return town.json(f"add rfi to=mia-hq urgency=urgent question=Qorakol {more} --to mia-hq --yes", "Karimov")["ids"][0]
+
+
+def as_released():
+    """Write as releases did, which had no stage for protection."""
+    return patch.object(Protector, "_refuse_sealed_ids", lambda *_: None)
+
+
+def test_an_exhibit_takes_the_mark_and_all_present_readers_of_its_seizure(town):
+    town.ok("readers shamol --add Saidov --yes", "Karimov")
+    seizure = add_example(town, "seizure", "handling.tlp=AMBER handling.codes=H1 --to shamol --yes")
+    town.ok(f"tell {seizure} --to scc-hq --yes", "Karimov")
+    for writer in ("Karimov", "Tosheva"):  # she was only told, and may not pass an H1 record on
+        status, out, err = town.run(f"add evidence exhibit_no=1 object=Zarbof record={seizure}", writer)
+        assert status == 0
+        assert f"It is marked AMBER H1, because {seizure[:7]} is." in err
+        assert f"It is sealed for the readers of {seizure[:7]}." in err
+        readers = {name for name in ("Saidov", "Tosheva", "Aliyev") if reads(town, out.strip(), name)}
+        assert readers == {"Saidov", "Tosheva"}
+        town.carry("imt-4", "mia-hq")
+
+
+def test_other_readers_need_the_right_to_tell_the_source(town):
+    seizure = add_example(town, "seizure", "handling.codes=H1 --to scc-hq --yes")
+    line = f"add evidence exhibit_no=1 object=Zarbof record={seizure} --yes --to "
+    assert "only mia may share it" in town.refused(line + "Aliyev", "Tosheva")
+    town.ok(line + "Karimov", "Tosheva")
+    town.ok(line + "Aliyev", "Karimov")
+    assert "only its readers can decrypt it" in town.refused(line + "Umarov", "Aliyev")
+
+
+def test_only_the_agency_of_the_source_chooses_a_weaker_mark(town):
+    seizure = add_example(town, "seizure", "handling.tlp=AMBER handling.codes=H1")
+    marks = {}
+    for writer in ("Karimov", "Tosheva"):
+        marks[writer] = town.json(f"show {exhibit_of(town, seizure, 'handling.tlp=GREEN', writer)} {WHY}")["marked"]
+    assert marks == {"Karimov": "H1", "Tosheva": "AMBER H1"}
+    line = f"add evidence exhibit_no=1 object=Zarbof record={seizure} handling.tlp=GREEN"
+    assert f"weaker mark than {seizure[:7]}" in town.ok(line, "Karimov")
+
+
+def test_a_copy_of_a_void_record_keeps_its_readers(town):
+    last = town.report("Earlier", "Saidov")
+    report = town.report("Zarbof --to scc-hq", "Saidov")
+    town.ok(f"revoke Saidov --last {last} --reason Stolen --yes", "mia")
+    copy = town.json(f"add --again {report}", "Karimov")["ids"][0]
+    assert (reads(town, copy, "Tosheva"), reads(town, copy, "Aliyev")) == (True, False)
+
+
+def test_an_end_keeps_the_readers_of_its_alert_when_the_cancellation_has_others(town):
+    alert = town.json("alert send --to scc-hq --target 01A555AA Stop --sealed --yes", "Karimov")["ids"][0]
+    cancellation = town.json(f"alert send --cancel {alert} --to imt-4 Found --yes", "Karimov")["ids"][0]
+    town.carry("mia-hq", "scc-hq")
+    assert "01A555AA" not in town.run("wanted", at="scc-hq")[1]
+    assert town.json(f"show {cancellation}", "Tosheva", "scc-hq")["kind"] == "sealed"
+
+
+def list_id_fields(schema, path=()):
+    if isinstance(schema, dict):
+        if str(schema.get("$ref", "")).endswith("/record"):
+            yield path
+        for name, part in schema.get("properties", {}).items():
+            yield from list_id_fields(part, (*path, name))
+        yield from list_id_fields(schema.get("items"), path)
+
+
+def test_no_field_that_can_hold_an_id_is_exempt_from_the_check():
+    schemas = [schema for name in type_names() for schema in (type_schema(name), *step_schemas(name).values())]
+    paths = {path for schema in schemas for path in list_id_fields(schema)}
+    assert {("record",), ("records",), ("to",)} <= paths
+    assert all([*find_ids({path[-1]: ["ab" * 32]})] for path in paths)
+
+
+def test_a_plain_record_that_names_a_sealed_one_can_still_be_corrected_and_handed_over(town):
+    seizure = add_example(town, "seizure", "--to mia-hq --yes")
+    exhibit = town.json("add evidence exhibit_no=1 object=bag", "Karimov")["ids"][0]
+    alert = town.json("alert send --to scc-hq Stop", "Karimov")["ids"][0]
+    with as_released():
+        town.ok(f"fix {exhibit} record={seizure}", "Karimov")
+        town.ok(f"link {alert} {seizure}", "Karimov")
+    town.ok(f"fix {exhibit} object=sack", "Karimov")
+    town.ok(GIVE.format(exhibit) + "scc-hq", "Karimov")
+    town.ok(f"alert send --update {alert} Wait", "Karimov")
+    town.ok(f"link {alert} {seizure} --remove", "Karimov")
+    town.ok(f"fix {exhibit} --unset record", "Karimov")
+    assert "would reveal it" in town.refused(f"fix {exhibit} record={seizure}", "Karimov")
+
+
+def test_an_outsider_may_ask_for_a_sealed_record_but_not_link_to_it_even_when_it_is_closed(town):
+    report = town.report("Zarbof --to mia-hq")
+    town.ok(f"ask mia-hq 'Please share {report[:10]}'", "Tosheva")
+    town.ok(f"erase {report} --reason Unlawful --yes", "Karimov")
+    assert "would reveal it" in town.refused(f"add case title=Open links[0].to={report}", "Tosheva")
+
+
+def test_a_script_is_refused_with_the_line_that_lets_the_addressee_read(town):
+    rfi = question(town)
+    refusal = town.refused(f"fix {rfi} to=scc-hq", "Karimov")
+    assert "scc-hq cannot read it" in refusal
+    town.ok(refusal[refusal.index("hamkor tell") :].removeprefix("hamkor ") + " --yes", "Karimov")
+    town.ok(f"fix {rfi} to=scc-hq", "Karimov")
+
+
+def test_a_person_is_offered_to_share_in_the_same_step(town):
+    rfi = question(town)
+    with answering("no"):
+        town.refused(f"fix {rfi} to=scc-hq", "Karimov")
+    assert not reads(town, rfi, "Tosheva")
+    with answering("yes") as questions:
+        assert f"{rfi[:7]} is shared with scc/scc-hq" in town.ok(f"fix {rfi} to=scc-hq", "Karimov")
+    assert questions == [f"Share {rfi[:7]} with them?"]
+    assert reads(town, rfi, "Tosheva")
+
+
+def test_who_may_not_share_gets_no_offer(town):
+    exhibit = town.json("add evidence exhibit_no=1 object=bag handling.codes=H2 --to scc-hq --yes", "Karimov")["ids"][0]
+    town.ok(GIVE.format(exhibit) + "scc-hq", "Karimov")
+    town.ok(f"evidence take {exhibit} --seal A1 --mass 10", "Tosheva")
+    with answering():
+        refusal = town.refused(GIVE.format(exhibit) + "Aliyev", "Tosheva")
+    assert "only mia may share it" in refusal
+    assert f"hamkor tell {exhibit[:10]} --to 'scc Aliyev'" in refusal
+
+
+def test_the_addressees_of_a_new_record_become_readers_only_if_a_person_confirms(town):
+    line = "add rfi to=scc-hq urgency=urgent question=Qorakol --to Saidov"
+    assert "--to scc-hq" in town.refused(f"{line} --yes", "Karimov")
+    with answering("no"):
+        town.refused(line, "Karimov")
+    with answering("yes"):
+        _status, out, err = town.run(line, "Karimov")
+    assert "they are added to the readers" in err
+    assert reads(town, out.strip(), "Tosheva")
+
+
+def test_the_sender_sees_who_cannot_read_and_a_cancellation_only_warns(town):
+    town.ok("readers shamol --add mia-hq,scc-hq --yes", "Karimov")
+    fields = "kind=alert status=actual to=scc-hq instruction=Stop"
+    alert = town.json(f"add alert {fields} --to shamol --yes", "Karimov")["ids"][0]
+    exhibit = town.json("add evidence exhibit_no=1 object=bag --to shamol --yes", "Karimov")["ids"][0]
+    town.ok("add rfi to=scc-hq urgency=urgent question=Qorakol --to shamol --yes", "Karimov")
+    town.ok(GIVE.format(exhibit) + "scc-hq", "Karimov")
+    boards = ("alert list", "rfi due", "evidence list", "handover")
+    assert not any("CANNOT READ IT" in town.ok(board) for board in boards)
+    town.ok("readers shamol --remove scc-hq --yes", "Karimov")
+    assert [board for board in boards if "CANNOT READ IT" not in town.ok(board)] == []
+    assert "scc-hq cannot read it." in town.ok(f"alert cancel {alert} Found", "Karimov")
+
+
+def test_the_sender_sees_that_a_unit_has_no_officers_left(town):
+    exhibit = town.json("add evidence exhibit_no=1 object=bag", "Karimov")["ids"][0]
+    for line in ("ask scc-hq Who?", "alert send --to scc-hq Stop", GIVE.format(exhibit) + "scc-hq"):
+        town.ok(line, "Karimov")
+    town.ok("certify Tosheva --unit imt-4 --yes", "scc")
+    assert all("NO OFFICERS LEFT" in town.ok(board) for board in ("alert list", "rfi due", "evidence list"))
+    assert town.json("rfi due")["rows"][0]["units"][0]["obstacle"] == "no_officers"
+
+
+@pytest.mark.parametrize(
+    ("to", "waits"), [("Yusupova", True), ("дилноза", True), ("Yusupova Aziza", False), ("hq", False)]
+)
+def test_an_exhibit_waits_for_whom_its_name_calls_and_a_script_is_warned_of_an_outsider(town, to, waits):
+    town.hire("Yusupova Dilnoza", "scc", "scc-hq", "Yusupova")
+    exhibit = town.json("add evidence exhibit_no=E-71 object=bag", "Karimov")["ids"][0]
+    assert ("will wait for nobody" in town.ok(GIVE.format(exhibit) + f"'{to}'", "Karimov")) != waits
+    assert ("E-71" in town.ok("handover", "Yusupova").partition("what changed")[0]) == waits
+    assert "E-71" not in town.ok("handover", "Tosheva").partition("what changed")[0]
+
+
+def test_a_person_confirms_a_receiver_who_is_outside_the_network(town):
+    exhibit = town.json("add evidence exhibit_no=1 object=bag", "Karimov")["ids"][0]
+    with answering("no") as questions:
+        town.refused(GIVE.format(exhibit) + "Toshevva", "Karimov")
+    assert questions == ["Is the receiver outside the network?"]
+    with answering("yes"):
+        town.ok(GIVE.format(exhibit) + "'State laboratory'", "Karimov")
+    assert [move["give"]["to"] for move in town.json("evidence list")["rows"][0]["moves"]] == ["State laboratory"]
+
+
+def test_an_imported_exhibit_of_a_sealed_seizure_is_not_imported_twice(town):
+    seizures = [add_example(town, "seizure", more) for more in ("", "--to mia-hq --yes", "place=Denov")]
+    rows = [{"exhibit_no": str(number), "object": "bag", "record": id_} for number, id_ in enumerate(seizures)]
+    Path("rows.jsonl").write_text("\n".join(map(json.dumps, rows)))
+    for written in (3, 0):
+        assert town.json("import rows.jsonl --type evidence --yes", "Karimov")["written"] == written
+    listed = town.json("evidence list")["rows"]
+    assert sorted((row["exhibit_no"], bool(row.get("sealed"))) for row in listed) == [
+        ("0", False),
+        ("1", True),
+        ("2", False),
+    ]
