@@ -67,7 +67,7 @@ _WORDS = {
         "drugs": "heroin|opium|hashish|cannabis", "described": "dried {}|narcotic drug {}",
         "countries": "Uzbekistan|Tajikistan", "surnames": "Karimov|Nazarov|Yusupova|Headley|Sumarokov|Kim",
         "given": "Olim|Umid|Sana|Anvar|Jamila", "remarks": "total of 3 packets|signed statement taken|in the boot",
-        "title": "Report for March 2026|LIST|Annex 2|RESTRICTED", "heading": "Surkhandarya Region|Section 1|Part II",
+        "title": "Report for March 2026|LIST|Annex 2|DRAFT", "heading": "Surkhandarya Region|Section 1|Part II",
         "odd heading": "Most dangerous|SOUTHERN ROUTE|Wanted Men", "subtotal": "Subtotal|Daily total|Total for the day",
         "odd subtotal": "For the day|Σ|Day result", "total": "Total|Grand total|TOTAL:",
         "count": "Total: {} persons|Total {}", "post": "Head of department|Prepared by:|Deputy chief",

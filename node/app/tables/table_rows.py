@@ -7,11 +7,12 @@ the format of each column, then to convert it row by row.
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from itertools import islice
+from itertools import islice, takewhile
 from typing import Final
 
 from keys.errors import UsageError
 from ledger.records.field_values import decimal
+from ledger.records.handling import with_mark
 from node.app.tables.carry_map import map_for_header
 from node.app.tables.column_formats import cleaned, is_empty, same_name
 from node.app.tables.column_maps import FieldSource, Map, position_of
@@ -23,6 +24,7 @@ from node.app.tables.rows.row_kinds import RowSorter
 from node.app.tables.rows.row_regions import RegionFinder
 from node.app.tables.rows.row_units import UnitChecker, with_format_words
 from node.app.tables.rows.shown_cells import ShownRow, shown_rows, without_dittos
+from node.app.tables.rows.stamps import Stamp, find_stamps, stamped_mark
 from node.app.tables.sheet import Row, Sheet
 from node.text.i18n import _, translate
 from node.text.labels import label
@@ -82,6 +84,8 @@ class Table:
         self.unread_marking: tuple[int, str, str] | None = None  # the first; see `HeaderColumns.unread_marking`
         self._kept_rows: list[tuple[ShownRow, HeaderColumns]] | None = None  # of a small table, which is read once
         self._scan()
+        self.stamps = self._find_stamps()
+        self.stamped_mark = stamped_mark(self.stamps)
 
     @property
     def total(self) -> int:
@@ -110,6 +114,19 @@ class Table:
                 if plan.column is not None and len(plan.indexes) in (2, 4):
                     see_time(plan, row.cells)
         self._kept_rows = kept_rows if room >= 0 else None
+
+    def _find_stamps(self) -> list[Stamp]:
+        """Return the restrictions that stand above the header, beside it, or in a row that is no record."""
+        rows_above = takewhile(lambda row: row.line < self.header, self.sheet.rows())
+        texts = [(row.line, row.cells) for row in rows_above]
+        for are_unclear in (False, True):
+            listed = self.sorter.listed(are_unclear=are_unclear)
+            texts += [(row.line, [row.text]) for row in listed if row.kind != "header"]
+        stamps = [stamp for line, cells in texts for stamp in find_stamps(line, cells)]
+        for index in self.columns.unread:
+            if (beside := find_stamps(self.header, [self.names[index]])) and index not in self.first_values:
+                stamps += beside
+        return stamps
 
     def _columns_for(self, names: list[str]) -> HeaderColumns:
         """Return how to read the rows under a header. Raises UsageError if the sheet has too many different ones."""
@@ -295,7 +312,9 @@ class Table:
         return imported
 
     def _completed(self, imported: ImportedRow, columns: HeaderColumns) -> ImportedRow:
-        """Return a record with its region settled."""
+        """Return a record with its region settled, and with the mark that is stamped on the table."""
+        if self.stamped_mark and not imported.problem:
+            imported.fields["handling"] = with_mark(imported.fields.get("handling"), self.stamped_mark)
         if self.regions is not None and not imported.problem and not imported.is_hidden:
             country = "" if columns.country is None else cell_at(imported.cells, columns.country)
             try:

@@ -104,7 +104,7 @@ class RowChecker:
                 fields |= {"import_key": row.key, "import_source": source} if source else {"import_key": row.key}
             if (tlp := never_plain(fields)) and not self._options.readers:
                 text = _("TLP {tlp} cannot be written unencrypted:").format(tlp=tlp)
-                return Notice(text, _("write it with hamkor add"))
+                return Notice(text, _("name its readers with --to"))
             if problems := record_problems(type_name, fields):
                 return Notice("; ".join(_describe_problem(problem, fields, self._names) for problem in problems))
             body = encode_record(type_name, fields)

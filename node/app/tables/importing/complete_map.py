@@ -10,6 +10,7 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from ledger.records.handling import strictest
 from ledger.search.language.folding import fold
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
@@ -94,7 +95,21 @@ def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
 
 
 def check_markings_read(table: Table) -> None:
-    """Raise UsageError if a column that restricts its rows would be left out, although the map does not say so."""
+    """Raise UsageError if a column that restricts its rows would be left out, although the map does not say so.
+
+    A stamp on the table counts as such a column, until a TLP stamp or the map says which mark it stands for.
+    """
+    is_marked_by_map = any(
+        source.field.startswith("handling.") and strictest(source.value.upper()) for source in table.map.sources
+    )
+    if table.stamps and not table.stamped_mark and not is_marked_by_map:
+        raise UsageError(
+            "nothing was written: line {line} restricts the table ({text}). Write its mark beside that stamp, "
+            "such as TLP:AMBER or TLP:RED.",
+            hint=translatable('or give the mark in a map: "handling.tlp" = {value}', value='{ value = "AMBER" }'),
+            line=table.stamps[0].line,
+            text=table.stamps[0].text[:40],
+        )
     if table.unread_marking is not None:
         index, name, text = table.unread_marking
         raise UsageError(

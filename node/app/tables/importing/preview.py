@@ -86,6 +86,7 @@ class ImportPreview:
     is_node_outdated: bool  # it withholds nothing until it is restarted
     unknown_regions: int  # new seizures that get no region
     stop: Notice | None = None  # why the import would stop
+    stamped_mark: str = ""  # that every record gets, because it is stamped on the table
     sheet: str = ""
     encoding: str = ""  # of a CSV file
     map: Map | None = None  # give it as `ImportOptions.map` to import the table exactly like this
@@ -167,6 +168,7 @@ class PreviewBuilder:
         first_rows = islice(table.shown_data(), _FIRST_ROWS_MAX) if self._ranges else ()
         return replace(
             preview,
+            stamped_mark=table.stamped_mark,
             sheet=table.sheet.sheet,
             encoding=table.sheet.encoding,
             map=table.map,

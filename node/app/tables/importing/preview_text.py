@@ -175,6 +175,10 @@ def guess_notice(guess: Guess) -> Notice:
 
 
 def _sheet_warnings(preview: ImportPreview) -> Iterator[Notice]:
+    if preview.stamped_mark:
+        yield Notice(
+            _("the table is stamped TLP {tlp}, so every record gets that mark").format(tlp=preview.stamped_mark)
+        )
     if preview.counts.hidden:
         text = _("rows that are hidden in the sheet, and left out: {count}").format(count=preview.counts.hidden)
         yield Notice(text, _("to import them, unhide them, or use a column map with [options] hidden = true"))
