@@ -31,9 +31,12 @@ def find(node: Node, words: str, *, limit: int = 50, why: str = "") -> FindAnswe
     """Return up to `limit` records that match a query, newest first. "total" counts up to 10,000 matches."""
     from node.api.calls.search import FindRequest
     from node.client.queries import read_query
+    from node.client.searches import find_either, find_phrase_query
 
     purpose = _purpose(why, "find")
-    return send(node, FindRequest(words=read_query(node, words, purpose), limit=limit, total=True, **purpose))
+    query = read_query(node, words, purpose)
+    request = FindRequest(words=query, limit=limit, total=True, **purpose)
+    return find_either(node, request, find_phrase_query(node, query, purpose))
 
 
 def show(node: Node, record: str, *, history: bool = False, why: str = "") -> ShowAnswer | None:

@@ -3,16 +3,15 @@
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
+from ledger.records.seized_items import without_calculated_mass
 from node.text.i18n import _, noted
 from node.text.labels import (
     MAIN_PARTS,
-    MASS_PARTS,
     amount_text,
     code_label,
     describe_item,
     describe_set_fields,
     format_amount_for_reader,
-    has_calculated_mass,
     is_bookkeeping,
     label,
     label_beside,
@@ -109,10 +108,10 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
         if not isinstance(drug, dict) or not isinstance(old_drug, dict):
             yield _addition(describe_item(drug))
             if isinstance(drug, dict):
-                for name in sorted(_stated_parts(drug).keys() - MAIN_PARTS):
+                for name in sorted(without_calculated_mass(drug).keys() - MAIN_PARTS):
                     yield f"{describe_item(drug)}: {label(name)} {_format_value(name, drug[name])}"
             continue
-        changed_names = _differing_names(_stated_parts(old_drug), _stated_parts(drug))
+        changed_names = _differing_names(without_calculated_mass(old_drug), without_calculated_mass(drug))
         changed_names = changed_names or _differing_names(old_drug, drug)
         if changed_names & MAIN_PARTS == {"amount"}:
             unit = str(drug["unit"])
@@ -126,12 +125,6 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
             old, new = (or_not_stated(_format_value(name, version.get(name, ""))) for version in (old_drug, drug))
             yield f"{describe_item(drug)}: {label(name)} {old} → {new}"
     yield from (_removal(describe_item(drug)) for drug in old_items[len(new_items) :])
-
-
-def _stated_parts(drug: Mapping[str, Value]) -> dict[str, Value]:
-    """Return the parts of a seized drug, without its mass if that was only calculated from the amount."""
-    is_calculated = has_calculated_mass(drug)
-    return {name: part for name, part in drug.items() if not (is_calculated and name in MASS_PARTS)}
 
 
 def _differing_names(one: Mapping[str, Value], other: Mapping[str, Value]) -> set[str]:

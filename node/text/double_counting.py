@@ -4,7 +4,7 @@ from typing import TYPE_CHECKING
 
 from node.text.cut_list import cut_list
 from node.text.i18n import _
-from node.text.labels import item_text
+from node.text.labels import item_text, stated_mass_text
 from node.text.notices import Notice
 from node.text.prompter import notice_text
 from protocol import list_limits
@@ -12,7 +12,8 @@ from protocol import list_limits
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from node.api.calls.seizures import CreditedRow, StatsAnswer, UncountedDrugs
+    from node.api.calls.rows import Fields
+    from node.api.calls.seizures import CreditedRow, DifferingAmounts, StatsAnswer, UncountedDrugs
 
 
 def uncounted_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
@@ -24,7 +25,40 @@ def uncounted_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
         Notice(text.format(drugs=", ".join(map(item_text, row["items"])), **row), advice.format(**row))
         for row in listed.rows
     ]
-    return [*notices, *listed.notices(), *map(Notice, _describe_uncompared(stats))]
+    return [*notices, *listed.notices(), *_differing_notices(stats), *map(Notice, _describe_uncompared(stats))]
+
+
+def _differing_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
+    """Say where joined reports disagree, and where a mass is in conflict."""
+    listed, notices = cut_list(stats.get("differing", []), list_limits.DOUBLE_REPORTS, "--json"), []
+    for row in listed.rows:
+        values = {"report": row["report"], "counted": row["counted"], **_describe_sides(row)}
+        if row["report"] == row["counted"]:
+            text = _("IN CONFLICT: {counted} is counted with {ours}, but another correction says {theirs}.")
+            notices.append(Notice(text.format(**values), command=f"hamkor conflicts {row['counted']}"))
+        else:
+            text = _("REPORTS DISAGREE: {counted} is counted with {ours}, but report {report} says {theirs}.")
+            notices.append(Notice(text.format(**values)))
+    return [*notices, *listed.notices()]
+
+
+def _describe_sides(row: "DifferingAmounts") -> dict[str, str]:
+    def describe(items: "Iterable[Fields]") -> str:
+        return ", ".join(item_text(drug) + stated_mass_text(drug) for drug in items) or "–"
+
+    return {"ours": describe(row["counted_items"]), "theirs": describe(row["items"])}
+
+
+def _differing_notes(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
+    """Do as `_differing_notices` does for a printed report, which has no ids."""
+    rows, notes = stats.get("differing", []), []
+    for row in rows[: list_limits.DOUBLE_REPORTS]:
+        if row["report"] == row["counted"]:
+            text = _("A seizure is counted with {ours}, but a conflicting correction says {theirs}.")
+        else:
+            text = _("A joint seizure is counted with {ours}, but its other report says {theirs}.")
+        notes.append(text.format(**_describe_sides(row)))
+    return notes + _count_unlisted(len(rows))
 
 
 def credited_lines(rows: "Iterable[CreditedRow]") -> list[str]:
@@ -46,7 +80,7 @@ def uncounted_notes(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
     )
     drugs = [item_text(drug) for row in stats.get("uncounted", ()) for drug in row["items"]]
     listing = ", ".join(drugs[: list_limits.DOUBLE_REPORTS] + _count_unlisted(len(drugs)))
-    return ([text.format(drugs=listing)] if drugs else []) + _describe_uncompared(stats)
+    return ([text.format(drugs=listing)] if drugs else []) + _differing_notes(stats) + _describe_uncompared(stats)
 
 
 def _describe_uncompared(stats: "StatsAnswer | UncountedDrugs") -> list[str]:

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Final
 
+from ledger.records.seized_items import has_calculated_mass
 from ledger.search.language.gazetteer import (
     UNKNOWN_REGION,
     country_name,
@@ -419,11 +420,6 @@ def describe_item(item: Value) -> str:
     is_unknown = item.get("form") == "unspecified" and not shows_codes()
     shown = item | {"form": ""} if is_unknown or item.get("unit") == item.get("form") else item
     return item_text(shown, keeps_own_code=shows_codes())
-
-
-def has_calculated_mass(drug: Mapping[str, Value]) -> bool:
-    """Return whether a drug's mass was only calculated from its amount, and not stated by a person."""
-    return str(drug.get("mass_from", "")).startswith("amount in ")
 
 
 def stated_mass_text(drug: Mapping[str, Value]) -> str:

@@ -13,6 +13,11 @@ from protocol.zone import local, written
 
 def query_notice(query: str, now_ms: int) -> Notice:
     """Say which period, filters and words an answer is for."""
+    return Notice(_("searched for: {query}").format(query=describe_query(query, now_ms)))
+
+
+def describe_query(query: str, now_ms: int) -> str:
+    """Return a query's period, filters and words as a person would say them."""
     terms, filters = split_query(query)
     parsed = parse_query(query, now_ms)
     parts = []
@@ -27,7 +32,7 @@ def query_notice(query: str, now_ms: int) -> Notice:
     parts += [f"{label(name)}: {', '.join(values)}" for name, values in values_by_name.items()]
     if words := " ".join(word for word, _is_phrase in terms if word):
         parts.append(_("the words «{words}»").format(words=words))
-    return Notice(_("searched for: {query}").format(query="; ".join(parts) or _("all time")))
+    return "; ".join(parts) or _("all time")
 
 
 def describe_values(name: str, values: str, agency_titles: Mapping[str, str] | None = None) -> str:

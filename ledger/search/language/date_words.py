@@ -8,6 +8,7 @@ from datetime import timedelta
 from typing import Final, NamedTuple
 
 from ledger.search.language.folding import fold
+from ledger.search.language.unused_words import empty_words_pattern
 
 _MONTHS: Final = (
     "yanvar january",
@@ -68,9 +69,9 @@ _DISTANCE: Final = re.compile(
     r"(?P<ahead>\+|in |cherez )?(?P<count>[0-9]{1,5})? ?(?P<unit>[a-z]+?)"
     r"(?:(?P<back> (?:ago|nazad|oldin|avval))|(?P<later>dan (?:keyin|song)))?"
 )
-_FILLERS: Final = re.compile(
-    r"(?<![a-z])(?:at|on|of|the|vo?|okolo|goda?|g|yil(?:ning)?|y|soat|kuni|da|(?<=\d)(?:st|nd|rd|th|-go))(?![a-z])\.?"
-    r'|[,«»"“”]'
+_FILLERS: Final = re.compile(  # a time of day is never exact, so «около» before one says nothing
+    rf"(?<![a-z])(?:{empty_words_pattern('date')}|(?<=\d)(?:st|nd|rd|th|-go))(?![a-z])\.?"
+    r'|okolo(?= \d\d?(?::| ?ch|[.-]\d\d$))|[,«»"“”]'
 )
 _CLOCKS: Final = (
     re.compile(r"(?<!\S)(0?[1-9]|1[0-2])(?:[:.](\d\d))? ?([ap])\.?m\.?(?!\S)"),

@@ -10,30 +10,38 @@ from typing import Final, TypeAlias
 
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import named, region_codes, region_of, substance_codes, substance_of
-from ledger.search.language.query_words import is_connecting_word, split_tokens
+from ledger.search.language.query_words import check_neighbours, is_connecting_word, split_tokens
+from ledger.search.language.unused_words import SIGNS
 
 Filter: TypeAlias = tuple[str, str]  # its name, and its values with commas between them
+_Name: TypeAlias = tuple[str, Filter | None]  # some words of a query, and their filter if they are a name
 
 _NAME_WORDS_MAX: Final = 7
 # Beside these words, the name of a region or an agency is part of another name, or says where something came from.
 _BEFORE_OTHER_NAME: Final = re.compile("iz|from|ul|uli[sc][a-z]+|prospekt[a-z]*|imeni|im|alishera?")
 _AFTER_OTHER_NAME: Final = re.compile("street|kochasi[a-z]*|post[a-z]{0,3}|checkpoint|crossing|aeroport[a-z]*|airport")
 _NO_REGION: Final = re.compile(r".*(?:ov|ova|lik|dan)|(?:g|gorod[a-z]?) .*|.* (?:shah[a-z]+|city)")
+_REGIONS_WORD: Final = re.compile("oblast(?:i|ey|yax|yam)|viloyatlar[a-z]*|regions|provinces|regionax")  # after a list
+_CONJUNCTION: Final = re.compile("i|ili|and|or|va|yoki|hamda|[,;]")
 _CAPITAL: Final = "UZ-TK"  # the only city that is a region
 
 
-def with_name_filters(text: str, find_other: Callable[[str], Filter | None]) -> str:
+def with_name_filters(text: str, find_other: Callable[[str], Filter | None], *, only_lists: bool = False) -> str:
     """Rewrite each drug and region in a query as a filter, unless the query has that filter already.
 
-    `find_other` returns the filter for any other name, such as a unit's, or None.
+    `find_other` returns the filter for any other name, such as a unit's, or None. With `only_lists`, a name stays text
+    unless "and" or a comma joins it to another of its kind. Raises UnusedWordsError for «кроме Навои» and the like.
     """
-    tokens = split_tokens(text)
-    typed_filters = {token.partition(":")[0].casefold() for token in tokens if ":" in token}
+    tokens = [part for token in split_tokens(text) for part in _split_at_commas(token)]
+    names = _with_plural_ending([*_split_names(tokens, find_other)])
+    kinds = _find_listed_kinds(names) if only_lists else {found[0] for _words, found in names if found}
+    kinds -= {token.partition(":")[0].casefold() for token in tokens if ":" in token}
     filters: list[str] = []
     rest: list[str] = []
     follows_filter = False
-    for words, found in _split_names(tokens, find_other):
-        if found and found[0] not in typed_filters:
+    for index, (words, found) in enumerate(names):
+        if found and found[0] in kinds:
+            check_neighbours([words for words, _found in names], index, index + 1)
             filters.append(":".join(found))
             while rest and is_connecting_word(rest[-1]):
                 rest.pop()
@@ -44,6 +52,41 @@ def with_name_filters(text: str, find_other: Callable[[str], Filter | None]) -> 
     return " ".join([*filters, *rest]) if filters else text
 
 
+def _split_at_commas(token: str) -> list[str]:
+    """Split a list of names that is typed without spaces, such as «героин,опий»."""
+    *first, last = parts = re.split("[,/+]", token.rstrip(","))
+    if first and not re.search('[:"]', token) and all(_find_filter(part, lambda _name: None) for part in parts):
+        return [*(f"{part}," for part in first), last + token[len(token.rstrip(",")) :]]
+    return [token]
+
+
+def _with_plural_ending(names: Sequence[_Name]) -> list[_Name]:
+    """Make «областях» part of the list of regions before it. Tashkent is then not the city."""
+    joined: list[_Name] = []
+    for words, found in names:
+        last = joined[-1][1] if joined else None
+        if found or last is None or last[0] != "region" or not _REGIONS_WORD.fullmatch(fold(words).strip(".,;?")):
+            joined.append((words, found))
+            continue
+        joined[-1] = f"{joined[-1][0]} {words}", last
+        joined = [(text, other and (other[0], other[1].removeprefix(f"{_CAPITAL},"))) for text, other in joined]
+    return joined
+
+
+def _find_listed_kinds(names: Sequence[_Name]) -> set[str]:
+    """Return the kinds of filter of which two are joined by a conjunction or a comma."""
+    kinds, last_kind, is_joined = set[str](), "", False
+    for words, found in names:
+        if found:
+            kinds |= {last_kind} if is_joined and found[0] == last_kind else set()
+            last_kind, is_joined = found[0], words.endswith((",", ";"))
+        elif _CONJUNCTION.fullmatch(fold(words)):
+            is_joined = True
+        elif not is_connecting_word(words):
+            last_kind = ""
+    return kinds
+
+
 def regions_named(text: str) -> list[str]:
     """Return the codes of the regions that a whole text names. Tashkent is both a city and a region."""
     if code := region_of(text):
@@ -51,9 +94,7 @@ def regions_named(text: str) -> list[str]:
     return [concept for concept in _find_concepts(text) if concept in region_codes()]
 
 
-def _split_names(
-    tokens: Sequence[str], find_other: Callable[[str], Filter | None]
-) -> Iterator[tuple[str, Filter | None]]:
+def _split_names(tokens: Sequence[str], find_other: Callable[[str], Filter | None]) -> Iterator[_Name]:
     """Yield the longest name at each place with its filter, and every other word with None."""
     folded = ["", *(fold(token).strip(".,;") for token in tokens), ""]
     start = 0
@@ -61,7 +102,8 @@ def _split_names(
         found: Filter | None = None
         for end in range(min(len(tokens), start + _NAME_WORDS_MAX), start, -1):
             name = " ".join(tokens[start:end]).strip(",;")
-            if not re.search('[:"]', name) and ((found := _find_filter(name, find_other)) or _find_concepts(name)):
+            is_one_name = not re.search(rf'[:"{SIGNS}]', name.rstrip("?"))
+            if is_one_name and ((found := _find_filter(name, find_other)) or _find_concepts(name)):
                 break
         is_other_name = _BEFORE_OTHER_NAME.fullmatch(folded[start]) or _AFTER_OTHER_NAME.fullmatch(folded[end + 1])
         yield " ".join(tokens[start:end]), None if is_other_name and found and found[0] != "substance" else found

@@ -282,7 +282,8 @@ def country_of(text: str) -> str | None:
 
 def unit_of(text: str) -> str | None:
     """Return the unit that `text` names (kg, g, mg, l, ml, tablet, plant or package), or None."""
-    return _look_up_code("units", text)
+    is_place_word = fold(text.strip(" .")) in _KINDS.keys() - {"g"}  # "city" has the same normal form as «г»
+    return None if is_place_word else _look_up_code("units", text)
 
 
 def region_codes() -> tuple[str, ...]:

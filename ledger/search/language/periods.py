@@ -2,6 +2,9 @@
 
 All words here are folded. A week begins on Monday. A period without a year is the latest one that has begun. As in
 official reports, "9 months" are January to September, and only "the last 9 months" end today.
+
+A period may be open: it then begins with `date.min` or ends with `date.max`. «до марта», "before March" and "martgacha"
+end before March. «по март» and "until March" include it, as the filter `until:` does.
 """
 
 import re
@@ -14,6 +17,7 @@ from keys.errors import UsageError
 from ledger.search.language.date_words import date_parts
 from ledger.search.language.folding import fold
 from ledger.search.language.moments import is_time, span
+from ledger.search.language.unused_words import empty_words_pattern
 from protocol.zone import local
 
 Days: TypeAlias = tuple[date, date]  # the first day and the last day
@@ -31,7 +35,9 @@ _UNIT: Final = "(?:" + "|".join(f"(?P<{name}>{words})" for name, words in _UNITS
 MONTHS_IN: Final = {"month": 1, "quarter": 3, "year": 12}  # the periods by which figures are browsed
 _MONTHS_IN: Final = MONTHS_IN | {"half": 6}
 _THIS: Final = "this|current|et(?:ot|u|a|o|om|oy|ogo)|tekush[a-z]+|nineshn[a-z]+|shu|bu|ushbu|joriy"
-_LAST: Final = "last|previous|proshl[a-z]+|proshedsh[a-z]+|predidush[a-z]+|minuvsh[a-z]+|[ou]tgan|oldingi|avvalgi"
+_LAST: Final = (
+    "last|previous|proshl[a-z]+|proshedsh[a-z]+|istek[a-z]+|predidush[a-z]+|minuvsh[a-z]+|[ou]tgan|oldingi|avvalgi"
+)
 _CALENDAR: Final = re.compile(f"(?:(?P<this>{_THIS})|{_LAST}) {_UNIT}")
 _RECENT: Final = re.compile(rf"(?P<recent>(?:last|past|posledn[a-z]+|oxirgi|songgi) )?(?P<count>[1-9]\d?\d? )?{_UNIT}")
 _YEAR: Final = (
@@ -71,15 +77,35 @@ _SHORT_FORMS: Final = (
     (r"^(?:ytd|year.to.date)$", "since start of year"),
     (r"^za (nedelyu|mesya[sc]|god|sutki)$", r"past \1"),
     (r" (?:to date|po nastoya[a-z]+ vremya|po sey den|hozirgacha)$", " to today"),
-    (r"^(?:(?:for|in|during|the|period|za|vo?|na|po itogam|techeniye) )+", ""),
-    (r"(?: (?:uchun|davomida|boyicha|ichida|oraligida|yakuni|yakunlari|vklyuchitelno))+$", ""),
+    (r"^(?:za ves period|za vs(?:e|yo) vremya|(?:for )?all time|(?:butun|barcha) (?:davr|vaqt)[a-z ]*)$", "all time"),
+    (r"^po (.+ (?:godu|kvartalu))$", r"\1"),
+    (r"^(?:nachinaya so?|starting (?:from|in|on)|ne raneye|ne ranshe|not before|no earlier than) ", "since "),
+    (r"^(?:from )?(.+) onwards?$", r"since \1"),
+    (rf"^(?:(?:{empty_words_pattern('period')}) )+", ""),
+    (rf"(?: (?:{empty_words_pattern('after period')}))+$", ""),
 )
+_INCLUSIVE: Final = re.compile(r",? (?:vklyuchitelno|inclusive)$")
+_ELAPSED: Final = re.compile(
+    r"(?:(?:istek|proshedsh)[a-z]+ period|so far(?: in)?|elapsed (?:part|period) of) (.+)"
+    r"|(.+) (?:so far|[ou]tgan davri?(?:da)?)"
+)
+_BEFORE: Final = re.compile(
+    r"(?:before|prior to|earlier than|do|raneye|ranshe) (.+)"
+    r"|(.+?) ?(?:dan (?:oldin|avval|ilgari)(?:gi)?|gacha|ga qadar)"
+)
+_THROUGH: Final = re.compile(
+    r"(?:(?:up )?(?:to|until|till)|through|as of|not? later than|ne pozdneye|ne pozje|po sostoyaniyu na|po) (.+)"
+    r"|(.+) [hx]olatiga"
+)
+_AFTER: Final = re.compile(r"(?:after|later than|posle|pozje|pozdneye) (.+)|(.+?) ?dan (?:keyin|song)(?:gi)?")
 _RANGE_START: Final = re.compile("(?:from|since|between|so?|ot) ")
 _RANGE_MIDDLE: Final = re.compile(r" (?:to|until|till|through|and|po|do) | ?(?:[-–—]|\.\.) ?| ?dan (?=.*gacha$)")
-_OPEN_RANGE: Final = re.compile(r"(?:since|from|so?) (.+)|(.+?) ?dan(?: beri| buyon)?")
+_OPEN_RANGE: Final = re.compile(r"(?:since|from|so?) (.+)|(.+?) ?dan(?: beri| buyon| boshlab)?")
 _EDGE: Final = re.compile(
     r"(?:(?:the )?(?:start|beginning|end) of (?:the )?|nachala |kon[sc]a )(.+)|(.+) (?:boshi|oxiri)"
 )
+_END_WORD: Final = re.compile(r"(?:the )?end |kon[sc]a |.* oxiri$")
+_DAY: Final = timedelta(days=1)
 _MONTH_WORD: Final = re.compile(f"(?<=[a-z]) (?:{_UNITS['month']}|{_UNITS['day']})$")  # "dekabr oyi", «декабрь месяц»
 _CHARS_MAX: Final = 80
 
@@ -88,15 +114,47 @@ def parse_period(text: str, now_ms: int) -> Days | None:
     """Return the first and last day of the period that a text names, or None if it names none or is ambiguous."""
     if len(text) > _CHARS_MAX:
         return None
-    words, today = " ".join(fold(text).split()), local(now_ms).date()
+    words, is_inclusive = _INCLUSIVE.subn("", " ".join(fold(text).split()))
+    today = local(now_ms).date()
     for pattern, replacement in _SHORT_FORMS:
         words = re.sub(pattern, replacement, words)
     if re.fullmatch(r"\d\d?\.\d\d", words):  # alone, it may be an hour or an amount
         return None
     if single := _find_latest(words, now_ms, today):
         return single
+    if open_period := _parse_open_period(words, now_ms, is_inclusive=bool(is_inclusive)):
+        return open_period
     ranges = (_parse_range(first, last, now_ms) for first, last in _split_range(words))
     return next(filter(None, ranges), None)
+
+
+def _parse_open_period(words: str, now_ms: int, *, is_inclusive: bool) -> Days | None:
+    """Parse a period of which only one end is named, or the part of a year that has passed."""
+    today = local(now_ms).date()
+    if words == "all time":
+        return date.min, date.max
+    if match := _ELAPSED.fullmatch(words):
+        year_words = match[1] or match[2]
+        days = _find_latest("this year" if year_words in ("goda", "the year", "yilning") else year_words, now_ms, today)
+        return (days[0], min(days[1], today)) if days and days[0] <= today else None
+    for pattern in (_BEFORE, _THROUGH, _AFTER):
+        if (match := pattern.fullmatch(words)) is None:
+            continue
+        bound_words, edge = _split_edge(match[1] or match[2])
+        days = None if _is_length(bound_words) else _find_latest(bound_words, now_ms, today)
+        if days is None or days[0] == date.min or days[1] == date.max:
+            continue
+        if pattern is _AFTER:
+            return days[0] if edge == "start" else days[1] + _DAY, date.max
+        is_included = edge == "end" if edge else pattern is _THROUGH or is_inclusive
+        return date.min, days[1] if is_included else days[0] - _DAY
+    return None
+
+
+def _is_length(words: str) -> bool:
+    """Return whether the words are a length of time, such as "10 days", which is no bound."""
+    match = _RECENT.fullmatch(words)
+    return match is not None and bool(match["count"]) and _get_unit(match) not in ("quarter", "half")
 
 
 def _split_range(words: str) -> Iterator[tuple[str, str]]:
@@ -119,7 +177,9 @@ def _parse_range(first_words: str, last_words: str, now_ms: int) -> Days | None:
     elif re.fullmatch(r"\d\d?(?:,? \d{4})?", last_words):  # "March 1-15"
         last_words = re.sub(r"(?<=[a-z] )\d\d?$", last_words, first_words) if first_words[-1:].isdecimal() else ""
     is_shortened = (first_words, last_words) != typed
-    first_words, last_words = _drop_edge(first_words), _drop_edge(last_words)
+    (first_words, first_edge), (last_words, last_edge) = _split_edge(first_words), _split_edge(last_words)
+    if first_edge == "end":  # «с конца марта» names no day
+        return None
     last = _parse_single_period(last_words, now_ms, 2000)
     if last and last == _parse_single_period(last_words, now_ms, 2004):  # the end has its own year
         first = _find_latest(first_words, now_ms, last[1])
@@ -128,15 +188,17 @@ def _parse_range(first_words: str, last_words: str, now_ms: int) -> Days | None:
         last = next((days for days in ends if days and days[1] >= first[0]), None)
     if not first or not last or first[0] > last[1] or (is_shortened and first[0].year != last[1].year):
         return None
+    if last_edge == "start":
+        return (first[0], last[0] - _DAY) if first[0] < last[0] else None
     return first[0], last[1]
 
 
-def _drop_edge(words: str) -> str:
-    """Return the period whose start or end the words name: "this year" for "the start of the year"."""
+def _split_edge(words: str) -> tuple[str, str]:
+    """Return the period that the words name, and "start", "end" or "": "the end of the year" is this year's end."""
     if (edge := _EDGE.fullmatch(words)) is None:
-        return words
+        return words, ""
     period = edge[1] or edge[2]
-    return f"this {period}" if re.fullmatch(_UNIT, period) else period
+    return f"this {period}" if re.fullmatch(_UNIT, period) else period, "end" if _END_WORD.match(words) else "start"
 
 
 def _find_latest(words: str, now_ms: int, day: date) -> Days | None:

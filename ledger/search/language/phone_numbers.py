@@ -26,6 +26,8 @@ _LENGTHS: Final = {  # of a country's numbers, with its code
 }
 _CODE: Final = re.compile("|".join(_LENGTHS))
 _NINE_DIGIT_CODES: Final = (HOME_CODE, "992", "996", "93")
+_FORMER_AREA_CODE: Final = re.compile(r"8?(?:3(6[125679]|7[1-6])|436)(\d{7})")  # 371 is 71 now, and 436 is 79
+_FULL_RANGES: Final = re.compile(rf"\+{HOME_CODE}(?:20|33|50|55|7[0178]|8[078]|9[0-57-9])\d{{7}}")  # all are assigned
 _DECIMAL: Final = re.compile(r"\d+[.,]0+")  # as a spreadsheet writes a number
 _PHONE_ALONE: Final = re.compile(r"[\W\d_]+")
 
@@ -73,12 +75,46 @@ def read_phone(text: str) -> PhoneReadings:
         return PhoneReadings(tuple(dict.fromkeys((usual, *others))), is_certain=True)
     if not digits or has_exit_code(digits):
         return PhoneReadings()
+    former = _read_former_area_code(digits)
     if len(digits) == 11 and re.match(r"\D*8\D", text):  # as dialled in Russia and Kazakhstan
-        return PhoneReadings(("+7" + digits[1:],), is_certain=True)
+        return PhoneReadings(("+7" + digits[1:], *former), is_certain=True)
     foreign = valid_without_plus(digits)
-    if numbers := national_readings(digits):
+    if numbers := (*national_readings(digits), *former):
         return PhoneReadings((*numbers, foreign) if foreign else numbers)
     return PhoneReadings((foreign,), is_certain=True) if foreign else PhoneReadings()
+
+
+def existing_phones(text: str) -> PhoneReadings:
+    """Return those readings of a phone that exist in their country. Only these may be signed.
+
+    Searches use `read_phone`, since a record may have any number.
+    """
+    digits = dialled_digits(text)
+    if (usual := usual_phone(digits)) is not None and phone_exists(usual):
+        return PhoneReadings((usual,), is_certain=True)
+    readings = read_phone(text)
+    numbers = tuple(filter(phone_exists, readings.numbers))
+    if former := _read_former_area_code(digits):
+        return PhoneReadings(numbers, is_certain=numbers == former)
+    return PhoneReadings(numbers, readings.is_certain and numbers[:1] == readings.numbers[:1])
+
+
+def phone_exists(e164: str) -> bool:
+    """Return whether a number lies in a range that its country has assigned, for any kind of line."""
+    if _FULL_RANGES.fullmatch(e164):
+        return True
+    import phonenumbers  # imported late: see above
+
+    try:
+        return phonenumbers.is_valid_number(phonenumbers.parse(e164))
+    except phonenumbers.NumberParseException:
+        return False
+
+
+def _read_former_area_code(digits: str) -> tuple[str, ...]:
+    """Return the Uzbek number that is written with a former area code of three digits, if there is one."""
+    match = _FORMER_AREA_CODE.fullmatch(digits)
+    return (f"+{HOME_CODE}{match[1] or 79}{match[2]}",) if match else ()
 
 
 def dialled_digits(text: str) -> str:

@@ -7,6 +7,7 @@ from typing import Final
 
 from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import fold
+from ledger.search.language.unused_words import WordReading, accept_reading, changes_meaning, judge
 
 # As they are typed, since folded «по» or «на» may be a Latin name or a part of a plate.
 _PREPOSITIONS: Final = frozenset(
@@ -14,7 +15,7 @@ _PREPOSITIONS: Final = frozenset(
     "in at on from to of near with for about".split()
 )
 _POSTPOSITIONS: Final = frozenset(fold("bilan uchun haqida bo‘yicha orqali yaqinida yonida").split())
-_CONNECTING: Final = frozenset(fold("и или and or va yoki hamda изъято изъят seized , ;").split())
+_UZBEK_LIMITS: Final = frozenset(fold("emas tashqari gacha qadar oldin avval keyin so‘ng yaqinida atrofida").split())
 _TOKEN: Final = re.compile(r'(?:[^\s"]|"[^"]*"?)+')
 _TYPE_NAMES: Final = {  # the index has the code of each record's type among its words
     "alert": "оповещение оповещения ориентировка ориентировки ogohlantirish alerts",
@@ -45,7 +46,25 @@ def split_tokens(text: str) -> list[str]:
 
 def is_connecting_word(word: str) -> bool:
     """Return whether a word only joins the names in a request for figures, as in «героин и опий по Навои»."""
-    return word.lower() in _PREPOSITIONS or fold(word) in _POSTPOSITIONS | _CONNECTING
+    return "." not in word and '"' not in word and judge([word], "names") == "ignore"  # «С.» is an initial
+
+
+def is_question_word(word: str) -> bool:
+    """Return whether a word only says that figures are wanted, as «всего» and «сколько» do."""
+    return '"' not in word and judge([word.rstrip("?")], "question") == "ignore"
+
+
+def check_neighbours(tokens: Sequence[str], start: int, end: int) -> None:
+    """Raise UnusedWordsError if the period or name in `tokens[start:end]` has a word beside it such as «кроме».
+
+    A word after it counts only if it can belong to nothing else: it is the last, or an Uzbek postposition.
+    """
+    before = [word for word in tokens[:start] if not is_connecting_word(word)][-1:]
+    after = [word for word in tokens[end : end + 1] if end + 1 == len(tokens) or fold(word) in _UZBEK_LIMITS]
+    unused = tuple(
+        word for word in (*before, *after) if not re.search('[:"]', word) and changes_meaning(word.rstrip("?"))
+    )
+    accept_reading(WordReading(None, unused), "period", " ".join(tokens))
 
 
 def drop_prepositions(words: Sequence[tuple[str, bool]]) -> list[tuple[str, bool]]:

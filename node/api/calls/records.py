@@ -149,6 +149,7 @@ class ShowRequest(NodeRequest[ShowAnswer | None]):
     op = "show"
     prefix: RequiredText
     history: bool = False  # include the history, so that both count as one reading
+    is_unshown: bool = False  # nobody will see the record, so an exercise does not count it as read
 
 
 @final

@@ -36,11 +36,21 @@ class UncountedItems(TypedDict):
     items: list[Fields]  # "substance", "amount" and "unit", as far as they are given
 
 
+class DifferingAmounts(TypedDict):
+    """The drugs of which a seizure has other amounts than the totals count: in a second report, or in a conflict."""
+
+    report: str  # short ids; they are equal for a conflict
+    counted: str
+    items: list[Fields]  # as in `UncountedItems`
+    counted_items: list[Fields]
+
+
 class UncountedDrugs(TypedDict):
-    """The two keys of a `StatsAnswer` on drugs that its figures may lack, as a report repeats them."""
+    """The keys of a `StatsAnswer` on drugs that its figures may lack, as a report repeats them."""
 
     uncounted: list[UncountedItems]
     uncompared: int
+    differing: NotRequired[list[DifferingAmounts]]
 
 
 class CreditedRow(TypedDict):
@@ -73,6 +83,7 @@ class StatsAnswer(SealedCoverage):
     compared: NotRequired[int]  # 0; an earlier release compared only so many of the reports
     repeated: NotRequired[list[str]]  # the ids of the reports in "same"
     uncounted: NotRequired[list[UncountedItems]]
+    differing: NotRequired[list[DifferingAmounts]]
     uncompared: NotRequired[int]  # sealed reports that were not compared with the plain one that is counted
     # The node logs and removes these:
     counted: NotRequired[list[bytes]]  # the marked records in the figures

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from ledger.records.field_values import time_ms
 from ledger.search.language.gazetteer import region_codes, region_name, substance_name
-from ledger.search.query import parse_query, split_query, with_period
+from ledger.search.query import parse_query, split_query
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import Fields
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
@@ -89,7 +89,7 @@ def gather_report(
             node, StatsRequest(words=words, by=COUNTED_BY[0], also_by=(*COUNTED_BY[1:], "unit"), twins=True, **scope)
         )
         if not lists_seizures:  # only a seizure has drugs; any other record mentions them
-            text_query = read_search(session, node, with_period(typed, wall_ms()), may_have_handles=True)
+            text_query = read_search(session, node, typed, with_phrases=True, may_have_handles=True)
             others = find(text_query)["hits"] if text_query != words else []
             search = _with_matches(search, [match for match in others if match["type"] != "seizure"])
         conflicts, rfis = _fetch_open_matters(node, scope) if full else ([], [])
@@ -105,7 +105,7 @@ def gather_report(
         total = len(covered) + max(0, search.get("total", 0) - MATCHES_MAX)
         listed = CutList(_select_latest(covered, preview_rows or list_limits.REPORT_ROWS), total)
         # The paper names the drugs of these second reports, so their marks apply to it, too.
-        second_reports = tuple(row["report"] for row in stats.get("uncounted", ()))
+        second_reports = tuple(row["report"] for row in (*stats.get("uncounted", ()), *stats.get("differing", ())))
         quoted = [*listed.rows] + [match for match in matches if match["id"].startswith(second_reports)]
         earlier, earlier_words = None, "" if full else words_for_period_before(words, wall_ms())
         if earlier_words:
@@ -154,6 +154,7 @@ def gather_report(
             "possibly": len(doubtful_pairs),
             "compared": stats.get("compared", 0),
             "uncounted": stats.get("uncounted", []),
+            "differing": stats.get("differing", []),
             "uncompared": stats.get("uncompared", 0),
         },
         "credited": [_with_titles(row, titles) for row in stats.get("credited", ())],

@@ -10,16 +10,18 @@ from keys.errors import UsageError
 from ledger.search.query import join_query, split_query
 from node.api.calls.match_table import MatchTableAnswer, MatchTableRequest, SortedMatch
 from node.api.calls.rows import EntryView
-from node.api.calls.search import SearchMatch
+from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
 from node.app.cases.linked import load_linked
 from node.app.core.session import Session
 from node.app.reading.local_cleanup import note_subjects
-from node.app.records.find import SearchResult, search, search_alerts
+from node.app.records.find import SearchResult, read_search, search, search_alerts
 from node.client import Node
+from node.client.searches import find_either, find_phrase_query
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
 from node.text.labels import label
+from node.text.notices import Notice
 from node.text.queries import describe_values
 from node.text.record_state import is_alert_in_force
 from protocol import list_limits
@@ -52,6 +54,26 @@ class SearchTable:
         """Whether the words are only in values that were later corrected."""
         matches = self.search.matches
         return bool(matches) and all(match.get("only_in") == "earlier" for match in matches)
+
+
+def choose_reading(session: Session, node: Node, words: str) -> tuple[str, list[Notice]]:
+    """Return the one query whose table is shown for typed words, and a notice if it leaves out some of their matches.
+
+    A period or a list of names is read as such, unless only the words as text match anything.
+    """
+    query, purpose = read_search(session, node, words), session.purpose()
+    phrase_query = find_phrase_query(node, query, purpose)
+    if not phrase_query:
+        return query, []
+    request = FindRequest(words=query, limit=1, total=True, **purpose)
+    total = find_either(node, request, phrase_query).get("total", 0)
+    phrase_total = send(node, FindRequest(words=phrase_query, limit=1, total=True, **purpose)).get("total", 0)
+    if total == phrase_total:
+        return phrase_query, []
+    if not phrase_total:
+        return query, []
+    text = _("Other records that have these words as text: {count}. To list them, put the words in quotation marks.")
+    return phrase_query, [Notice(text.format(count=total - phrase_total))]
 
 
 def load_table(session: Session, node: Node, query: str, *, order: str, ascending: bool, page: int) -> SearchTable:

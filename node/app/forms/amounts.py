@@ -2,11 +2,14 @@
 
 import re
 from decimal import Decimal
-from typing import Final
+from functools import lru_cache
+from typing import Final, NamedTuple
 
+from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import unit_of
 from ledger.search.language.selectors import plain_gaps
+from ledger.search.language.unused_words import SIGNS, WordReading, accept_reading, multiplier_of
 from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _
 from node.text.labels import THOUSANDTHS, amount_text
@@ -15,7 +18,10 @@ NUMBER: Final = re.compile(  # a point after a word, as in «гер.5 г», ends
     r"\d{1,3}(?:[ '\u00a0\u202f]\d{3})+(?!\d)(?:[.,]\d+)*|(?:(?<![\w.,)])[.,])?\d+(?:[.,]\d+)*"
 )
 COUNTED: Final = ("tablet", "plant", "package")
-GRAMS: Final = {"kg": Decimal(1000), "g": Decimal(1), "mg": Decimal("0.001")}
+PIECES: Final = "piece"  # in place of a unit's code, until it is known what is counted
+_PIECE_WORDS: Final = frozenset(  # `unit_of` takes most of these for tablets, but they may count anything
+    fold("dona дона ta та шт штук штука штуки штуках piece pieces pcs pc unit units").split()
+)
 _KILOGRAMS: Final = {  # units of mass that a record cannot have, by their folded names
     fold(word): Decimal(kilograms)
     for kilograms, words in {
@@ -31,7 +37,29 @@ _DIGITS_MAX: Final = 60
 _TWO_UNITS: Final = re.compile(
     r"(?<![\d.,])(\d{1,9}) ?([^\W\d]+)[.,]? ?(?:(?:и|va|and) )?(\d{1,3})(?:[.,](\d{1,2}))? ?([^\W\d]+)\.?"
 )
-_WITH_UNIT: Final = re.compile(rf"({NUMBER.pattern}) ?([^\W\d]+)\.?")
+_WORD: Final = re.compile(rf"[{SIGNS}]|[^\s.,;{SIGNS}]+")
+
+
+class WrittenUnit(NamedTuple):
+    """A unit's code, which may be PIECES or "", and the factor from the written amount to one in that unit."""
+
+    code: str = ""
+    factor: Decimal = Decimal(1)
+
+
+class WrittenAmount(NamedTuple):
+    """The digits of an amount as they were written, and its unit. `is_plain`: a point in them is a decimal point."""
+
+    digits: str
+    unit: WrittenUnit
+    is_plain: bool = False
+
+    def number(self, choose: Choose) -> str | None:
+        """Return the amount in the unit's code, asking if the digits have two readings; None if they have none."""
+        shown_unit = self.unit.code if self.unit.factor == 1 and self.unit.code != PIECES else ""
+        is_counted = self.unit == WrittenUnit(PIECES)
+        number = self.digits if self.is_plain else number_written(self.digits, shown_unit, choose, counted=is_counted)
+        return None if number is None else multiplied(number, self.unit.factor)
 
 
 def rounded(number: str) -> str:
@@ -51,11 +79,45 @@ def kilograms_in(unit: str) -> Decimal | None:
     return _KILOGRAMS.get(fold(unit.strip(" .")))
 
 
-def in_kilograms(number: str, unit: str) -> str:
-    """Convert a plain number from a unit that `kilograms_in` knows."""
-    factor = kilograms_in(unit)
-    assert factor is not None
-    return rounded(f"{(Decimal(number[:_DIGITS_MAX]) * factor).normalize():f}")
+def multiplied(number: str, factor: Decimal | int) -> str:
+    """Multiply a plain number, and round it as a record needs it."""
+    return rounded(number if factor == 1 else f"{(Decimal(number[:_DIGITS_MAX]) * factor).normalize():f}")
+
+
+def is_piece_word(word: str) -> bool:
+    """Return whether a word counts things without saying which, as «шт.» does."""
+    return fold(word.strip(" .")) in _PIECE_WORDS
+
+
+def split_words(text: str) -> tuple[str, ...]:
+    """Return the words beside a number. «тыс.шт.» is two, and so is «г?»."""
+    return tuple(_WORD.findall(text))
+
+
+@lru_cache(1 << 10)
+def read_unit(words: tuple[str, ...]) -> WordReading[WrittenUnit]:
+    """Read the unit with which these words begin: «кг», «тыс. шт.», "dona tabletka", "tonnes".
+
+    «т» alone is not read, because it may be short for tablets.
+    """
+    factor = Decimal(multiplier_of(words[0]) if words else 1)
+    first, second, *_rest = (*words[factor > 1 :], "", "")
+    unused = words[(factor > 1) + 1 :]
+    if is_piece_word(first):
+        if code := None if is_piece_word(second) else _unit_in_word(second):
+            return WordReading(WrittenUnit(code, factor), unused[1:])
+        return WordReading(WrittenUnit(PIECES, factor), unused)
+    if code := _unit_in_word(first):
+        is_two_words = second[:1].isalpha() and _unit_in_word(f"{first} {second}") == code  # "tup o‘simlik"
+        return WordReading(WrittenUnit(code, factor), unused[is_two_words:])
+    if len(first) > 1 and (kilograms := kilograms_in(first)):
+        return WordReading(WrittenUnit("kg", factor * kilograms), unused)
+    return WordReading(WrittenUnit("", factor), words[factor > 1 :])
+
+
+def _unit_in_word(word: str) -> str | None:
+    """Return the unit that a word names. «г/л» and «5г» name none."""
+    return None if any(map(str.isdigit, word)) else unit_of(word)
 
 
 def readings(number: str, *, counted: bool = False) -> list[str]:
@@ -87,12 +149,12 @@ def readings(number: str, *, counted: bool = False) -> list[str]:
     return ["".join(groups)] if counted else [as_fraction, "".join(groups)]
 
 
-def number_written(text: str, unit: str, choose: Choose) -> str | None:
+def number_written(text: str, unit: str, choose: Choose, *, counted: bool = False) -> str | None:
     """Return the number that digits with separators stand for, or None if they are no number. `unit` may be empty.
 
     "2,410" is asked about in every language: people who write a decimal comma also copy numbers from those who do not.
     """
-    numbers = readings(text, counted=unit in COUNTED) if NUMBER.fullmatch(text) else []
+    numbers = readings(text, counted=counted or unit in COUNTED) if NUMBER.fullmatch(text) else []
     if len(numbers) < 2:
         return numbers[0] if numbers else None
     options = [amount_text(number, unit) for number in numbers]
@@ -111,21 +173,29 @@ def merge_two_units(text: str) -> tuple[str, bool]:
     return text[: match.start()] + amount + text[match.end() :], True
 
 
+def read_amount(text: str) -> WordReading[WrittenAmount] | None:
+    """Read a number and the unit after it. Return None unless the text has one number, without a minus."""
+    text, had_two_units = merge_two_units(text)
+    number = NUMBER.search(text)
+    if number is None or NUMBER.search(text, number.end()) or text[: number.start()].rstrip().endswith(("-", "+")):
+        return None
+    unit, after = read_unit(split_words(text[number.end() :]))
+    return WordReading(WrittenAmount(number[0], unit, had_two_units), (*split_words(text[: number.start()]), *after))
+
+
 def parse_amount(text: str, unit: str, choose: Choose) -> tuple[str, str] | None:
     """Parse an amount that may name its unit, and return (number, unit), converted to `unit` unless that is empty.
 
-    Return None if the text is no amount, or cannot be converted.
+    The unit may be PIECES. Return None if the text is no amount, or cannot be converted. Raises UnusedWordsError.
     """
-    text, had_two_units = merge_two_units(text)
-    match = _WITH_UNIT.fullmatch(text)
-    if match and len(match[2]) > 1 and kilograms_in(match[2]):
-        number = number_written(match[1], "kg", choose)
-        return None if number is None else _converted(in_kilograms(number, match[2]), "kg", unit)
-    digits, typed_unit = (match[1], unit_of(match[2])) if match else (text, unit)
-    if typed_unit is None or (match and typed_unit in COUNTED):  # pieces of what? the unit's own field asks that
+    reading = read_amount(text)
+    if reading is None:
         return None
-    number = digits.replace(" ", "") if had_two_units and match else number_written(digits, typed_unit, choose)
-    return None if number is None else _converted(number, typed_unit, unit)
+    amount = accept_reading(reading, "amount", text)
+    if not amount.unit.code or (amount.unit.code == PIECES and unit in COUNTED):
+        amount = amount._replace(unit=amount.unit._replace(code=unit))
+    number = amount.number(choose)
+    return None if number is None else _converted(number, amount.unit.code, unit)
 
 
 def _converted(number: str, typed_unit: str, unit: str) -> tuple[str, str] | None:

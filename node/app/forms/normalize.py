@@ -8,17 +8,29 @@ check reports it. A derived value keeps its source: a mass in grams beside the a
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from decimal import Decimal
 from functools import cache, partial
 from itertools import zip_longest
 from typing import Any, Final
 
 from keys.keyfile import KeyOwner
 from ledger.records.field_values import decimal
+from ledger.records.seized_items import GRAMS, without_calculated_mass
 from ledger.search.language.folding import Remembered, fold
 from ledger.search.language.gazetteer import region_of, substance_codes
 from ledger.search.language.moments import Tense
 from node.app.core.interaction import Choose, can_ask, choose
-from node.app.forms.amounts import GRAMS, in_kilograms, kilograms_in, parse_amount, rounded
+from node.app.forms.amounts import (
+    PIECES,
+    WrittenUnit,
+    kilograms_in,
+    multiplied,
+    parse_amount,
+    read_amount,
+    read_unit,
+    rounded,
+    split_words,
+)
 from node.app.forms.countries import country_written
 from node.app.forms.end_times import parse_end
 from node.app.forms.parse_values import (
@@ -27,16 +39,19 @@ from node.app.forms.parse_values import (
     form_written,
     is_usually_in_tablets,
     item_of,
+    notify_of_kept_words,
     plate_written,
+    refuse_words_beside_time,
     substance_written,
     time_written,
-    unit_written,
+    unit_in_field,
 )
 from node.app.forms.past_dates import possible_date
-from node.app.forms.phones import parse_phone
+from node.app.forms.phones import is_stored_phone, list_stored_phones, parse_phone
 from node.app.forms.regions import parse_region
-from node.app.forms.split_answers import PEOPLE_FIELDS, split_at_commas, split_list
-from node.text.labels import code_label, has_calculated_mass, label
+from node.app.forms.split_answers import split_list, split_texts
+from node.app.forms.substances import known_substance, read_drug
+from node.text.labels import code_label, label
 from node.text.prompter import shows_codes
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
@@ -54,6 +69,7 @@ _OWN_UNIT: Final = {"intel": "reporting_unit", "operation": "lead_unit", "sitrep
 AS_WRITTEN: Final = "_as_written"  # ends the name of the field that keeps the words given for another one's codes
 _CODED: Final = ("substance", "form", "unit")
 _CANONICAL: Final = re.compile(r"-?\d+(\.\d+)?")  # as the schema asks for it: a point, and never thousands
+_STORED_CODE: Final = re.compile(r"[a-z][a-z0-9_]+")
 _WHOLE_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
 _BY_NAME: Final[Mapping[str, Callable[[str], str | None]]] = {
     "region": lambda name: region_of(name) or name.upper(),
@@ -92,13 +108,22 @@ def fill_record(
 
 
 def record_filler(
-    type_name: str, owner: KeyOwner, now_ms: int, choose: Choose, *, typed: bool
+    type_name: str,
+    owner: KeyOwner,
+    now_ms: int,
+    choose: Choose,
+    *,
+    typed: bool,
+    keep: Callable[[str], None] = notify_of_kept_words,
+    is_export: bool = False,
 ) -> Callable[[Mapping[str, Value]], dict[str, Value]]:
     """Return a function that does `fill_record` for many records.
 
-    It caches the texts of each field, so a repeated text is usually not parsed or asked about again.
+    It caches the texts of each field, so a repeated text is usually not parsed or asked about again. `keep` is
+    given each text with a remark that is only kept as written. `is_export` says that the records are hamkor's own.
     """
-    fitter = _Fitter(type_schema(type_name), _FitContext(now_ms, choose, typed), "")
+    context = _FitContext(now_ms, choose, typed, keep=keep, is_export=is_export)
+    fitter = _Fitter(type_schema(type_name), context, "")
     own_unit_field = _OWN_UNIT.get(type_name)
 
     def fill(fields: Mapping[str, Value]) -> dict[str, Value]:
@@ -123,11 +148,10 @@ def derive(type_name: str, fields: dict[str, Value]) -> dict[str, Value]:
 
 def _with_mass(drug: dict[str, Value]) -> dict[str, Value]:
     """Return an item with "mass_g" computed from its amount, unless its unit is no mass or the mass was stated."""
-    amount = decimal(drug.get("amount"))
-    unit = str(drug.get("unit"))
-    is_derived = has_calculated_mass(drug)
-    if amount is None or unit not in GRAMS or ("mass_g" in drug and not is_derived):
-        return drug
+    amount, unit = decimal(drug.get("amount")), str(drug.get("unit"))
+    stated = without_calculated_mass(drug) if "mass_from" in drug else drug
+    if amount is None or unit not in GRAMS or "mass_g" in stated:
+        return stated
     grams = rounded(f"{amount * GRAMS[unit]:f}")
     grams = grams.rstrip("0").rstrip(".") if "." in grams else grams
     return drug | {"mass_g": grams or "0", "mass_from": f"amount in {unit}"}
@@ -157,7 +181,8 @@ def fit(
     `earlier` holds the fields that these correct. A time or date takes the parts that it omits from there.
     """
     old_texts = dict(_list_old_texts(schema, earlier or {}, within))
-    return _Fitter(schema, _FitContext(now_ms, choose, typed, old_texts), within).fit(fields)
+    old_phones = frozenset(list_stored_phones(earlier or {}))
+    return _Fitter(schema, _FitContext(now_ms, choose, typed, old_texts, old_phones), within).fit(fields)
 
 
 def _list_old_texts(schema: Schema, fields: Mapping[str, Value], within: str) -> Iterator[tuple[str, str]]:
@@ -202,10 +227,8 @@ def _as_list(name: str, schema: Schema, value: Value, choose: Choose = choose) -
         return value
     if not isinstance(value, str):
         return [value]
-    parts = split_list(name, value, choose)
-    if name not in PEOPLE_FIELDS and resolve(resolved.get("items", {})).get("type", "string") == "string":
-        parts = [piece for part in parts for piece in split_at_commas(part)]
-    return list(filter(None, parts))
+    is_of_texts = resolve(resolved.get("items", {})).get("type", "string") == "string"
+    return list(filter(None, (split_texts if is_of_texts else split_list)(name, value, choose)))
 
 
 def _find_original_words(original: Value, fitted: Value) -> Value:
@@ -234,9 +257,21 @@ def _original_item_words(original: Mapping[str, Value], fitted: Mapping[str, Val
     name, code = original.get("substance"), fitted.get("substance")
     if isinstance(name, str) and isinstance(code, str) and name.strip() != code and code not in _listed_substances():
         words["substance"] = name.strip()
-    if "unit" in words and "amount" in original and kilograms_in(str(words["unit"])):
+    if "amount" in original and (_is_converted(str(words.get("unit", ""))) or _has_factor(original["amount"])):
         words["amount"] = str(original["amount"])
     return words
+
+
+def _is_converted(unit: str) -> bool:
+    """Return whether a record has an amount in this unit as another number, as it has tonnes and thousands."""
+    return bool(unit) and (read_unit(split_words(unit)).value.factor != 1 or kilograms_in(unit) is not None)
+
+
+def _has_factor(amount: Value) -> bool:
+    if not isinstance(amount, str) or _CANONICAL.fullmatch(amount) or len(amount) > _PARSED_CHARS_MAX:
+        return False
+    reading = read_amount(amount)
+    return reading is not None and reading.value.unit.factor != 1
 
 
 @cache
@@ -303,7 +338,7 @@ class _FieldPlan:
         self._parts: dict[str, _FieldPlan] = {}  # of an object
         self._amount_names: set[str] = set()  # the parts that are amounts
         self._has_unit = resolved.get("properties", {}).get("unit", {}).get("words") == "unit"
-        self._units: dict[tuple[str, str], str] = {}  # by the word and the form
+        self._units: dict[tuple[str, str], WrittenUnit | None] = {}  # by the word and the form
         self._items: list[_FieldPlan] = []  # of a list, by index
 
     def value(self, value: Value) -> Value:
@@ -329,39 +364,59 @@ class _FieldPlan:
         """Fit each field of an object, then its unit, then its amounts, which depend on the unit."""
         parts = self._parts
         fitted = {name: (parts.get(name) or self._plan_part(name)).value(value) for name, value in fields.items()}
-        unit = fitted.get("unit")
-        if self._has_unit and isinstance(unit, str) and unit not in GRAMS:
-            if kilograms_in(unit) and not _may_be_tablets(unit, fitted):
-                return self._in_kilograms(fitted, unit)
-            fitted["unit"] = unit = self._fit_unit(unit, str(fitted.get("form", "")))
+        factor = self._fit_drug(fields, fitted) if self._has_unit else 1
         for name in [name for name in fitted if name in self._amount_names] if self._amount_names else ():
-            value = fitted[name]  # after the unit, which says whether there are thousandths
+            value = fitted[name]
             if not isinstance(value, str) or len(value) > _PARSED_CHARS_MAX:
                 continue
             if _CANONICAL.fullmatch(value):
-                fitted[name] = rounded(value)
-            else:
-                ask = self._context.about(f"{self._where}.{name}".lstrip("."))
-                wanted_unit = "g" if name.endswith("_g") else str(unit or "") if name == "amount" else ""
-                number, typed_unit = parse_amount(value, wanted_unit, ask) or (value, wanted_unit)
-                if typed_unit == wanted_unit:
-                    fitted[name] = rounded(number)
-                elif name == "amount":
-                    fitted |= {name: rounded(number), "unit": typed_unit}
+                fitted[name] = multiplied(value, factor if name == "amount" else 1)
+            elif name == "amount":
+                self._fit_amount(fitted, value, factor)
+            elif amount := self._parse_amount(name, value, "g" if name.endswith("_g") else ""):
+                fitted[name] = value if amount[1] and not name.endswith("_g") else rounded(amount[0])
         return fitted
 
-    def _in_kilograms(self, drug: dict[str, Value], unit: str) -> dict[str, Value]:
-        """Return a seized item whose unit is tonnes or pounds with its amount in kilograms."""
-        amount = drug.get("amount")
-        if isinstance(amount, str) and len(amount) <= _PARSED_CHARS_MAX:
-            ask = self._context.about(f"{self._where}.amount")
-            number, own_unit = (
-                (amount, "") if _CANONICAL.fullmatch(amount) else parse_amount(amount, "", ask) or ("", "")
-            )
-            if number:
-                drug |= {"amount": number if own_unit else in_kilograms(number, unit)}
-                return self.object(drug | {"unit": own_unit or "kg"})
-        return drug
+    def _fit_drug(self, fields: Mapping[str, Value], drug: dict[str, Value]) -> Decimal | int:
+        """Give a seized item its unit's code, and the form that its name says. Return the factor for its amount."""
+        name, unit = fields.get("substance"), drug.get("unit")
+        may_name_form = (
+            isinstance(name, str) and name != drug["substance"] and drug.get("form") in (None, "unspecified")
+        )
+        if may_name_form and len(forms := read_drug(str(name).strip()).value.forms) == 1:
+            drug["form"] = forms[0]
+        if not isinstance(unit, str) or unit in GRAMS or len(unit) > _PARSED_CHARS_MAX:
+            return 1
+        if (kilograms := kilograms_in(unit)) and not _may_be_tablets(unit, drug):
+            drug["unit"] = "kg"
+            return kilograms
+        written = self._fit_unit(unit, str(drug.get("form", "")))
+        drug["unit"] = written.code if written else unit
+        return written.factor if written else 1
+
+    def _fit_amount(self, drug: dict[str, Value], text: str, factor: Decimal | int) -> None:
+        """Set an item's amount from a text that may name a unit. Such a unit wins over the item's `factor`."""
+        unit = str(drug.get("unit") or "")
+        reading = read_amount(text)
+        own_unit = reading.value.unit if reading else WrittenUnit()
+        if factor != 1 and own_unit.factor != 1 and not own_unit.code:  # thousands of thousands?
+            return
+        is_own = bool(own_unit.code) and (factor == 1 or unit in GRAMS)
+        wanted_unit = unit if factor == 1 else ""
+        if (amount := self._parse_amount("amount", text, wanted_unit)) is None or (own_unit.code and not is_own):
+            return
+        number, code = amount
+        if code == PIECES:
+            counted = self._fit_unit(split_words(text)[-1], str(drug.get("form", "")))
+            code = counted.code if counted else code
+        drug["amount"] = multiplied(number, 1 if is_own else factor)
+        if code:
+            drug["unit"] = code
+        if code in ("tablet", "plant") and not unit and drug.get("form") in (None, "unspecified"):  # as in a line
+            drug["form"] = code
+
+    def _parse_amount(self, name: str, text: str, unit: str) -> tuple[str, str] | None:
+        return parse_amount(text, unit, self._context.about(f"{self._where}.{name}".lstrip(".")))
 
     def _plan_part(self, name: str) -> "_FieldPlan":
         """Create the plan for one field of an object, and cache it unless the cache is full."""
@@ -376,15 +431,15 @@ class _FieldPlan:
             self._parts[name] = plan
         return plan
 
-    def _fit_unit(self, word: str, form: str) -> str:
-        """Return the code for a unit's word, or the word if it is unknown.
+    def _fit_unit(self, word: str, form: str) -> WrittenUnit | None:
+        """Return the unit that a word means, or None if it is unknown.
 
         The answer is cached, since it may be asked for.
         """
         if (word, form) not in self._units:
             if len(self._units) == _TEXTS_MAX:
                 self._units.clear()
-            self._units[word, form] = unit_written(word, form, self._context.about(f"{self._where}.unit")) or word
+            self._units[word, form] = unit_in_field(word, form, self._context.about(f"{self._where}.unit"))
         return self._units[word, form]
 
     def _choose_people(self, question: str, options: Sequence[str]) -> int:
@@ -421,6 +476,9 @@ class _FitContext:
     choose: Choose
     typed: bool
     old_texts: Mapping[str, str] = field(default_factory=dict)  # of a record that is corrected, by path
+    old_phones: frozenset[str] = frozenset()  # of that record; it may keep them even if no country has such a number
+    keep: Callable[[str], None] = notify_of_kept_words
+    is_export: bool = False  # then codes and phones are a record's own, and stay as they are
 
     def about(self, path: str) -> Choose:
         """Return a `Choose` that puts the field before each question. An import replaces the path by a column."""
@@ -439,22 +497,29 @@ class _FitContext:
             if self.typed and path in _ENDS and not _FRACTION.match(text):
                 text = parse_end(text, self.now_ms, self.about(path), earlier) or text
             time = local_time(text, self.now_ms, self.about(path), tense, typed=self.typed, earlier=earlier)
+            if time == text and not _WHOLE_DAY.match(text):
+                refuse_words_beside_time(text, self.now_ms if self.typed else None)
             return possible_date(path, time, text, self.now_ms)
         if reference == "phone":
-            return parse_phone(text, self.about(path)) or text
+            is_stored = text in self.old_phones or (self.is_export and is_stored_phone(text))
+            return text if is_stored else parse_phone(text, self.about(path)) or text
         if reference == "plate" and text:
             return plate_written(text) or text
         if reference == "date" and text:
             earlier = self.old_texts.get(path, "")
             now_ms = self.now_ms if self.typed and (earlier or path not in _NEED_A_YEAR) else None
-            day = date_written(text, self.about(path), now_ms, _TENSES.get(path, "past"), earlier) or text
-            return possible_date(path, day, text, self.now_ms)
+            day = date_written(text, self.about(path), now_ms, _TENSES.get(path, "past"), earlier)
+            if day is None:
+                refuse_words_beside_time(text, now_ms)
+            return possible_date(path, day or text, text, self.now_ms)
         if reference == "region" and text and not self.typed:
             return parse_region(text, self.choose)
         if reference in _BY_NAME:
             return _BY_NAME[reference](text) or text
         words: Any = schema.get("words")
-        code = substance_written(text, self.about(path), typed=self.typed) if words == "substance" else None
+        code = None
+        if words == "substance" and not (self.is_export and _STORED_CODE.fullmatch(text) and not known_substance(text)):
+            code = substance_written(text, self.about(path), typed=self.typed, keep=self.keep)
         code = form_written(text, self.about(path)) if words == "form" and text else code
         code = _find_code(words, text) if isinstance(words, Mapping) else code
         if code is not None:

@@ -4,13 +4,12 @@ The user is asked about an ambiguous value (`Choose`): it is never guessed. An u
 """
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from decimal import Decimal
-from functools import cache
 from typing import Final
 
 from keys.errors import UsageError
-from ledger.search.language.folding import fold
+from ledger.search.language.date_words import date_parts
 from ledger.search.language.gazetteer import (
     UNKNOWN_REGION,
     region_codes,
@@ -22,66 +21,45 @@ from ledger.search.language.gazetteer import (
 from ledger.search.language.moments import Tense, moments, typed_moments
 from ledger.search.language.plate_numbers import read_plate
 from ledger.search.language.selectors import plain_gaps, plate_key, plates
-from node.app.core.interaction import Choose, Likeliest, Unranked, choose
-from node.app.forms.amounts import COUNTED, NUMBER, in_kilograms, kilograms_in, merge_two_units, number_written, rounded
+from ledger.search.language.unused_words import (
+    WordReading,
+    accept_reading,
+    changes_meaning,
+    meaningful_words,
+    multiplier_of,
+    read_among_words,
+)
+from node.app.core.interaction import Choose, Likeliest, Unranked, choose, notify
+from node.app.forms.amounts import (
+    COUNTED,
+    NUMBER,
+    PIECES,
+    WrittenAmount,
+    WrittenUnit,
+    merge_two_units,
+    read_unit,
+    split_words,
+)
+from node.app.forms.drug_forms import FORMS, USUAL_FORMS, form_of
 from node.app.forms.past_dates import possible_date
 from node.app.forms.regions import ask_region, find_regions
-from node.app.forms.substances import known_substance, resembles_a_drug, substance_code, substance_in_line
+from node.app.forms.substances import (
+    STRENGTHS,
+    judge_drug,
+    read_drug,
+    resembles_a_drug,
+    substance_code,
+    substance_in_line,
+)
 from node.text.i18n import _, language, noted
 from node.text.labels import amount_text, unit_text, value_text
+from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.zone import ZONE_SUFFIX
 
 UNITS: Final = ("g", "kg", "mg", "l", "ml", "tablet", "plant", "package")
-_PIECES: Final = frozenset(
-    fold(word)
-    for word in (
-        "dona",
-        "дона",
-        "ta",
-        "та",
-        "шт",
-        "штук",
-        "штука",
-        "штуки",
-        "piece",
-        "pieces",
-        "pcs",
-        "pc",
-        "unit",
-        "units",
-    )
-)  # `unit_of` takes all of these for tablets, but they may count anything
-_FORMS: Final = {
-    "powder": "powder kukun kukuni кукун порошок порошка",
-    "tablet": "tablet tablets tabletka tabletkasi tabletkalari tabl таблеткаси таблетка таблетки таблеток табл таб "
-    "kapsula капсула капсулы capsule",
-    "crystal": "crystal crystals kristall kristal кристалл кристаллы кристаллов",
-    "liquid": "liquid suyuq suyuqlik суюқ жидкость жидкий раствор eritma",
-    "plant": "plant o‘simlik ўсимлик o‘t растение трава листья",
-    "blotter": "blotter marka марка марки марок",
-    "unspecified": "unspecified resin smola smolasi смола смолы plitka плитка",  # the types have no code for resin
-}
-_FILLERS: Final = ("of",)  # "40 tablets of tramadol"
-_FORM_NAMES: Final = (noted("powder"), noted("crystal"), noted("liquid"), noted("blotter"), noted("unspecified"))
 _UNIT_NAMES: Final = (noted("kg"), noted("g"), noted("mg"))  # the others are forms, or words of the report
 _FORM_OF_UNIT: Final = {"tablet": "tablet", "plant": "plant", "l": "liquid", "ml": "liquid"}
-_USUAL_FORMS: Final = {  # the default if no form was typed
-    "cannabis": "plant",
-    "poppy": "plant",
-    "poppy_straw": "plant",
-    "khat": "plant",
-    "ephedra": "plant",
-    "methamphetamine": "crystal",
-    "alpha_pvp": "crystal",
-    "lsd": "blotter",
-    "mdma": "tablet",
-    "heroin": "powder",
-    "cocaine": "powder",
-    "amphetamine": "powder",
-    "mephedrone": "powder",
-    "tramadol": "tablet",
-}
 _PARTIAL_DATE: Final = re.compile(
     r"(?:(?P<month>\d{1,2})[./-])?(?P<year>\d{4})(?: ?(?:yil|йил|года?|г|y|й)\b\.?)?(?: ?(?:р|т|t)\.?)?"
 )
@@ -91,7 +69,6 @@ _NAME_DIGITS: Final = re.compile(  # no amount begins with 0 and another digit, 
 )
 _JOINED_NAME: Final = re.compile(r"(?:[^\W\d][-\u2010-\u2015]?|[№#])$")  # digits that follow this continue a name
 _ABBREVIATION: Final = re.compile(r"(?<![^\W\d])[^\W\d]{1,4}$")  # such as JWH
-_STRENGTHS: Final = frozenset(("50", "75", "100", "120", "150", "200", "225", "250", "300"))  # of tablets, in mg
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
 _USUAL_PLATE: Final = re.compile(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
 
@@ -99,26 +76,13 @@ _USUAL_PLATE: Final = re.compile(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
 # -- what was seized ----------------------------------------------------------------------------------
 
 
-def _forms_by_word() -> dict[str, str]:
-    """Return the form for each folded word, including this program's own names for the forms."""
-    return _build_forms_by_word(language())
-
-
-@cache
-def _build_forms_by_word(_language: str) -> dict[str, str]:
-    """Build the map of `_forms_by_word` in the current language. The argument is only the cache's key."""
-    forms = {fold(word): form for form, words in _FORMS.items() for word in words.split()}
-    return forms | {fold(_(form).strip(".")): form for form in _FORMS}
-
-
-def form_of(text: str) -> str | None:
-    """Return the form of a drug that a word stands for, or None."""
-    return _forms_by_word().get(fold(text.strip(" .")))
+def notify_of_kept_words(text: str) -> None:
+    notify(Notice(_("{text}: the remark is kept as written, and does not count in figures").format(text=text)))
 
 
 def form_written(text: str, choose: Choose) -> str | None:
     """Return the form that a word stands for, asking if the word is unknown. Return None if nobody can be asked."""
-    return form_of(text) or _ask_code(_("{name}: in what form?").format(name=text), list(_FORMS), choose)
+    return form_of(text) or _ask_code(_("{name}: in what form?").format(name=text), FORMS, choose)
 
 
 def _ask_code(question: str, codes: Sequence[str], choose: Choose) -> str | None:
@@ -129,11 +93,19 @@ def _ask_code(question: str, codes: Sequence[str], choose: Choose) -> str | None
         return None
 
 
-def unit_written(text: str, form: str, choose: Choose) -> str | None:
-    """Return the unit that a word means, asking if it is unknown. "Pieces" takes its unit from the form if it can."""
-    if fold(text.strip(" .")) not in _PIECES:
-        return unit_of(text) or _ask_code(_("{column}: in which unit?").format(column=text), UNITS, choose)
-    return form if form in COUNTED else _ask_counted_unit(text, choose)
+def unit_in_field(text: str, form: str, choose: Choose) -> WrittenUnit | None:
+    """Return the unit that a field names, asking if it is unknown. Return None if nobody can be asked.
+
+    "Pieces" takes its unit from the form if it can. Raises UnusedWordsError for other words beside a unit.
+    """
+    reading = read_unit(split_words(text))
+    if not reading.value.code:
+        code = _ask_code(_("{column}: in which unit?").format(column=text), UNITS, choose)
+        return None if code is None else reading.value._replace(code=code)
+    unit = accept_reading(reading, "amount", text)
+    if unit.code != PIECES:
+        return unit
+    return unit._replace(code=form if form in COUNTED else _ask_counted_unit(text, choose))
 
 
 def _ask_counted_unit(text: str, choose: Choose) -> str:
@@ -154,40 +126,73 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
             "{text}: write one substance and one amount per line, such as: heroin 24.35 kg powder", text=repr(original)
         )
     number = _without_name_digits(numbers[0], choose)
-    before, after = text[: number.start()].split(), text[number.end() :].split()
-    forms_by_word = _forms_by_word()
-    named_forms = {forms_by_word.get(fold(word.strip(".,;:"))) for word in (*before, *after)}
-    unit, unit_word_count = _parse_unit(after, number[0], [form for form in COUNTED if form in named_forms], choose)
-    other_words = [
-        word.strip(".,;:") for word in (*before, *after[unit_word_count:]) if word.casefold() not in _FILLERS
-    ]
-    forms = {forms_by_word[fold(word)] for word in other_words if fold(word) in forms_by_word}
-    name = " ".join(word for word in other_words if fold(word) not in forms_by_word).strip(" ,;:-")
-    substance = substance_in_line(_without_strength(name), text, choose)
+    before = text[: number.start()].strip(" ,;:-–—")
+    unit, name = _read_unit_and_name(before, number[0], text[number.end() :], original, choose)
+    substance, forms = substance_in_line(name, text, choose), read_drug(name).value.forms
     earlier_forms = {
         str(old_item.get("form"))
         for old_item in earlier
         if isinstance(old_item, dict) and old_item.get("substance") == substance
     }
-    amount = number[0].replace(" ", "") if had_two_units else number_written(number[0], unit, choose)
-    if amount is None:
+    amount = WrittenAmount(number[0].replace(" ", "") if had_two_units else number[0], unit, had_two_units)
+    if (plain_amount := amount.number(choose)) is None:
         raise UsageError("{number} is not a number; write 24.35 or 1250", number=number[0])
-    amount, unit = (in_kilograms(amount, unit), "kg") if kilograms_in(unit) else (rounded(amount), unit)
     if len(forms) == 1:
-        form = forms.pop()
-    elif not forms and unit in _FORM_OF_UNIT:
-        form = _FORM_OF_UNIT[unit]
+        form = forms[0]
+    elif not forms and unit.code in _FORM_OF_UNIT:
+        form = _FORM_OF_UNIT[unit.code]
     elif not forms and len(earlier_forms) == 1:
         form = earlier_forms.pop()
     else:
         form = _ask_form(substance, choose)
-    return {"substance": substance, "form": form, "amount": amount, "unit": unit}
+    return {"substance": substance, "form": form, "amount": plain_amount, "unit": unit.code}
 
 
-def substance_written(text: str, choose: Choose, *, typed: bool = True) -> str | None:
-    """Return the code for a field that holds a drug's name, perhaps with its form. See `substance_code`."""
-    without_form = " ".join(word for word in text.replace(",", " ").split() if not form_of(word))
-    return known_substance(text) or known_substance(without_form) or substance_code(text, choose, typed=typed)
+def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose: Choose) -> tuple[WrittenUnit, str]:
+    """Return the unit and the drug's name from the words before and after an amount. Ask if there is no unit.
+
+    Raises UnusedWordsError for a word that is part of neither.
+    """
+    unit, other_words = read_unit(split_words(after))
+    name_before = read_drug(before)
+    is_named_before = bool(name_before.value.code or meaningful_words(name_before.unused, "drug"))
+    unknown_unit = ""  # as in «марихуана 2 стакана»
+    has_known_word = any(_is_unit(word) or form_of(word) or changes_meaning(word) for word in other_words)
+    if is_named_before and not unit.code and not has_known_word:
+        unknown_unit, other_words = "".join(other_words[:1]), other_words[1:]
+    name = " ".join([before, *other_words]).strip(" ,;:-")
+    drug = read_drug(name)
+    words_after = {part for word in other_words for part in re.findall(r"[\w'‘’ʻʼ`]+", word)}
+    is_misplaced = is_named_before and not (drug.value.code and not name_before.value.code)
+    strays = [
+        word
+        for word in meaningful_words(drug.unused, "drug")
+        if changes_meaning(word) or (is_misplaced and word in words_after) or (word in words_after and _is_unit(word))
+    ]
+    named_strays = [word for word in strays if not _is_unit(word)] or strays  # in "5 xyz g", the unit is not at fault
+    accept_reading(WordReading(name, tuple(named_strays)), "amount", line)
+    counted = [form for form in COUNTED if form in drug.value.forms]
+    if unit.code == PIECES:
+        code = counted[0] if len(counted) == 1 else _ask_counted_unit(f"{digits} {after.split()[0]}", choose)
+    elif (
+        not unit.code and counted == ["tablet"] and digits.isdecimal() and not unknown_unit
+    ):  # "1200 tramadol tabletka"
+        code = "tablet"
+    else:
+        code = unit.code or _ask_unit(f"{digits} {unknown_unit}".strip(), choose)
+    return unit._replace(code=code), name
+
+
+def substance_written(
+    text: str, choose: Choose, *, typed: bool = True, keep: Callable[[str], None] = notify_of_kept_words
+) -> str | None:
+    """Return the code for a field that holds a drug's name, perhaps with its form. See `substance_code`.
+
+    `keep` is given the text if it has a remark, which only the field of original words will have.
+    """
+    if judge_drug(read_drug(text)) == "keep":
+        keep(text)
+    return substance_code(text, choose, typed=typed)
 
 
 def _amounts_in(text: str) -> list[re.Match[str]]:
@@ -224,47 +229,43 @@ def _without_name_digits(number: re.Match[str], choose: Choose) -> re.Match[str]
         return rest
     else:
         is_counted = any(unit_of(word.strip(".,;:")) in COUNTED for word in text[number.end() :].split()[:1])
-        is_doubtful = is_joined or is_numbered_name or (digits in _STRENGTHS and is_counted)
+        is_doubtful = is_joined or is_numbered_name or (digits in STRENGTHS and is_counted)
     if not is_doubtful:
         return number
     options = Unranked(f"{text[: match.start()].strip(' ,-–—')}: {text[match.start() :]}" for match in (rest, number))
     return (rest, number)[choose(_("{text}: which do you mean?").format(text=text), options)]
 
 
-def _without_strength(name: str) -> str:
-    """Return a listed drug's name without the strength of its tablets, as in «Трамадол-225»."""
-    stem = name.rstrip("0123456789")
-    return stem.rstrip(" -") if name[len(stem) :] in _STRENGTHS and known_substance(stem.rstrip(" -")) else name
-
-
 def is_usually_in_tablets(substance: str) -> bool:
     """Return whether a drug's usual form is tablets."""
-    return _USUAL_FORMS.get(substance) == "tablet"
+    return USUAL_FORMS.get(substance) == "tablet"
 
 
 def names_a_drug(text: str) -> bool:
     """Return whether the words other than amounts, units and forms are the name of a drug, perhaps misspelt."""
-    words = [word.strip(".,;:-") for word in NUMBER.sub(" ", merge_two_units(text)[0]).split()]
-    name = " ".join(word for word in words if not (_is_unit(word) or form_of(word) or word.casefold() in _FILLERS))
-    return bool(name.strip()) and resembles_a_drug(name)
+    words = split_words(NUMBER.sub(" ", merge_two_units(text)[0]))
+    name = " ".join(word for word in words if not _is_unit(word) and multiplier_of(word) == 1).strip(" :-")
+    drug = read_drug(name)
+    own_name = name if drug.value.code else " ".join(meaningful_words(drug.unused, "drug"))
+    return bool(own_name) and resembles_a_drug(own_name)
 
 
 def is_one_item(text: str) -> bool:
     """Return whether a text has a drug, one amount and its unit."""
     after = [number.string[number.end() :] for number in _amounts_in(merge_two_units(text)[0])]
-    return len(after) == 1 and any(_is_unit(word.strip(".,;:")) for word in after[0].split()) and names_a_drug(text)
+    return len(after) == 1 and any(map(_is_unit, split_words(after[0]))) and names_a_drug(text)
 
 
 def _is_unit(word: str) -> bool:
-    return fold(word) in _PIECES or unit_of(word) is not None
+    return bool(read_unit((word,)).value.code)
 
 
 def _ask_form(substance: str, choose: Choose) -> str:
     """Ask in what form a drug was seized. Its usual form is the default."""
-    codes = list(_FORMS)
+    codes = FORMS
     names = [_("resin, other, or not known") if code == "unspecified" else _(code) for code in codes]
     question = _("{name}: in what form?").format(name=substance_name(substance, language()))
-    return codes[choose(question, Likeliest(names, codes.index(_USUAL_FORMS.get(substance, "unspecified"))))]
+    return codes[choose(question, Likeliest(names, codes.index(USUAL_FORMS.get(substance, "unspecified"))))]
 
 
 def parse_item_with_checks(text: str, choose: Choose, earlier: Sequence[Value] = ()) -> dict[str, Value]:
@@ -277,27 +278,9 @@ def parse_item_with_checks(text: str, choose: Choose, earlier: Sequence[Value] =
     return drug
 
 
-def _parse_unit(after: Sequence[str], number: str, counted: Sequence[str], choose: Choose) -> tuple[str, int]:
-    """Return the unit in the words `after` an amount, and how many words it takes. Ask if there is none.
-
-    A unit such as tonnes, which has no code, is returned as it was typed.
-    `counted` holds the forms named in the line that come in pieces.
-    """
-    words = [word.strip(".,;") for word in after[:2]]
-    if words and fold(words[0]) in _PIECES:
-        next_unit = unit_of(words[1]) if len(words) > 1 else None
-        if next_unit is not None:  # "1200 dona tabletka"
-            return next_unit, 2
-        return counted[0] if len(counted) == 1 else _ask_counted_unit(f"{number} {words[0]}", choose), 1
-    unit = unit_of(words[0]) if words else None
-    if unit is not None:
-        return unit, 1
-    if words and len(words[0]) > 1 and kilograms_in(words[0]):  # «т» alone may be short for tablets
-        return words[0], 1
-    if counted == ["tablet"] and number.isdecimal():  # "1200 tramadol tabletka"
-        return "tablet", 0
+def _ask_unit(amount: str, choose: Choose) -> str:
     units = ("kg", "g", "mg", "tablet", "package", "plant", "l", "ml")
-    return units[choose(_("{number}: in which unit?").format(number=number), Unranked(map(unit_text, units)))], 0
+    return units[choose(_("{number}: in which unit?").format(number=amount), Unranked(map(unit_text, units)))]
 
 
 # -- where, when, in what -----------------------------------------------------------------------------
@@ -331,12 +314,28 @@ def place_text(fields: Value) -> str:
 def time_of(text: str, now_ms: int, choose: Choose = choose, *, or_day: bool = False, earlier: str = "") -> str:
     """Parse the typed time of a seizure into RFC 3339. With `or_day`, it may lack an hour. Raises UsageError."""
     time = time_written(text, choose, now_ms, earlier=day_if_midnight(earlier) if or_day else earlier)
+    if time is None:
+        refuse_words_beside_time(text, now_ms)
     if time is None or not (or_day or "T" in time):
         raise UsageError(
             "{text} is not a valid time; write now, 22:40, yesterday 22:40, 14.03 22:40 or 2026-03-14 22:40",
             text=repr(text),
         )
     return possible_date("seized_at", time, text, now_ms)
+
+
+def read_time(text: str, now_ms: int | None) -> WordReading[bool]:
+    """Return whether a text has a time or a date, and the words beside it. See `time_written` for `now_ms`."""
+
+    def is_date(words: str) -> bool:
+        return date_written(words, lambda _question, _options: 0, now_ms) is not None
+
+    return read_among_words(text, is_date)
+
+
+def refuse_words_beside_time(text: str, now_ms: int | None) -> None:
+    """Raise UnusedWordsError if a text would be a time or a date without some of its words."""
+    accept_reading(read_time(text, now_ms), "date", text)
 
 
 def day_if_midnight(time: str) -> str:
@@ -369,6 +368,9 @@ def date_written(
             return year
         return f"{year}-{int(month):02}" if 1 <= int(month) <= 12 else None
     day = time_written(text, choose, now_ms, tense, earlier)
+    for parts in date_parts(text) if day is None else ():
+        if parts.year and parts.month and parts.day is None and parts.clock is None:  # «май 1985»
+            return f"{parts.year:04}-{parts.month:02}"
     return None if day is None else day[:10]
 
 

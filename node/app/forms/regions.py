@@ -16,6 +16,7 @@ from ledger.search.language.gazetteer import (
     region_name,
     region_of,
 )
+from ledger.search.language.unused_words import is_negation
 from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _, language
 from protocol.country import COUNTRY
@@ -33,7 +34,7 @@ _POST_WORDS: Final = tuple(fold("тамож погран кпп пост bojxona
 
 
 def find_regions(place: str) -> list[str]:
-    """Return the codes of the regions in which a place may lie. The name of a street or a road is ignored.
+    """Return the codes of the regions in which a place may lie. A street, a road or «кроме Навои» names none.
 
     Names narrow each other down: "Tashkent" is a city and a region, but "Tashkent, Bekabad district" is in the region.
     """
@@ -66,7 +67,7 @@ def _places_named(place: str) -> list[Sequence[str]]:
     candidates: list[Sequence[str]] = []
     for part in place.split(","):
         words = words_of(fold(part))
-        if not _ROUTE_WORDS.isdisjoint(words):
+        if not _ROUTE_WORDS.isdisjoint(words) or any(word != "no" and is_negation(word) for word in words):
             continue
         is_post = any(word.startswith(_POST_WORDS) for word in words)
         posts = [name for word in words if is_post for name in concepts(["post", word]) if name.endswith("posti")]

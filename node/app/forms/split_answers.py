@@ -5,8 +5,10 @@ from collections.abc import Callable
 from typing import Final
 
 from ledger.search.language.folding import fold
+from ledger.search.language.gazetteer import concepts
 from ledger.search.language.selectors import plates
 from node.app.core.interaction import Choose, Unranked
+from node.app.forms.countries import country_written
 from node.app.forms.parse_values import is_one_item, names_a_drug, plate_written
 from node.text.i18n import _
 
@@ -39,6 +41,11 @@ _BIRTH_WORDS: Final = frozenset(
     )
 )
 _BIRTH: Final = re.compile(r"(?:\d\d?[./-]\d\d?[./-])?(?:19|20)\d\d(?:-\d\d-\d\d)?")
+_DESCRIPTION: Final = re.compile(  # folded words that say where somebody is from or works, and are part of no name
+    r"grajdan(?:in|ka|stvo)|urojen(?:es|ka)|jitel(?:nisa)?|projiva[a-z]+|respublik[a-z]*|federa[sc]i[a-z]*|oblast[a-z]*"
+    r"|rayon[a-z]*|fuqaro[a-z]*|viloyat[a-z]*|tuman[a-z]*|citizen|national|resident|native|republic|federation|region"
+    r"|ooo|mchj|llc"
+)
 _PLATE_WORDS_MAX: Final = 5
 _CHARS_MAX: Final = 1000  # a longer line is not split
 
@@ -49,6 +56,12 @@ def split_list(name: str, text: str, choose: Choose) -> list[str]:
     if name in PEOPLE_FIELDS:
         return [person for part in parts for person in split_people(part, choose)]
     return [drug for part in parts for drug in split_items(part)] if name == "items" else parts
+
+
+def split_texts(name: str, text: str, choose: Choose) -> list[str]:
+    """Split the text of the list field `name`, whose elements are texts, whether it was typed or is a cell."""
+    parts = split_list(name, text, choose)
+    return parts if name in PEOPLE_FIELDS else [piece for part in parts for piece in split_at_commas(part)]
 
 
 def split_at_commas(text: str) -> list[str]:
@@ -99,13 +112,26 @@ def split_people(text: str, choose: Choose) -> list[str]:
         if not _WORD.search(text):  # only initials
             return not _is_birth(piece)
         is_remark = len(after) == 1 < len(_list_words(piece)) and not _has_surname(after)  # «житель Термеза»
-        return bool(before and after) and not is_remark
+        return bool(before and after) and not is_remark and not _describes_origin(piece)
 
     parts = _split_where(text, is_next)
     if len(parts) == 1:
         return [text]
     question = _("One person or two?") if len(parts) == 2 else _("One person or several?")
     return parts if choose(question, Unranked([_("one person"), " + ".join(parts)])) else [text]
+
+
+def _describes_origin(piece: str) -> bool:
+    """Return whether a piece only says where somebody is from, as «гражданин Республики Таджикистан» does."""
+    words = _list_words(piece)
+    if _has_surname([word for word in words if not concepts(fold(word))]):
+        return False
+    descriptions = [word for word in words if _DESCRIPTION.fullmatch(fold(word))]
+    is_title = len(descriptions) == 1 and fold(descriptions[0]).startswith(("grajdan", "citizen", "fuqaro"))
+    has_place = any(concept[:2].isupper() for concept in concepts(fold(piece)))
+    if is_title and not has_place:  # «гражданин Ли Вей» is a person
+        return country_written(" ".join(word for word in words if word not in descriptions)) is not None
+    return bool(descriptions) or (bool(words) and country_written(" ".join(words)) is not None and len(words) > 1)
 
 
 def _has_surname(words: list[str]) -> bool:

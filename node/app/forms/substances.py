@@ -1,18 +1,21 @@
 """Finds the code for a drug's name. A drug that is not on the list gets a code of its own, never another drug's."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from difflib import SequenceMatcher, get_close_matches
-from functools import cache
+from functools import cache, lru_cache
 from hashlib import sha256
-from typing import Final
+from typing import Final, NamedTuple
 
 from keys.errors import UsageError
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import concepts, substance_codes, substance_name, substance_names, substance_of
+from ledger.search.language.unused_words import SIGNS, WordReading, WordVerdict, judge
 from node.app.core.interaction import Choose, Unranked
+from node.app.forms.drug_forms import NEVER_IN_TABLETS, form_of, is_resin
 from node.text.i18n import _, language
 from protocol import list_limits
+from protocol.country import LANGUAGES
 
 _SIMILARITY_MIN: Final = 0.8  # from this similarity on, a word may be a misspelt name
 _OFFERED_SIMILARITY_MIN: Final = 0.6  # a form offers these names too
@@ -21,20 +24,13 @@ _SLIP_CHARS_MIN: Final = 5  # shorter names that differ in one letter are differ
 _CODE_CHARS_MAX: Final = 40  # the schema's limit
 _CODE: Final = re.compile(r"[a-z][a-z0-9_]{1,39}")
 _GREEK: Final = str.maketrans({"α": "alpha", "β": "beta", "γ": "gamma", "δ": "delta"})
-_GENITIVES: Final = {"а": "", "ы": "а", "я": "й"}  # «400 г гашиша», «марихуаны», «опия»
 _BRACKETED: Final = re.compile(r"([^()]+)\(([^()]+)\)")
-_QUALIFIERS: Final = re.compile(r"^(?:other|non[ -]specified|illicit|liquid|raw) ", re.IGNORECASE)  # as UNODC has them
+_WORD: Final = re.compile(rf"[{SIGNS}]|(?i:не указано)|[^\W_](?:[^\W_]|['‘’ʻʼ`])*")
+STRENGTHS: Final = frozenset(("50", "75", "100", "120", "150", "200", "225", "250", "300"))  # of tablets, in mg
 _CONJUNCTION: Final = re.compile(r"[,;+&/\n]| (?:and|va|и|ва) ")
 _NAME_WORDS_MAX: Final = 4
 # The patterns below are for folded words.
 _ENDING: Final = re.compile(r"(?<=.{3})(?:ya|yem|om|oy|(?<![aeiou])ni|ning|dan|[aiyus])$")
-_DESCRIBING: Final = re.compile(  # words that leave a drug what it is; any other may make it a different one
-    r"(?:narkoti|sredstv|veshestv|psixotrop|silnodeystv|preparat|lekarstv|visushen|nevisushen|sushen|sux|izmelch"
-    r"|rastiteln|proisxojd|poroshk|tabletirov|pressovan|kristallich|giyo[hx]vand|vosita|modda|dori|quritil|quruq"
-    r"|maydalan|kuchli|gidroxlorid|hydrochlorid|narcotic|psychotropic)[a-z]*"
-    r"|n|s|v|ns|pv|vide|sir(?:oy|aya|es|ets)|xom|turidagi|drugs?|substances?|dried|dry|fresh|raw|pressed|ground|hcl"
-    r"|sul(?:f|ph)ate?|type|unspecified"
-)
 _CHEMICAL: Final = re.compile(  # the parts of a longer chemical name
     r"\d+[a-z]{0,2}|[a-z]|para|meta|orth?o|al(?:f|ph)a|beta|nor|iso|izo|cis|trans"
     r"|[a-z]*(?:yl|[tnrpz]il|fluoro?|ftor|chloro?|xlor|bromo?|oxy|oksi|nitro|hydro|gidro|thio)"
@@ -42,29 +38,100 @@ _CHEMICAL: Final = re.compile(  # the parts of a longer chemical name
 _DERIVED: Final = re.compile(r"(.{3,}?)(?:o?soderja[a-z]*|(?:n|ov|yn)(?:aya|iy|oye|iye|oy)|li|simon)")  # «гашишная»
 
 
+class NamedDrug(NamedTuple):
+    """What a name says: a listed drug, if it names exactly one, and forms.
+
+    `is_remark` says that the unused words stand apart from the drug's name, on the other side of a bracket.
+    """
+
+    code: str | None
+    forms: tuple[str, ...] = ()
+    is_remark: bool = False
+
+
+@lru_cache(1 << 12)
+def read_drug(name: str) -> WordReading[NamedDrug]:
+    """Read a drug's name with the words for its form. A listed name is read whole, even if a form is part of it.
+
+    >>> read_drug("смола каннабиса").value.code, read_drug("героин, порошок (белый)").unused
+    ('hashish', ('белый',))
+    """
+    words = _WORD.findall(name) if len(name) <= _NAME_CHARS_MAX else [name]
+    if len(name) > _NAME_CHARS_MAX or ("_" in name and _CODE.fullmatch(name)):  # a code names no part of itself
+        code = substance_of(name)
+        return WordReading(NamedDrug(code), () if code else (name,))
+    reading = _read_words(words)
+    bracketed = _BRACKETED.fullmatch(name)
+    if bracketed is None or (reading.value.code and judge(reading.unused, "drug") == "ignore"):
+        return reading
+    outer, inner = (_read_words(_WORD.findall(part)) for part in bracketed.groups())
+    codes = {outer.value.code, inner.value.code} - {None, "other"}
+    main, remark = (outer, inner) if outer.value.code in codes else (inner, outer)
+    is_longer_name = main is inner and fold(bracketed[1].strip()).endswith(fold(bracketed[2].strip()))
+    if len(codes) != 1 or is_longer_name or judge(main.unused, "drug") != "ignore":
+        return WordReading(NamedDrug(None, reading.value.forms), tuple(word for word in words if not form_of(word)))
+    return WordReading(NamedDrug(codes.pop(), reading.value.forms, is_remark=True), remark.unused)
+
+
+def _read_words(words: Sequence[str]) -> WordReading[NamedDrug]:
+    """Read a name that has no remark. A form outside the listed name wins over one within it."""
+    codes, others = _drugs_within(words)
+    unused = [word for word in others if not form_of(word)]
+    if codes == ["cannabis"] and any(map(is_resin, others)):
+        codes = ["hashish"]
+    elif whole := _find_whole_name(words, others):
+        codes, others = [whole[0]], whole[1]
+        unused = [word for word in others if not form_of(word)]
+    forms = [*filter(None, map(form_of, others))] or [*filter(None, map(form_of, words))]
+    if len(codes) != 1:
+        codes, unused = [], [word for word in words if not form_of(word)]
+    elif unused and unused[-1] in STRENGTHS and codes[0] not in NEVER_IN_TABLETS:  # «Трамадол-225»
+        unused.pop()
+    return WordReading(NamedDrug(codes[0] if codes else None, tuple(dict.fromkeys(forms))), tuple(unused))
+
+
+def _find_whole_name(words: Sequence[str], others: Sequence[str]) -> tuple[str, list[str]] | None:
+    """Return the drug that the words name in any order, spelling or slang, and its forms and empty words, or None.
+
+    `others` are the words that are no part of a listed name. Only those may be left out.
+    """
+    if any(word in SIGNS for word in words):
+        return None
+    forms = [word for word in others if form_of(word)]
+    empty_words = [word for word in others if judge([word], "drug") == "ignore"]
+    for left_out in ([], forms, [*forms, *empty_words]):
+        own_words = [word for word in words if word not in left_out]
+        code = substance_of(" ".join(own_words))
+        if not code and len(others) < len(words):
+            code = _codes_by_sorted_words().get(_sort_stems(map(fold, own_words)))
+        if code:
+            return code, left_out
+    return None
+
+
+def judge_drug(reading: WordReading[NamedDrug]) -> WordVerdict:
+    """Return what follows from the words that `read_drug` did not use. A name without a listed drug is asked about."""
+    if reading.value.code is None:
+        return "ask"
+    return judge(reading.unused, "remark" if reading.value.is_remark else "drug")
+
+
 def known_substance(name: str) -> str | None:
-    """Return the code of a listed drug, or None. The name may have a remark in brackets, or words such as "dried".
+    """Return the code of a listed drug, or None. The name may have a form, a remark, or words such as "dried".
 
     >>> [known_substance(name) for name in ("Cannabis herb (marijuana)", "гашиш (смола)", "heroin (opium)")]
     ['cannabis', 'hashish', None]
     """
-    if code := substance_of(name) or substance_of(_QUALIFIERS.sub("", name)):
-        return code
-    if bracketed := _BRACKETED.fullmatch(name):
-        codes = {known_substance(part.strip()) for part in bracketed.groups()} - {None, "other"}
-        outer, inner = (fold(part.strip()) for part in bracketed.groups())
-        is_longer_name = outer.endswith(inner) and not known_substance(bracketed[1].strip())
-        return codes.pop() if len(codes) == 1 and not is_longer_name else None
-    listed, other_words = _drugs_within(name) if len(name) <= _NAME_CHARS_MAX and "_" not in name else ([], [])
-    return listed[0] if len(listed) == 1 and all(map(_DESCRIBING.fullmatch, other_words)) else None
+    reading = read_drug(name)
+    return None if judge_drug(reading) == "ask" else reading.value.code
 
 
-def _drugs_within(name: str) -> tuple[list[str], list[str]]:
-    """Return the listed drugs that are whole words of a name, and its other words, folded."""
-    words, codes, other_words, start = words_of(fold(name)), [], [], 0
+def _drugs_within(words: Sequence[str]) -> tuple[list[str], list[str]]:
+    """Return the listed drugs that are among these words, and the other words."""
+    stems, codes, other_words, start = [_stem(fold(word)) for word in words], [], [], 0
     while start < len(words):
         for end in range(min(len(words), start + _NAME_WORDS_MAX), start, -1):
-            if code := _codes_by_words().get(tuple(map(_stem, words[start:end]))):
+            if code := _codes_by_words().get(tuple(stems[start:end])):
                 codes.append(code)
                 break
         else:
@@ -80,7 +147,7 @@ def _stem(word: str) -> str:
 
 def _drugs_meant(name: str) -> list[str]:
     """Return the listed drugs that a name may stand for. A longer chemical name stands for none of them."""
-    codes, other_words = _drugs_within(name)
+    codes, other_words = _drugs_within(words_of(fold(name)))
     if (
         len(codes) == 1
         and all(map(_CHEMICAL.fullmatch, other_words))
@@ -122,6 +189,8 @@ def substance_code(text: str, choose: Choose, *, typed: bool) -> str | None:
     if code := known_substance(text):
         return code
     meant = [] if "_" in text and _CODE.fullmatch(text) else _drugs_meant(text)  # a code that a record has stays
+    if not meant and (named := read_drug(text).value).is_remark and named.code:
+        meant = [named.code]
     if len({known_substance(part.strip()) for part in _CONJUNCTION.split(text)} - {None}) > 1:
         raise UsageError("{text} names several drugs; give each its own amount", text=repr(text))
     new_code, slips = own_code(text), [*meant, *_one_letter_away(text)]
@@ -132,22 +201,22 @@ def substance_code(text: str, choose: Choose, *, typed: bool) -> str | None:
 
 
 def substance_in_line(name: str, line: str, choose: Choose) -> str:
-    """Return the code of the drug in a typed line, asking unless `name` is spelt like a listed one.
+    """Return the code of the drug in a typed line, asking unless `name` is that of a listed one and nothing else.
 
-    Raises UsageError if the line names no drug.
+    A remark is asked about too, since it stands beside the amount. Raises UsageError if the line names no drug.
     """
-    spellings = _codes_by_spelling()
-    if name[-1:] in _GENITIVES and (nominative_code := spellings.get(fold(name[:-1] + _GENITIVES[name[-1]]))):
-        return spellings.get(fold(name), nominative_code)
+    reading = read_drug(name)
+    code, own_name = reading.value.code, " ".join(word for word in name.split() if not form_of(word.strip(",")))
+    own_names = [fold(substance_name("other", each)) for each in LANGUAGES]
+    is_vague = code == "other" and fold(own_name) not in own_names  # such as "unknown"
+    if code is not None and judge_drug(reading) == "ignore" and not is_vague:
+        return code
+    name = own_name.strip(" ,;:-")
     new_code = own_code(name) if len(name) <= _NAME_CHARS_MAX else None
     if new_code is None:
         raise UsageError("{text}: which substance?", text=repr(line))
-    code = known_substance(name)
-    own_spellings = [word for word in spellings if spellings[word] == code]
-    if code is not None and ("(" in name or get_close_matches(fold(name), own_spellings, 1, 0.9)):
-        return code
     likely_codes = [code] if code else [concept for concept in concepts(fold(name)) if concept in substance_codes()]
-    likely_codes += _one_letter_away(name)
+    likely_codes += [*_drugs_meant(name), *_one_letter_away(name)]
     codes = list(dict.fromkeys([*likely_codes, *_similar(name, _OFFERED_SIMILARITY_MIN)]))[: list_limits.OFFERED_DRUGS]
     return _ask_which(name, codes, new_code, choose, needs_answer=bool(likely_codes))
 
@@ -198,6 +267,16 @@ def _one_letter_away(name: str) -> list[str]:
 @cache
 def _codes_by_words() -> dict[tuple[str, ...], str]:
     return {tuple(map(_stem, words_of(spelling))): code for spelling, code in _codes_by_spelling().items()}
+
+
+@cache
+def _codes_by_sorted_words() -> dict[tuple[str, ...], str]:
+    return {_sort_stems(words_of(spelling)): code for spelling, code in _codes_by_spelling().items()}
+
+
+def _sort_stems(words: Iterable[str]) -> tuple[str, ...]:
+    """Return what a name has in any order and case. The s of «каннабис» looks like an ending too."""
+    return tuple(sorted(_stem(word).rstrip("s").removesuffix("i") for word in words))
 
 
 @cache

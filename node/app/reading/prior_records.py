@@ -33,6 +33,7 @@ _SUBJECT_FIELDS: Final = {  # what each field names
 _TYPES_LISTED_FIRST: Final = ("alert", "seizure")
 _BATCH_MATCHES: Final = 50  # that are read first, since most subjects have fewer
 LOOKED_UP_MAX: Final = 100  # for one command
+_READ_MATCHES_MAX: Final = 300  # after so many, further subjects are looked for only among alerts
 
 
 def describe_prior_records(session: Session, about: str, value: str) -> str:
@@ -88,13 +89,21 @@ def known_as(
     Returns None if `value` is too short to look for. The records with `own_ids` are left out.
     """
     records = _look_up(session, about, value, node, needs_weak=False)
-    if records is None:
-        return None
+    return None if records is None else _summarize_others(records, own_ids)
+
+
+def _summarize_others(records: Sequence[SearchMatch], own_ids: Container[str]) -> str:
     return _summarize([record for record in records if not record.get("weak") and record["id"] not in own_ids])
 
 
 def _look_up(
-    session: Session, about: str, value: str, node: RequestTarget | None, *, needs_weak: bool = True
+    session: Session,
+    about: str,
+    value: str,
+    node: RequestTarget | None,
+    *,
+    needs_weak: bool = True,
+    only_alerts: bool = False,
 ) -> list[SearchMatch] | None:
     """Search as `find` does, but only for the records that count and that name it now.
 
@@ -108,6 +117,8 @@ def _look_up(
     if not words:
         return None
     request = FindRequest(words=words, limit=_BATCH_MATCHES, partly=True, is_name=about == "name", **session.purpose())
+    if only_alerts:
+        request = FindRequest.parse({**request.fields(), "unexpired_alerts": True})
     matches = send(node or session, request)["hits"]
     if len(matches) == _BATCH_MATCHES and (needs_weak or not matches[-1].get("weak")):
         matches = find_all(node or session, request)["hits"]
@@ -173,14 +184,22 @@ def notify_prior_records(
     subjects = [subject for subject in named if subject not in old_subjects and subject[1] not in told]
     if not subjects:
         return left
+    summaries, match_count, whole_count = list[tuple[str, str]](), 0, 0
     with _open_search(session, is_secret=is_secret) as (search, gaps):
-        summaries = [(text, known_as(session, about, text, search, corrected)) for about, text in subjects[:left]]
+        for about, text in subjects[:left]:  # beside thousands of similar names, each costs half a second
+            only_alerts = about == "name" and match_count >= _READ_MATCHES_MAX
+            matches = _look_up(session, about, text, search, needs_weak=False, only_alerts=only_alerts) or []
+            match_count, whole_count = match_count + len(matches), whole_count + (not only_alerts)
+            summaries.append((text, _summarize_others(matches, corrected)))
     for gap in gaps:
         notify(Notice(gap))
     for text, summary in summaries:
         told.add(text)
         if summary:
             notify(Notice(_("{what} is also known: {told}").format(what=text, told=summary)))
+    if whole_count < len(summaries):
+        text = _("Very many records have similar names. Names that were compared only with alerts: {count}.")
+        notify(Notice(text.format(count=len(summaries) - whole_count)))
     if len(subjects) > left:
         notify(Notice(_("Only the first {count} were looked up in this node's records.").format(count=LOOKED_UP_MAX)))
     return max(0, left - len(subjects))

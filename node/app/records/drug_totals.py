@@ -5,6 +5,7 @@ from decimal import Decimal
 from typing import Final, NamedTuple
 
 from ledger.records.field_values import decimal
+from ledger.records.seized_items import mass_of
 from protocol.codec import Value
 
 _GRAMS_PER_KG: Final = 1000
@@ -34,7 +35,7 @@ def add_up_drugs(item_lists: Iterable[Value]) -> list[DrugTotal]:
     for items in item_lists:
         for drug in items if isinstance(items, list) else ():
             if isinstance(drug, dict):
-                grams = decimal(drug.get("mass_g"))
+                grams = decimal(mass_of(drug))
                 key = str(drug.get("substance")), "g" if grams is not None else str(drug.get("unit"))
                 amount = grams if grams is not None else decimal(drug.get("amount"))
                 total, count = totals.get(key, (Decimal(), 0))

@@ -12,7 +12,6 @@ from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import SilentNode
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
 from node.api.incomplete import Claim
-from node.api.request import send
 from node.app.core.interaction import notify
 from node.app.core.officer_files import saved_searches
 from node.app.core.session import Session
@@ -21,6 +20,7 @@ from node.app.reading.gaps import nothing_notice
 from node.app.reading.local_cleanup import forget_subjects, note_subjects
 from node.app.reading.reader import add_awaited
 from node.client import Node
+from node.client.searches import find_either
 from node.home import Home
 from node.text.cut_list import CutList, cut_by_option
 from node.text.formatting import last_heard
@@ -55,6 +55,7 @@ def read_search(
     text: str,
     *,
     for_figures: bool = False,
+    with_phrases: bool = False,
     is_standing: bool = False,
     may_have_handles: bool = False,
 ) -> str:
@@ -64,11 +65,18 @@ def read_search(
     with `may_have_handles`, an @NAME that is no saved search is text.
     """
     text = expand_saved_searches(session.home, text, keeps_unknown=for_figures or may_have_handles)
-    if ":" not in text and not (for_figures and text):
+    if ":" not in text and not ((for_figures or with_phrases) and text):
         return text
     from node.client.queries import read_query  # imported late: looking up a plate does not need it
 
-    return read_query(node, text, session.purpose(), for_figures=for_figures, warn=notify if is_standing else None)
+    return read_query(
+        node,
+        text,
+        session.purpose(),
+        for_figures=for_figures,
+        with_phrases=with_phrases,
+        warn=notify if is_standing else None,
+    )
 
 
 def search(
@@ -81,22 +89,26 @@ def search(
     partly: bool = True,
     with_older_alerts: bool = True,
     links: bool = False,
+    phrase_query: str = "",
 ) -> SearchResult:
     """Return at most `limit` records that match `query`, newest first.
 
     `total` also counts the matches beyond the limit. `partly` adds partial matches.
     With `with_older_alerts`, a full list costs a second request. `links` adds the links of each match.
+    The records that match `phrase_query`, the words' other reading, are listed too.
     Raises UsageError if the query is malformed. Typed words must have gone through `read_search`.
     """
     request = FindRequest(words=query, limit=limit, total=total, partly=partly, links=links)
-    answer = send(node, request.with_purpose(session.purpose()))
+    answer = find_either(node, request.with_purpose(session.purpose()), phrase_query)
     matches = [row for row in answer["hits"] if "fits" not in row]
     note_subjects(session, query, matches)
     add_awaited(session, node, answer)
     node.coverage.keys_awaited = answer.get("keys_awaited")
     node.coverage.claims(Claim.MATCHES if matches else Claim.ALL)
     may_hide_alerts = with_older_alerts and len(matches) + answer["unreadable"] >= limit and "type:" not in query
-    older_alerts = _find_older_alerts(session, node, query, matches) if may_hide_alerts else []
+    older_alerts: list[SearchMatch] = []
+    for words in filter(None, (query, phrase_query)) if may_hide_alerts else ():
+        older_alerts += _find_older_alerts(session, node, words, [*matches, *older_alerts])
     return SearchResult(
         answer,
         matches,

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ledger.records.field_values import names
+from ledger.records.seized_items import has_stale_mass
 from ledger.search.likeness import SAME_EVENT
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import Fields
@@ -106,7 +107,7 @@ def _handling_texts(fields: Fields) -> dict[str, Sequence[str]]:
 def _exhibit_texts(seizure: Fields) -> dict[str, Sequence[str]]:
     """Return the object and mass of the exhibit if one drug was seized. Among several, the officer must choose."""
     match seizure.get("items"):
-        case [{"mass_g": str() as mass_g} as drug]:
+        case [{"mass_g": str() as mass_g} as drug] if not has_stale_mass(drug):
             return {"object": [describe_item(drug)], "net_mass_g": [amount_text(mass_g, "g")]}
         case [dict() as drug]:
             return {"object": [describe_item(drug)]}

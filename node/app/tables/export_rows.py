@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Final, NotRequired, TypedDict, cast
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import TAG, Document
+from ledger.records.seized_items import has_stale_mass, without_calculated_mass
 from ledger.records.state import RecordState
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
@@ -132,7 +133,7 @@ def _exported_state(ledger: Ledger, state: RecordState, document: Document, auth
 
 def export_row(state: ExportedState, exercise: str) -> dict[str, Any]:
     """Return a record as a line of the format "jsonl" has it. `exercise` is the charter's, or ""."""
-    author = state["author"]
+    author, fields = state["author"], _without_stale_masses(state["fields"])
     row: dict[str, Any] = {
         "id": state["id"],
         "type": state["type"],
@@ -145,7 +146,7 @@ def export_row(state: ExportedState, exercise: str) -> dict[str, Any]:
         "tags": state["tags"],
         "links": state["links"],
         # The table's later readers must see that it is from an exercise.
-        "fields": {"exercise": exercise} | state["fields"] if exercise else state["fields"],
+        "fields": {"exercise": exercise} | fields if exercise else fields,
         "marked": state["marked"],
         "record_state": state["state"],
         "state_cause": state["cause"],
@@ -155,3 +156,14 @@ def export_row(state: ExportedState, exercise: str) -> dict[str, Any]:
     if state.get("masked"):
         row["masked"] = True
     return row
+
+
+def _without_stale_masses(fields: Fields) -> Fields:
+    """Return a record's fields without a mass that a correction by an earlier release left beside another unit."""
+    items = fields.get("items")
+    stale = (
+        [drug for drug in items if isinstance(drug, dict) and has_stale_mass(drug)] if isinstance(items, list) else []
+    )
+    if not stale:
+        return fields
+    return fields | {"items": [without_calculated_mass(drug) if drug in stale else drug for drug in fields["items"]]}

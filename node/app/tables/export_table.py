@@ -9,6 +9,7 @@ from pathlib import Path
 from keys.errors import LocalError
 from keys.files import written_file
 from ledger.search.query import parse_query
+from node.api.arguments import MATCHES_MAX
 from node.api.calls.states import StateRow
 from node.api.incomplete import Claim
 from node.app.core.files import check_target
@@ -16,6 +17,7 @@ from node.app.core.interaction import count_on, progress
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.reading.store import damage_notices
+from node.app.records.empty_answer import explain_empty_figures, explain_empty_search
 from node.app.records.find import read_search
 from node.app.tables.export_formats import FORMATS, ExportOptions, WrittenTable
 from node.app.tables.export_rows import ExportedState, SealedPart, count_sealed, export_row, read_sealed
@@ -63,7 +65,7 @@ def export_records(
     words = query_text
     if words:
         with open_reading(session) as node:
-            words = read_search(session, node, words, for_figures=counted, may_have_handles=True)
+            words = read_search(session, node, words, for_figures=counted, with_phrases=True, may_have_handles=True)
     query = replace(parse_query(words, now_ms), marked=has_purpose)
     source = NodeExport(session, sealed) if is_closed(session.home) else StoreExport(session, now_ms, sealed)
     selection = source.select(words, query, counted=counted) if only is None else source.take(only)
@@ -104,9 +106,18 @@ def export_records(
     notices = _describe_omissions(table, sealed_part, sealed_left_out)
     if words != query_text or (words and not table.records):
         notices = (query_notice(words, now_ms), *notices)
+    if words and not (selection.records or sealed_part.listing["rows"]):
+        notices += tuple(_explain_empty(session, words, counted=counted, sealed=sealed))
     warnings = damage_notices(source.damage, file)
     counts = (table.records, table.without_position, sealed_left_out)
     return TableExport(*counts, notices, tuple(warnings), is_store_damaged=bool(source.damage))
+
+
+def _explain_empty(session: Session, words: str, *, counted: bool, sealed: bool) -> list[Notice]:
+    with open_reading(session) as node:
+        if counted:
+            return explain_empty_figures(session, node, words, plain=not sealed)
+        return explain_empty_search(session, node, words, limit=MATCHES_MAX, earlier=False, plain=not sealed)
 
 
 def _drop_gone(

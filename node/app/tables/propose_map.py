@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import cache, partial
 from typing import Final, Literal
 
-from node.app.forms.amounts import GRAMS
+from ledger.records.seized_items import GRAMS
 from node.app.forms.substances import own_code
 from node.app.tables.column_formats import is_total_label
 from node.app.tables.column_maps import AMOUNT, SUBSTANCE, UNIT, FieldSource, Map, name_in_map
@@ -15,7 +15,9 @@ from node.app.tables.headers.header_names import (
     NameMatch,
     drug_named,
     is_same_mass_in_other_unit,
+    judge_drug_column,
     known_headers,
+    list_words,
     match_name,
     names_by_field,
     normalize,
@@ -163,7 +165,7 @@ class _Proposer:
         if len(rivals) > 1:
             self.guesses.append(Guess(field, columns, "competing"))
         elif match.rest:
-            is_other = match.names_something_else() or fit[rivals[0]] is False
+            is_other = match.verdict == "ask" or fit[rivals[0]] is False
             self.guesses.append(Guess(field, columns, "other_meaning" if is_other else "partial"))
 
     def _rivals(self, field: str, exact: list[int], matches: dict[int, NameMatch]) -> list[int]:
@@ -234,7 +236,7 @@ class _Proposer:
             self._sources |= {f"{item}.unit": FieldSource(f"{item}.unit", value=unit)} if unit else {}
             self._sources[f"{item}.form"] = FieldSource(f"{item}.form", value="unspecified")
             self.used.update((index,) if grams is None else (index, grams))
-            if index in unlisted:
+            if index in unlisted or judge_drug_column(self._names[index]) == "ask":
                 self.guesses.append(Guess(f"{item}.amount", (self._column(index),), "other_meaning"))
             number += 1
         for field in (AMOUNT, UNIT, _FORM, SUBSTANCE):
@@ -245,8 +247,9 @@ class _Proposer:
         has_exact = bool(self._exact(AMOUNT))
         used_columns = {index for matches in self._candidates.values() for index in matches} | self.used
         for index, name in enumerate(self._names) if AMOUNT not in self._sources and not has_exact else ():
-            if name and index not in used_columns and (split_unit(name)[1] in GRAMS or unit_named(name)):
-                rest = "" if unit_named(name) else normalize(name)
+            bare_name, unit = split_unit(name)
+            if name and index not in used_columns and (unit in GRAMS or unit_named(name) or (unit and not bare_name)):
+                rest = "" if unit_named(name) else " ".join(list_words(bare_name))
                 self._candidates.setdefault(AMOUNT, {})[index] = NameMatch(AMOUNT, len(self._names), rest)
 
     # -- what a seizure table implies -------------------------------------------------------------

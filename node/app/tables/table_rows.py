@@ -22,7 +22,7 @@ from node.app.tables.rows.row_fields import FieldPlan, cell_at, read_fields, see
 from node.app.tables.rows.row_ids import COUNTED_ROWS_MAX, FirstVersionIds, RowIds
 from node.app.tables.rows.row_kinds import RowSorter
 from node.app.tables.rows.row_regions import RegionFinder
-from node.app.tables.rows.row_units import UnitChecker, with_format_words
+from node.app.tables.rows.row_units import UnitChecker, doubt_pieces, with_format_words
 from node.app.tables.rows.shown_cells import ShownRow, shown_rows, without_dittos
 from node.app.tables.rows.stamps import Stamp, find_stamps, stamped_mark
 from node.app.tables.sheet import Row, Sheet
@@ -79,7 +79,7 @@ class Table:
         self.regions = RegionFinder(found) if type_name == "seizure" else None
         self.hidden_lines = set() if found.options.get("hidden") else self.layout.hidden_lines
         self.sorter = RowSorter(sheet, self.header, self.columns, self._columns_for)
-        self._units = UnitChecker(self.sorter.heading_units)
+        self._units = UnitChecker(self.sorter.heading_units, self.sorter.heading_factors)
         self.rows = 0
         self.unread_marking: tuple[int, str, str] | None = None  # the first; see `HeaderColumns.unread_marking`
         self._kept_rows: list[tuple[ShownRow, HeaderColumns]] | None = None  # of a small table, which is read once
@@ -299,8 +299,11 @@ class Table:
         else:
             try:
                 fields = read_fields(plans, cells, row.line)
-                if "items" in fields and (self.layout.format_words or self.sorter.heading_units):
+                has_other_units = self.layout.format_words or self.sorter.heading_units or self.sorter.heading_factors
+                if "items" in fields and has_other_units:
                     self._units.check(fields, cells, row.line, columns)
+                if "items" in fields and columns.items_in_pieces:
+                    doubt_pieces(fields, columns)
             except UsageError as error:
                 imported.problem = translate(error.told)
                 return imported

@@ -5,7 +5,7 @@ without a purpose, marked records match only by their public facts and are not c
 are. A view of the past also hides the records that were marked since.
 """
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from itertools import islice
@@ -15,6 +15,7 @@ from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.records.handling import document_mark
+from ledger.records.seized_items import sum_by_drug, without_calculated_mass
 from ledger.records.view import short_id
 from ledger.search.index import Hit, Index, MatchKind, PlacedMatch, Total
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, SeizureFacts, find_alike_pairs
@@ -147,7 +148,8 @@ class Searched:
             comparison = {"alike": self._shorten_pairs(self.alike(query, authors, hidden)), "compared": 0}
             comparison["repeated"] = [record.hex() for record in sorted(repeated)]
             pairs = [(record, doubles.counted_as[record]) for record in sorted(doubles.to_compare)]
-            comparison["uncounted"], counted = self._find_uncounted_items(pairs, query)
+            comparison["uncounted"], differing, counted = self._compare_items(pairs, query)
+            comparison["differing"] = [*differing, *self._find_conflicts(query, authors, {*hidden, *repeated})]
             comparison["uncompared"] = len(repeated & elsewhere)
         groupings = {by, *also_by, *(["credit"] if "agency" in (by, *also_by) else [])}
         totals = search.totals_by(groupings, query, now_ms=now_ms, authors=authors, hidden=hidden)
@@ -205,31 +207,49 @@ class Searched:
         marked_since, elsewhere = self._marked_by_now(all_seizures), frozenset(self.elsewhere(query.marked))
         return marked_since, elsewhere, elsewhere if query.marked else marked_since | elsewhere
 
-    def _find_uncounted_items(self, pairs: Sequence[Pair], query: Query) -> tuple[list[Value], set[EntryId]]:
-        """Return the drugs that only the second report of a seizure names, and the marked records that were compared.
+    def _compare_items(self, pairs: Sequence[Pair], query: Query) -> tuple[list[Value], list[Value], set[EntryId]]:
+        """Return the drugs that only a second report names, those whose amounts differ, and the marked reports read.
 
         Each pair is (the second report, the report that is counted).
         """
         ids = {record for pair in pairs for record in pair}
         reports = {bytes(report.record): report for _, _, report in self._search.documents(self._ledger, ids)}
         rows: list[Value] = []
+        differing: list[Value] = []
         for second, first in (pair for pair in pairs if reports.keys() >= set(pair)):
-            counted_substances = [seized.get("substance") for seized in list_seized_items(reports[first])]
+            counted_items = list_seized_items(reports[first])
+            if amounts := compare_amounts(list_seized_items(reports[second], query.substances), counted_items):
+                differing.append({**self._name_pair(second, first), **amounts})
+            counted_substances = [seized.get("substance") for seized in counted_items]
             items: list[Value] = [
                 {**seized}
                 for seized in list_seized_items(reports[second], query.substances)
                 if seized.get("substance") not in counted_substances
             ]
             if items:
-                rows.append(
-                    {
-                        "report": short_id(self._ledger, second),
-                        "counted": short_id(self._ledger, first),
-                        "agency": reports[first].agency,
-                        "items": items,
-                    }
-                )
-        return rows, {report.record for report in reports.values() if document_mark(report)}
+                rows.append({**self._name_pair(second, first), "agency": reports[first].agency, "items": items})
+        return rows, differing, {report.record for report in reports.values() if document_mark(report)}
+
+    def _find_conflicts(self, query: Query, authors: Authors, left_out: Collection[bytes]) -> Iterator[Value]:
+        """Yield the amounts in conflict with those that the counted seizures have in the figures."""
+        search = self._search
+        unsettled = {
+            bytes(listed.record) for listed in search.listed("seizure", unsettled=True) if "conflict" in listed.status
+        }
+        in_conflict = replace(query, statuses=(*query.statuses, "conflict"))
+        selected = (
+            search.counted(in_conflict, now_ms=self._now_ms(), authors=authors, marked_only=False) if unsettled else ()
+        )
+        records = sorted(record for record in unsettled.intersection(selected) if record not in left_out)
+        for _type, _entry, report in list(search.documents(self._ledger, records)):
+            counted_items = list_seized_items(report, query.substances)
+            for version in report.conflicts().get("items", ()):
+                items = _describe_items(version.value, query.substances)
+                if amounts := compare_amounts(items, counted_items, needs_both=False):
+                    yield {**self._name_pair(report.record, report.record), **amounts}
+
+    def _name_pair(self, report: bytes, counted: bytes) -> dict[str, Value]:
+        return {"report": short_id(self._ledger, report), "counted": short_id(self._ledger, counted)}
 
     def alike(self, query: Query, authors: Authors, hidden: Collection[bytes] = ()) -> list[Pair]:
         """Return the unlinked pairs of counted seizures that look like one."""
@@ -289,9 +309,32 @@ def _to_judge(query: Query, ids: Iterable[EntryId], hidden: Collection[EntryId])
 
 def list_seized_items(seizure: Document, substances: Collection[str] = ()) -> list[dict[str, Any]]:
     """Return the substance, amount and unit of each item of a seizure, or of those with one of these substances."""
-    items = seizure.fields().get("items")
+    return _describe_items(seizure.fields().get("items"), substances)
+
+
+def _describe_items(items: Value, substances: Collection[str]) -> list[dict[str, Any]]:
+    """Do `list_seized_items` for the value of the field. A mass that a person has stated is included."""
+    stated = (
+        (without_calculated_mass(seized) for seized in items if isinstance(seized, dict))
+        if isinstance(items, list)
+        else ()
+    )
     return [
-        {part: str(seized[part]) for part in ("substance", "amount", "unit") if part in seized}
-        for seized in (items if isinstance(items, list) else ())
-        if isinstance(seized, dict) and (not substances or seized.get("substance") in substances)
+        {part: str(seized[part]) for part in ("substance", "amount", "unit", "mass_g") if part in seized}
+        for seized in stated
+        if not substances or seized.get("substance") in substances
     ]
+
+
+def compare_amounts(
+    items: Sequence[dict[str, Any]], counted_items: Sequence[dict[str, Any]], *, needs_both: bool = True
+) -> dict[str, Any]:
+    """Return "items" and "counted_items" of the drugs whose totals differ, or {} if none do.
+
+    With `needs_both`, a drug that only one side names is no difference.
+    """
+    sums, counted_sums = sum_by_drug(items), sum_by_drug(counted_items)
+    drugs = sums.keys() & counted_sums.keys() if needs_both else sums.keys() | counted_sums.keys()
+    differing = {drug for drug in drugs if sums.get(drug) != counted_sums.get(drug)}
+    sides = {"items": items, "counted_items": counted_items} if differing else {}
+    return {name: [drug for drug in side if str(drug.get("substance")) in differing] for name, side in sides.items()}

@@ -17,6 +17,7 @@ from ledger.search.marked_records import record_marks
 from ledger.search.same_event import choose_counted, find_components, group_reports
 from node.api.arguments import Request, ids_in
 from node.api.calls.seizures import (
+    DifferingAmounts,
     SameAnswer,
     SameRequest,
     SameSeizureRow,
@@ -26,6 +27,7 @@ from node.api.calls.seizures import (
     UncountedItems,
 )
 from node.api.request import Purpose
+from node.requests.audit_log.marked_search import compare_amounts
 from node.requests.handlers import seizures
 from node.requests.views.same_event import InPlain, read_same
 from node.requests.views.sources import Sources
@@ -103,6 +105,9 @@ class JointSeizures:
             if is_ours and (uncounted := self._list_uncounted(*pair)) is not None:
                 own["uncompared"] -= 1
                 own["uncounted"] += [uncounted] if uncounted["items"] else []
+                if amounts := compare_amounts(*(self._rows[record]["items"] for record in pair)):
+                    names = {"report": uncounted["report"], "counted": uncounted["counted"]}
+                    own.setdefault("differing", []).append(cast("DifferingAmounts", names | amounts))
 
     def list_questions(self, agency: str, *, with_alike: bool) -> list[list[SeizureBrief]]:
         """Return what `seizures.questions` would, for the pairs with one report in this index and one below."""

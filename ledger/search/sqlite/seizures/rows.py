@@ -18,6 +18,7 @@ triggers add each row of `seized` to the totals and subtract it when it is delet
 
 import json
 import sqlite3
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final, NamedTuple
 
@@ -32,7 +33,7 @@ UNMARKED_VIEW: Final = 1  # bits of the column `views`
 FULL_VIEW: Final = 2
 # The kinds of rows in `double_reports`. A possible pair has a row for each of its reports.
 REPEATED: Final = 0
-REPEATED_WITH_MORE: Final = 1  # it may name a drug that the counted report lacks, or one of the two is marked
+REPEATED_WITH_MORE: Final = 1  # it may differ from the counted report in its drugs, or one of the two is marked
 POSSIBLE: Final = 2
 _CODE_BYTES_MAX: Final = 64  # of a region or an agency, which is copied for each item
 # When the month of a time begins in Uzbekistan. A time beyond SQLite's calendar is a month by itself.
@@ -131,7 +132,8 @@ _LINKS_OF: Final = (
 )
 _REPORT: Final = (
     "SELECT at_ms, marked_ms > 0, agency, retracted, counting = agency,"
-    " (SELECT json_group_array(iif(length(substance) BETWEEN 1 AND 59 AND n < 99, substance, NULL))"
+    " (SELECT json_group_array(iif(length(substance) BETWEEN 1 AND 59 AND n < 99,"
+    " substance || ' ' || coalesce(mass_g || '.' || mass_ng, amount || ' ' || unit), NULL))"
     " FROM items WHERE doc = arrival)"
     " FROM docs JOIN authors ON number = author WHERE arrival = ? AND type = 'seizure' AND counts"
 )
@@ -144,7 +146,9 @@ class _LinkedReport(NamedTuple):
     at_ms: int
     is_marked: bool
     standing: SeizureReport
-    substances: frozenset[str | None]  # None stands for any that the table `items` does not have in full
+    items: Counter[
+        str | None
+    ]  # drugs with their amounts; None stands for any that the table `items` does not have in full
 
 
 def update_seizure_tables(db: sqlite3.Connection, ledger: Ledger, new: range = range(0)) -> None:
@@ -241,9 +245,9 @@ def _read_reports(
         else:
             arrival = doc.arrival if (doc := doc_of(db, ledger, record)) else None
             db.execute("INSERT OR REPLACE INTO linked_reports VALUES (?, ?)", (record, arrival))
-        for at_ms, is_marked, agency, is_retracted, is_counting, substances in db.execute(_REPORT, (arrival,)):
+        for at_ms, is_marked, agency, is_retracted, is_counting, items in db.execute(_REPORT, (arrival,)):
             standing = SeizureReport(agency, bool(is_retracted), bool(is_counting))
-            reports[record] = _LinkedReport(arrival, at_ms, is_marked, standing, frozenset(json.loads(substances)))
+            reports[record] = _LinkedReport(arrival, at_ms, is_marked, standing, Counter(json.loads(items)))
     return reports
 
 
@@ -255,7 +259,7 @@ def _list_doubles(
     for record, counted in groups.counted_as.items():
         report, other = reports[record], reports[counted]
         if record != counted:
-            has_more = None in report.substances or not report.substances <= other.substances
+            has_more = None in report.items or report.items != other.items
             kind = REPEATED_WITH_MORE if has_more or report.is_marked or other.is_marked else REPEATED
             yield view, report.at_ms, report.doc, counted, record, kind
     for pair in groups.possible:

@@ -8,17 +8,26 @@ from importlib import resources
 from itertools import zip_longest
 from typing import Final, NamedTuple
 
+from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import unit_of
-from node.app.forms.amounts import GRAMS, kilograms_in
-from node.app.forms.substances import known_substance
+from ledger.search.language.unused_words import SIGNS, WordVerdict, changes_meaning, judge, multiplier_of
+from node.app.forms.amounts import is_piece_word, kilograms_in
+from node.app.forms.substances import known_substance, read_drug
 from node.app.tables.column_maps import AMOUNT, SUBSTANCE
 from protocol.schema import resolve, type_schema
 
 _NAME_CHARS_MAX: Final = 200  # a longer text is no column's name
 _PREFIX_CHARS_MIN: Final = 4
 _UNIT_AFTER: Final = re.compile(r"[,(]\s*([^\W\d]{1,12})\.?\s*\)?\s*$")
-_LAST_WORD: Final = re.compile(r"(?:^|[\s,(]+)([^\W\d]{1,12})\.?\s*\)?\s*$")
+_LETTER: Final = r"(?:[^\W\d]|['‘’ʻʼ`])"
+_LAST_PART: Final = re.compile(rf"\s*[,(]\s*({_LETTER}{{1,12}}[ /]{_LETTER}{{1,12}})\s*\)?\s*$")  # "dona tabletka"
+_LAST_WORD: Final = re.compile(rf"(?:^|[\s,(]+)({_LETTER}{{1,13}})\.?\s*\)?\s*$")
+_WORD: Final = re.compile(rf"[{SIGNS}]|[^\W_]+")
+_THOUSAND: Final = re.compile(r"(?:[xх×] ?)?(?:1 ?|['’])000s?", re.IGNORECASE)  # as statistical tables write it
+_FACTOR: Final = re.compile(
+    rf"(?:(?<![^\W_])(?:в|in) )?(?<![^\W_])({_THOUSAND.pattern}|[^\W\d_]+)(?![^\W_])\.?", re.IGNORECASE
+)
 _PARTS: Final = {  # the columns that together make one field
     "surname": "фамилия, familiya, familiyasi, фамилияси, surname, last name, family name",
     "given name": "имя, имя отчество, ism, ismi, ismi sharifi, исми, name, first name, given name, given names",
@@ -56,13 +65,32 @@ class NameMatch(NamedTuple):
 
     field: str
     rank: int  # of the name among those of its field; the commonest is 0
-    rest: str = ""  # the words after the part that matched; "" if the whole name did
+    rest: str = ""  # the folded words that the match did not use; "" if the whole name did
     is_specific: bool = False  # the name has several words, such as «дата изъятия»
 
     def names_something_else(self) -> bool:
         """Return whether the rest of the name gives it another meaning, as in «Дата рождения» for a seizure's date."""
-        stems = _other_stems("") + _other_stems(self.field)
-        return any(f"{word}_".startswith(stems) for word in self.rest.split())
+        return has_other_meaning(self.field, self.rest.split())
+
+    @property
+    def verdict(self) -> WordVerdict:
+        """What follows from the unused words. Those of an amount's name stand beside its unit, so none is just kept."""
+        if self.names_something_else():
+            return "ask"
+        if self.field != AMOUNT:
+            return judge(self.rest.split(), "header")
+        return judge([word for word in self.rest.split() if word not in _amount_words()], "amount header")
+
+
+def has_other_meaning(field: str, words: Sequence[str]) -> bool:
+    """Return whether one of the folded words in a column's name says that it holds something else than this field."""
+    stems = _other_stems("") + _other_stems(field)
+    return any(f"{word}_".startswith(stems) for word in words)
+
+
+@cache
+def _amount_words() -> frozenset[str]:
+    return frozenset(word for name in known_headers()["seizure"][AMOUNT] for word in normalize(name).split())
 
 
 @cache
@@ -107,6 +135,11 @@ def normalize(name: str) -> str:
     return " ".join(words_of(fold(name))) if len(name) <= _NAME_CHARS_MAX else ""
 
 
+def list_words(name: str) -> list[str]:
+    """Return the folded words of a column's name, and signs such as ">" as words of their own."""
+    return _WORD.findall(fold(name[:_NAME_CHARS_MAX]))
+
+
 def match_name(type_name: str, column: str) -> NameMatch | None:
     """Return the field that a column's name stands for, or None.
 
@@ -116,10 +149,13 @@ def match_name(type_name: str, column: str) -> NameMatch | None:
         return None
     names = _fields_by_name(type_name)
     unitless = split_unit(column)[0]
-    lower_name = unitless.partition(" / ")[2]  # of a header in two rows
-    for name in map(normalize, (column, unitless, lower_name)):
-        if name in names:
-            return NameMatch(*names[name], is_specific=" " in name)
+    upper_name, _slash, lower_name = unitless.partition(" / ")  # of a header in two rows
+    signs = [word for word in list_words(column) if word in SIGNS]
+    for name, group in ((column, ""), (unitless, ""), (lower_name, upper_name)):
+        if (normalized := normalize(name)) in names:
+            field, rank = names[normalized]
+            unused = [*unused_in_group(group, field), *(signs if field == AMOUNT else ())]
+            return NameMatch(field, rank, " ".join(unused), is_specific=" " in normalized)
     words = normalize(unitless).split()
     has_remark = _UNIT_AFTER.search(unitless) is not None  # «Вес (нетто)»
     for size in range(len(words) - 1, 0, -1):
@@ -130,6 +166,14 @@ def match_name(type_name: str, column: str) -> NameMatch | None:
         if start in names and (is_long_enough or unitless != column):
             return NameMatch(*names[start], rest=" ".join(words[size:]))
     return None
+
+
+def unused_in_group(group: str, field: str) -> list[str]:
+    """Return the words of the title above several columns that may change the meaning of this one."""
+    words = list_words(_without_factor(group))
+    if field == AMOUNT:
+        return words if has_other_meaning("", words) or any(map(changes_meaning, words)) else []
+    return [*filter(changes_meaning, words)]
 
 
 def part_named(column: str) -> str:
@@ -151,16 +195,55 @@ def drug_named(column: str) -> tuple[str, str] | None:
     return (drugs[-1], next((unit for _name, unit in reversed(parts) if unit), "")) if drugs else None
 
 
+def judge_drug_column(column: str) -> WordVerdict:
+    """Return what follows from the words beside the drug and the unit in a name that `drug_named` has read."""
+    names = [split_unit(part)[0].strip() for part in column.split(" / ")]
+    if any(unused_in_group(name, AMOUNT) for name in names if not known_substance(name)):
+        return "ask"
+    remarks = [word for name in names if known_substance(name) for word in read_drug(name).unused]
+    return judge(remarks, "amount header")
+
+
 def unit_named(word: str) -> str:
     """Return the code of the unit that a word names, or the word itself for one that is converted to kg; else ""."""
     return unit_of(word) or (word.strip() if kilograms_in(word) else "") if len(word) <= _NAME_CHARS_MAX else ""
 
 
 def split_unit(column: str) -> tuple[str, str]:
-    """Return a column's name without the unit at its end, and that unit or "". «Вес, кг» gives ("Вес", "kg")."""
-    last = _LAST_WORD.search(column) if len(column) <= _NAME_CHARS_MAX else None
-    unit = unit_named(last[1]) if last else ""
-    return (column[: last.start()], unit) if last and unit else (column, "")
+    """Return a column's name without the unit at its end, and that unit or "". «Вес, кг» gives ("Вес", "kg").
+
+    A factor such as «тыс.» is part of neither: `factor_in` reads it.
+    """
+    name = _without_factor(column)
+    for pattern in (_LAST_PART, _LAST_WORD) if len(name) <= _NAME_CHARS_MAX else ():
+        if (last := pattern.search(name)) and (unit := unit_named(last[1])):
+            return name[: last.start()], unit
+    return name, ""
+
+
+def counts_pieces(column: str) -> bool:
+    """Return whether a column's unit is «шт.» or the like, which `split_unit` takes for tablets."""
+    words = list_words(column)
+    return bool(words) and is_piece_word(words[-1])
+
+
+def factor_in(column: str) -> int:
+    """Return the number by which a column's name says to multiply its cells: 1,000 for «Количество, тыс. шт.»."""
+    match = _find_factor(column)
+    return 1 if match is None else max(1000, multiplier_of(match[1]))
+
+
+def _find_factor(column: str) -> re.Match[str] | None:
+    matches = _FACTOR.finditer(column) if len(column) <= _NAME_CHARS_MAX else iter(())
+    return next((match for match in matches if _THOUSAND.fullmatch(match[1]) or multiplier_of(match[1]) > 1), None)
+
+
+@lru_cache(1 << 12)
+def _without_factor(column: str) -> str:
+    """Return a name without its factor. A second one stays, and is then an unused word."""
+    if (match := _find_factor(column)) is None:
+        return column
+    return re.sub(r"\(\s*\)", "", f"{column[: match.start()]} {column[match.end() :]}").rstrip(" ,")
 
 
 def is_same_mass_in_other_unit(amounts: str, column: str) -> bool:

@@ -7,13 +7,14 @@ from typing import Any, Final, NamedTuple, cast
 from ledger.records.document import FIELD
 from ledger.records.imported import row_content
 from ledger.records.merged_field import ITEM_WORDS, ITEMS
+from ledger.records.seized_items import without_calculated_mass
 from node.app.forms.normalize import AS_WRITTEN
 from node.app.forms.substances import known_substance, own_code
+from node.app.merging.three_way import ThreeWayMerge
 from node.app.tables.column_maps import FieldSource
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.kept_values import is_kept_line
 from node.app.tables.importing.record_facts import RecordFacts
-from node.app.tables.importing.three_way import ThreeWayMerge
 from node.app.writing.read import step_draft
 from node.app.writing.target import Target
 from node.text.field_lines import lines_of
@@ -21,6 +22,7 @@ from protocol.codec import Value
 from protocol.frame import Draft
 
 _EQUAL_VALUES_MIN: Final = 3  # that a changed row without a key must share with its record
+_FRACTION: Final = re.compile(r"-?\d+\.\d+")
 _Values = frozenset[tuple[str, str]]
 
 
@@ -90,9 +92,18 @@ def is_outdated(row: CheckedRow, facts: RecordFacts) -> bool:
 
 
 def _cells_of(value: Value) -> list[tuple[str, str]]:
-    """Return the parts of a value as a table has them, without their positions, and with plain spaces."""
-    lines = lines_of(value, "")
-    return sorted((re.sub(r"\d", "", path), " ".join(text.split())) for path, text in lines if text.strip())
+    """Return the parts of a value as a table has them, without their positions, and with plain spaces.
+
+    A spreadsheet drops the zeros at the end of a number, and a calculated mass is not what anybody wrote.
+    """
+    if isinstance(value, list):
+        value = [without_calculated_mass(element) if isinstance(element, dict) else element for element in value]
+    cells = ((re.sub(r"\d", "", path), " ".join(text.split())) for path, text in lines_of(value, ""))
+    return sorted((path, _without_last_zeros(text)) for path, text in cells if text)
+
+
+def _without_last_zeros(text: str) -> str:
+    return text.rstrip("0").rstrip(".") if _FRACTION.fullmatch(text) else text
 
 
 def _words_for(name: str, value: Value, record: Mapping[str, Any], row: Mapping[str, Any]) -> Value:

@@ -13,10 +13,14 @@ from typing import Any, Final, NamedTuple
 
 from keys.errors import FormatError, UsageError
 from ledger.records.imported import content_digest
+from ledger.search.language.phone_numbers import phone_exists
+from node.api.calls.records import ShowRequest
+from node.api.request import send
 from node.app.core.interaction import can_ask, choose
 from node.app.core.plain_text_rules import never_plain
 from node.app.core.session import Session
 from node.app.forms.normalize import record_filler
+from node.app.forms.phones import impossible_phone_error, list_stored_phones
 from node.app.tables.importing.field_names import FieldNames
 from node.app.tables.importing.kept_values import with_kept_values
 from node.app.tables.importing.options import ImportOptions
@@ -72,7 +76,15 @@ class RowChecker:
         self._session, self._file_name, self._options = session, file_name, options
         self._agency = session.key[1].agency
         self._quoted_agency = quoted(self._agency)
-        filler = partial(record_filler, owner=session.officer, now_ms=wall_ms(), choose=self._choose_once, typed=False)
+        self._remarks: list[str] = []  # of the row that is being checked
+        filler = partial(
+            record_filler,
+            owner=session.officer,
+            now_ms=wall_ms(),
+            choose=self._choose_once,
+            typed=False,
+            keep=self._remarks.append,
+        )
         self._filler_of_type = cache(filler)
         self.kept_count, self.kept = 0, list[str]()  # the values that are kept as written, and the first of them
         self._row_id_prefix = f'["row", {quoted(file_name)},'
@@ -83,9 +95,15 @@ class RowChecker:
         if isinstance(checked, Notice) and row.fields and type_name in type_names() and not row.problem:
             fields, kept = with_kept_values(type_name, row.fields, wall_ms())
             if kept and isinstance(checked := self._check(replace(row, fields=fields)), CheckedRow):
-                self.kept_count += len(kept)
-                self.kept += [f"{row.line}: {text[:50]}" for text in kept][: _KEPT_LISTED_MAX - len(self.kept)]
+                self._note_kept(row, kept)
+        if self._remarks:
+            self._note_kept(row, self._remarks)
+            self._remarks.clear()
         return checked
+
+    def _note_kept(self, row: ImportedRow, texts: Sequence[str]) -> None:
+        self.kept_count += len(texts)
+        self.kept += [f"{row.line}: {text[:50]}" for text in texts][: _KEPT_LISTED_MAX - len(self.kept)]
 
     def _check(self, row: ImportedRow) -> CheckedRow | Notice:
         if row.is_unclear:
@@ -97,7 +115,9 @@ class RowChecker:
         if source and not row.key:
             return Notice(_("the row's key is empty"))
         try:
-            fields = self._filler_of_type(type_name)(row.fields)
+            fields = self._filler_of_type(type_name, is_export=bool(row.record))(row.fields)
+            if row.record:
+                self._check_exported_phones(row.record, fields)
             fields.pop("import_source", None)  # of an exported record
             fields |= {"import_id": ids.import_id, "import_file": self._source_file(row)}
             if row.key:
@@ -112,6 +132,16 @@ class RowChecker:
             return notice_of(error)
         digest = content_digest(self._agency, type_name, fields)
         return CheckedRow(row.line, row.key, ids, digest, type_name, fields, body)
+
+    def _check_exported_phones(self, record_id: str, fields: Mapping[str, Value]) -> None:
+        """Raise UsageError for a phone that no country has, unless the exported record has it or is not readable."""
+        for phone in list_stored_phones(fields):
+            if phone_exists(phone):
+                continue
+            record = send(self._session, ShowRequest(prefix=record_id, is_unshown=True))
+            is_hidden = record is not None and (record.get("masked") or record["kind"] == "sealed")
+            if not is_hidden and (record is None or phone not in list_stored_phones(record["fields"])):
+                raise impossible_phone_error(phone)
 
     def identity(self, row: ImportedRow) -> RowIdentity:
         """Return the ids of a row, which need not be valid."""

@@ -5,6 +5,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
 from keys.errors import UsageError
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.gazetteer import concepts, is_kind
+from ledger.search.language.unused_words import changes_meaning
 from node.app.forms.normalize import fit
 from protocol.schema import record_problems, type_schema
 
@@ -13,7 +16,8 @@ _DESCRIPTIONS: Final = (
     "citizenship", "country", "producing_country", "departure_country", "destination_country", "date_of_birth", "role",
     "phones", "vehicles", "vin", "imei", "imsi", "hs_code", "issued",
 )  # fmt: skip
-_BIRTH_AND_PLACE: Final = re.compile(r"((?:\d\d?\.\d\d?\.)?\d{4})(?:,| ?(?:г\.? ?р|года? рожд|й\.|y\.|-?yil))[^\d?]*")
+_BIRTH_AND_PLACE: Final = re.compile(r"((?:\d\d?\.\d\d?\.)?\d{4})(?:,| ?(?:г\.? ?р|года? рожд|й\.|y\.|-?yil))([^\d?]*)")
+_BIRTHPLACE_WORD: Final = re.compile(r"s|selo|pos|kishlak|aul|urojen[a-z]+|qishlo[a-z]+|village")
 
 
 def with_kept_values(type_name: str, row: Mapping[str, Any], now_ms: int) -> tuple[dict[str, Any], list[str]]:
@@ -45,12 +49,19 @@ def with_kept_values(type_name: str, row: Mapping[str, Any], now_ms: int) -> tup
         if clear := [value for value in values if value not in unclear]:
             fields[name] = clear if is_list else clear[0]
         elif name == "date_of_birth" and (birth := _BIRTH_AND_PLACE.fullmatch("".join(map(str, values)))):
-            fields |= {name: birth[1]} if is_understood(name, birth[1]) else {}
+            fields |= {name: birth[1]} if is_understood(name, birth[1]) and _is_birthplace(birth[2]) else {}
     for index, item in enumerate(items if isinstance(items := fields.get("items"), list) else ()):
         if isinstance(item, dict) and "form" in item and not is_understood("items", [{"form": item["form"]}]):
             kept.append(f"form: {item['form']}")
             fields["items"] = [*fields["items"][:index], item | {"form": "unspecified"}, *fields["items"][index + 1 :]]
     return fields | {"narrative": "\n".join([fields.get("narrative", ""), *kept]).strip()}, kept
+
+
+def _is_birthplace(text: str) -> bool:
+    """Return whether the words after a date of birth name a place, and so cannot change what the date means."""
+    words = words_of(fold(text))
+    is_place = bool(concepts(words)) or any(is_kind(word) or _BIRTHPLACE_WORD.fullmatch(word) for word in words)
+    return is_place and not any(map(changes_meaning, words))
 
 
 def is_kept_line(line: str) -> bool:

@@ -6,8 +6,10 @@ from functools import cached_property
 from typing import Final
 
 from keys.errors import UsageError
+from node.app.forms.amounts import split_words
 from node.app.tables.column_formats import cleaned, is_empty, same_name
 from node.app.tables.column_maps import FieldSource, Map, position_of
+from node.app.tables.headers.header_names import counts_pieces, factor_in
 from node.app.tables.rows.row_fields import NO_MARKING, FieldPlan, cell_at, plan_field
 from protocol.schema import type_schema
 
@@ -35,6 +37,9 @@ class HeaderColumns:
             self._indexes_by_name.setdefault(same_name(name), []).append(index)
         self.plans = [plan_field(source, type_name, column_map, self.index_of) for source in column_map.sources]
         self.all_plans = [*self.plans, *(plan.grams for plan in self.plans if plan.grams)]
+        for plan in self.all_plans:  # whoever wrote the map, it cannot say this
+            if plan.indexes and plan.source.field.endswith((".amount", "mass_g")):
+                plan.factor = factor_in(cell_at(names, plan.indexes[0]))
         self.key, self.group, self.country = (
             self.index_of(column_map.option(name)) if column_map.option(name) else None
             for name in ("key", "group", "country")
@@ -101,6 +106,15 @@ class HeaderColumns:
         else:
             plans = [plan for plan in self.plans if len(required) == 1 and plan.source.field.startswith(required[0])]
         return frozenset(index for plan in plans for index in plan.indexes[:1])
+
+    @cached_property
+    def items_in_pieces(self) -> dict[int, str]:
+        """By its index, the last word of the header of each item that counts as tablets only because that is «шт.»."""
+        return {
+            int(amount.source.field.partition("[")[2].partition("]")[0] or 0): split_words(name)[-1].strip("()")
+            for amount, _substance, unit in self.items
+            if unit.source.value == "tablet" and counts_pieces(name := cell_at(self.names, amount.indexes[0]))
+        }
 
     @cached_property
     def of_items(self) -> frozenset[int]:

@@ -10,8 +10,10 @@ from typing import Final
 from keys.errors import UsageError
 from ledger.records.field_values import decimal
 from ledger.search.language.folding import fold
+from node.app.forms.amounts import multiplied
 from node.app.forms.fields import put_field
 from node.app.forms.normalize import AS_WRITTEN
+from node.app.forms.split_answers import split_texts
 from node.app.tables.column_formats import NO_NUMBER, Column, cleaned, clock_time, is_empty, is_total_label
 from node.app.tables.column_maps import FieldSource, Map, schema_of
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
@@ -34,6 +36,10 @@ NO_MARKING: Final = re.compile(r"(?i)(?:tlp\W?)?(?:green|clear|white)|не ?се
 _TLP: Final = re.compile(r"^TLP[ :_-]*(?=\w)", re.IGNORECASE)
 _CLOCK: Final = re.compile(r"(\d{1,2})[:.-](\d\d)(:\d\d)?")
 _NUMBER: Final = re.compile(r"\d+(?:[.,]\d+)?")
+_PLAIN_NUMBER: Final = re.compile(r"\d{1,30}(?:\.\d{1,30})?", re.ASCII)
+_MAY_BE_SEVERAL: Final = re.compile(
+    r",| (?:[^\W\d]{1,5}|[&+]) "
+)  # a quick test that spares most cells the reader of lists
 _MIDNIGHT: Final = re.compile(r" 0?0:00(?::00)?$")
 _LONG_FRACTION: Final = re.compile(r"-?\d{1,3}\.\d{10,30}", re.ASCII)
 
@@ -52,6 +58,7 @@ class FieldPlan:
     grams: "FieldPlan | None" = None  # the column with the grams of a weight in kilograms
     is_copied: bool = False  # it is the text of one column, which the map does not change
     item_key: str = ""  # for a part of the first seized item, such as "amount"; it is set in a faster way
+    factor: int = 1  # by which the name of its column says to multiply, as «тыс. шт.» does
     has_hours: bool = False  # its column of times has numbers from 1 up, so 0.30 is no fraction of a day
     has_decimal_hours: bool = False  # it has numbers such as 22.75, so 22.5 may be half past
     known_cells: dict[str, str] = field(default_factory=dict)  # the value of each cell so far, while they are few
@@ -165,8 +172,24 @@ def _field_value(plan: FieldPlan, cells: Sequence[str], line: int) -> Value:
         if isinstance(text, FormattedNumber) and plan.column.kind == "number":
             text = _formatted_number(plan, text, line)
         text = plan.column.read(text)
+        if plan.factor > 1:
+            return _multiply_cell(plan, text, line)
         return f"{round(Decimal(text), 9):f}" if plan.kind and _LONG_FRACTION.fullmatch(text) else text
+    if plan.factor > 1 and text:  # the map has replaced the cell
+        return _multiply_cell(plan, text, line)
     return _split(plan, text) if plan.is_list else str(text)
+
+
+def _multiply_cell(plan: FieldPlan, text: str, line: int) -> str:
+    """Return a number times its column's factor. Raises UsageError for any other text, which may not be meant so."""
+    if not _PLAIN_NUMBER.fullmatch(text):
+        raise UsageError(
+            "cell {cell} has {text}, but its column counts in units of {factor}; write a plain number with one reading",
+            cell=cell_name(line, plan.indexes[0]),
+            text=text[:40],
+            factor=plan.factor,
+        )
+    return multiplied(text, plan.factor)
 
 
 def _formatted_number(plan: FieldPlan, number: FormattedNumber, line: int) -> str:
@@ -188,7 +211,10 @@ def _split(plan: FieldPlan, text: str) -> Value:
     """Return the elements in the text of a list field, or the text of any other field."""
     if not plan.is_list:
         return text
-    return [*split_codes(text, plan.source.split or (",;" if plan.has_codes else ";"), has_codes=plan.has_codes)]
+    if plan.has_codes or plan.source.split or not _MAY_BE_SEVERAL.search(text):
+        return [*split_codes(text, plan.source.split or (",;" if plan.has_codes else ";"), has_codes=plan.has_codes)]
+    parts = split_texts(plan.source.field, text, lambda _question, _options: 1)  # as in a script, they are several
+    return [part for part in parts if not is_empty(part)]
 
 
 def split_codes(text: str, separators: str = ",;", *, has_codes: bool = True) -> list[str]:

@@ -9,7 +9,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from node.app.forms.amounts import GRAMS, merge_two_units
+from ledger.records.seized_items import GRAMS
+from node.app.forms.amounts import merge_two_units
 from node.app.forms.substances import known_substance
 from node.app.tables.column_formats import number_in
 from node.app.tables.headers.header_names import unit_named

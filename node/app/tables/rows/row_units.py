@@ -4,8 +4,12 @@ from bisect import bisect
 from collections.abc import Mapping, Sequence
 
 from keys.errors import UsageError
+from ledger.records.field_values import decimal
+from ledger.records.seized_items import GRAMS
 from node.app.core.interaction import Unranked, choose
-from node.app.forms.amounts import GRAMS
+from node.app.forms.amounts import multiplied
+from node.app.forms.drug_forms import NEVER_IN_TABLETS, form_of
+from node.app.forms.substances import known_substance
 from node.app.tables.headers.header_names import unit_named
 from node.app.tables.read_workbook import FormattedNumber
 from node.app.tables.rows.header_columns import HeaderColumns
@@ -16,10 +20,14 @@ from protocol.codec import Value
 
 
 class UnitChecker:
-    """Checks the units of one table. `heading_units` has, by line, the unit that applies from there on."""
+    """Checks the units of one table. `heading_units` has, by line, the unit that applies from there on.
 
-    def __init__(self, heading_units: Mapping[int, str]) -> None:
+    `heading_factors` likewise has the factor that a title or a heading names, such as «в тыс. шт.».
+    """
+
+    def __init__(self, heading_units: Mapping[int, str], heading_factors: Mapping[int, int]) -> None:
         self._heading_units, self._heading_lines = heading_units, list[int]()
+        self._heading_factors, self._factor_lines = heading_factors, list[int]()
         self._answers: dict[tuple[object, ...], str] = {}
 
     def check(self, fields: dict[str, Value], cells: Sequence[str], line: int, columns: HeaderColumns) -> None:
@@ -31,6 +39,8 @@ class UnitChecker:
             if not isinstance(drug, dict) or "amount" not in drug:
                 continue
             cell, given = cell_at(cells, amount.indexes[0]), unit_named(str(drug.get("unit", "")))
+            if self._heading_factors and amount.factor == 1 and not any(map(str.isalpha, cell)):
+                self._apply_heading_factor(drug, line, number)
             if amount.grams:
                 for index, expected in ((amount.indexes[0], "kg"), (amount.grams.indexes[0], "g")):
                     if isinstance(part := cell_at(cells, index), FormattedNumber) and unit_named(part.word) != expected:
@@ -49,6 +59,19 @@ class UnitChecker:
                     )
                     drug["unit"] = self._ask((heading_line, number), question, stated, given)
 
+    def _apply_heading_factor(self, drug: dict[str, Value], line: int, number: int) -> None:
+        """Ask whether the factor in the heading above a row applies to its column, and multiply if it does."""
+        self._factor_lines = self._factor_lines or sorted(self._heading_factors)
+        count = bisect(self._factor_lines, line)
+        heading_line = self._factor_lines[count - 1] if count else 0
+        if (factor := self._heading_factors.get(heading_line, 1)) == 1:
+            return
+        conflict = _("line {line} says that amounts are in units of {factor}, but the column does not.")
+        options = "× 1", f"× {factor}"
+        if self._ask((heading_line, number), conflict.format(line=heading_line, factor=factor), *options) != options[0]:
+            amount = str(drug["amount"])
+            drug["amount"] = f"{amount} {options[1]}" if decimal(amount) is None else multiplied(amount, factor)
+
     def _heading_above(self, line: int) -> int:
         self._heading_lines = self._heading_lines or sorted(self._heading_units)
         count = bisect(self._heading_lines, line)
@@ -59,6 +82,18 @@ class UnitChecker:
         if (key := (*place, *units)) not in self._answers:
             self._answers[key] = units[choose(f"{conflict} {_('Which unit is meant?')}", Unranked(map(_, units)))]
         return self._answers[key]
+
+
+def doubt_pieces(fields: dict[str, Value], columns: HeaderColumns) -> None:
+    """Give back the header's «шт.» to each item that cannot be tablets, so that it is read as if it were typed."""
+    items = fields["items"]
+    for number, word in columns.items_in_pieces.items():
+        drug = items[number] if isinstance(items, list) and number < len(items) else None
+        if isinstance(drug, dict) and drug.get("unit") == "tablet":
+            form = form_of(str(drug.get("form", "")))
+            is_other_drug = form != "tablet" and known_substance(str(drug.get("substance"))) in NEVER_IN_TABLETS
+            if is_other_drug or form not in (None, "tablet", "unspecified"):
+                drug["unit"] = word
 
 
 def _format_conflict(cell: str, word: str, unit: str) -> str:

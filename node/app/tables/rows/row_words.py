@@ -5,6 +5,8 @@ from itertools import pairwise
 from typing import Final, Literal
 
 from ledger.search.language.gazetteer import region_of
+from ledger.search.language.unused_words import multiplier_of
+from node.app.forms.amounts import read_unit, split_words
 from node.app.forms.regions import find_regions
 
 SuggestedKind = Literal["signature", "note", "heading"]
@@ -108,6 +110,16 @@ def unit_stated(heading: str) -> str:
     """Return the unit of mass at the end of a heading such as «Героин (в кг)», or ""."""
     match = _UNIT.search(heading[-_TEXT_CHARS_MAX:])
     return str(match.lastgroup) if match else ""
+
+
+def factor_stated(heading: str) -> int:
+    """Return the factor of the unit at the end of a heading such as «Изъято (тыс. шт.)», or 1."""
+    last_words = tuple(word.strip("():") for word in split_words(heading[-_TEXT_CHARS_MAX:]))
+    for start, word in enumerate(last_words):
+        is_of_number = start > 0 and last_words[start - 1][-1:].isdigit()  # «12 тыс. таблеток» is an amount itself
+        if multiplier_of(word) > 1 and not is_of_number and not any(read_unit(last_words[start:]).unused):
+            return multiplier_of(word)
+    return 1
 
 
 def has_digit(text: str) -> bool:

@@ -1,16 +1,18 @@
-"""Notices a correction that makes an amount a hundred times larger or smaller, as a wrong unit or comma does."""
+"""Notices a correction that makes an amount a hundred times larger or smaller, as a wrong unit or comma does,
+and one that does not reach the figures.
+"""
 
 from collections.abc import Iterator, Mapping
 from decimal import Decimal
 from typing import Final
 
 from ledger.records.field_values import decimal
+from ledger.records.seized_items import GRAMS
 from ledger.search.language.gazetteer import substance_name
-from node.app.forms.amounts import GRAMS
 from node.app.writing.change import RecordChange
 from node.app.writing.rules.common import RuleFinding
 from node.text.i18n import _, language
-from node.text.labels import amount_text, label
+from node.text.labels import amount_text, describe_item, label, stated_mass_text
 from node.text.notices import Notice
 from protocol.codec import Value
 
@@ -31,6 +33,21 @@ def doubt_large_changes(change: RecordChange) -> Iterator[RuleFinding]:
             message = _("{what}: {was} → {now}. The values differ by a factor of {times}.")
             notice = Notice(message.format(what=subject[0], was=old_text, now=text, times=round(factor)), is_alarm=True)
             yield RuleFinding(notice, question=_("Is that what you mean?"))
+
+
+def note_stated_masses(change: RecordChange) -> Iterator[RuleFinding]:
+    """Yield a notice for each drug whose amount is corrected while the figures keep a mass that a person has stated."""
+    old_items, new_items = change.before.get("items"), change.assigned.get("items")
+    if not isinstance(old_items, list) or not isinstance(new_items, list):
+        return
+    for index, drug in enumerate(new_items):
+        if not isinstance(drug, dict) or drug in old_items or not stated_mass_text(drug):
+            continue
+        olds = [old for old in old_items if isinstance(old, dict) and old.get("mass_g") == drug["mass_g"]]
+        if olds and all((old.get("amount"), old.get("unit")) != (drug.get("amount"), drug.get("unit")) for old in olds):
+            text = _("The figures still count the mass that was stated: {drug}")
+            advice = _("If that has changed too, correct {field}").format(field=f"items[{index}].mass_g")
+            yield RuleFinding(Notice(text.format(drug=describe_item(drug) + stated_mass_text(drug)), advice))
 
 
 def _list_amounts(fields: Mapping[str, Value]) -> Iterator[tuple[tuple[str, str], Decimal, str]]:

@@ -5,6 +5,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
 from ledger.records.field_values import decimal, names
+from ledger.records.seized_items import mass_of
 from node.api.calls.records import ShowRequest
 from node.api.request import send
 from node.app.core.interaction import agreed, can_ask
@@ -98,7 +99,7 @@ def _describe_mismatch(session: Session, fields: Mapping[str, Value]) -> str:
         return ""
     drugs = [drug for drug in (seizure.get("fields") or {}).get("items") or () if isinstance(drug, dict)]
     drugs = [drug for drug in drugs if describe_item(drug) == fields.get("object")] or drugs
-    masses_g = [grams for drug in drugs if (grams := decimal(drug.get("mass_g")))]
+    masses_g = [grams for drug in drugs if (grams := decimal(mass_of(drug)))]
     if not masses_g:
         return ""
     is_too_light = mass_g * _RATIO_MAX < min(masses_g)

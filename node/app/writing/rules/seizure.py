@@ -1,21 +1,25 @@
 """The rules for writing seizures: one that another unit has reported is counted once, and amounts are plausible."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
 from ledger.records.document import LINK
+from ledger.records.seized_items import FIGURE_FIELDS
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_step
-from node.app.writing.rules.amounts import doubt_large_changes
+from node.app.writing.rules.amounts import doubt_large_changes, note_stated_masses
 from node.app.writing.rules.common import RuleFinding, Rules
+from node.app.writing.target import Target
 from protocol.codec import Value
 
 if TYPE_CHECKING:
+    from node.api.calls.records import ShowAnswer
+    from node.app.reading.joint_reports import LinkedReports
     from node.app.writing.duplicates import TwinCheck
 
-_COMPARED_FIELDS: Final = ("seized_at", "region", "items", "vehicles")
+_COMPARED_FIELDS: Final = (*FIGURE_FIELDS, "vehicles")
 
 
 class SeizureRules(Rules):
@@ -23,11 +27,16 @@ class SeizureRules(Rules):
         yield from super().check(change)
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
+            yield from note_stated_masses(change)
+            if (counted := self._find_counted_instead(change)) is not None:
+                from node.app.writing.second_reports import not_counted_notice  # imported late: few reports are joined
+
+                yield RuleFinding(not_counted_notice(change, counted))
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Add the answer to whether another unit has reported the same seizure. A new record carries it as a link."""
         indexes = [index for index, change in enumerate(changes) if self._may_have_new_twin(change)]
-        reports = [(_with_links(changes[index]), changes[index].draft) for index in indexes]
+        reports = [(self._with_links(changes[index]), changes[index].draft) for index in indexes]
         answered = self._twin_check.linked(reports) if reports else []
         completed = [*changes]
         for index, report, (fields, draft) in zip(indexes, reports, answered, strict=True):
@@ -38,7 +47,44 @@ class SeizureRules(Rules):
                 completed[index] = replace(change, fields=fields, after=fields, draft=draft)
             elif isinstance(links, list) and isinstance(links[-1], dict):
                 completed.append(read_step(self.session, change.target, "link", links[-1]))
-        return completed
+        return completed + self._offer_proposals(changes)
+
+    def _offer_proposals(self, changes: Sequence[RecordChange]) -> list[RecordChange]:
+        """Return the corrections that the person wants to repeat in the reports from which the seizures are counted."""
+        session, proposals = self.session, list[RecordChange]()
+        for change in changes if session.is_answering else ():
+            if not change.is_imported and (counted := self._find_counted_instead(change)) is not None:
+                from node.app.writing.second_reports import may_carry_over, offer_proposal  # imported late: as above
+
+                proposals += offer_proposal(session, change, counted) if may_carry_over(change, counted) else []
+        return proposals
+
+    def _find_counted_instead(self, change: RecordChange) -> "ShowAnswer | None":
+        """Return the other report from which a seizure is counted, if the change would otherwise alter the figures."""
+        target = change.target
+        if target is None or target.agency != self.agency or not change.alters(*FIGURE_FIELDS):
+            return None
+        if change.is_imported and not any(slot.startswith(LINK) for slot in target.members or ()):
+            return None  # most rows of a table would cost a request in vain
+        linked = self._load_linked(target)
+        counted = linked.counted_for(target.record) if target.record in linked.reports else None
+        return None if counted is None or counted == target.record else linked.reports[counted]
+
+    def _load_linked(self, target: Target) -> "LinkedReports":
+        from node.app.reading.joint_reports import load_linked_reports
+        from node.app.reading.reader import ReadingNode  # imported late: a new seizure needs none of this
+
+        if target.record not in self._linked_by_record:
+            with self.session.node() as node:
+                reading_node = ReadingNode(self.session, node, opens_key=target.mine is not None)
+                self._linked_by_record[target.record] = load_linked_reports(
+                    reading_node, target.record, self.session.purpose()
+                )
+        return self._linked_by_record[target.record]
+
+    @cached_property
+    def _linked_by_record(self) -> "dict[bytes, LinkedReports]":
+        return {}
 
     def _may_have_new_twin(self, change: RecordChange) -> bool:
         if change.is_sealed:  # the node must not learn even the day of a sealed seizure
@@ -53,10 +99,13 @@ class SeizureRules(Rules):
 
         return TwinCheck(self.session)
 
-
-def _with_links(change: RecordChange) -> Mapping[str, Value]:
-    """Return the seizure as a change leaves it, with the records that it is linked to and that are no news."""
-    if change.target is None:
-        return change.after
-    linked_ids = [slot.rpartition(":")[2] for slot in change.target.members or () if slot.startswith(LINK)]
-    return {**change.after, "links": [{"to": other} for other in (change.target.record.hex(), *linked_ids)]}
+    def _with_links(self, change: RecordChange) -> Mapping[str, Value]:
+        """Return the seizure as a change leaves it, with the reports that are no news: joined, or answered for."""
+        if (target := change.target) is None:
+            return change.after
+        linked = self._load_linked(target)
+        known_ids = [
+            other.hex() for other in linked.group_of(target.record) | linked.answered_by(self.agency, target.record)
+        ]
+        known_ids += [slot.rpartition(":")[2] for slot in target.members or () if slot.startswith(LINK)]
+        return {**change.after, "links": [{"to": other} for other in dict.fromkeys(known_ids)]}

@@ -31,8 +31,10 @@ from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.row_lines import hit_line
 from node.cli.views.gaps import count_masked, print_cut_notice
 from node.client import Node
+from node.client.searches import find_phrase_query
 from node.system.clock import wall_ms
 from node.text.i18n import _
+from node.text.notices import Notice
 from node.text.record_state import is_alert_in_force, state_word
 
 
@@ -74,6 +76,7 @@ def find(
         query = read_search(session, node, text)
         if save:
             save_search(session.home, save, query)
+        phrase_query = find_phrase_query(node, query, session.purpose())
         outcome = search(
             session,
             node,
@@ -81,7 +84,9 @@ def find(
             limit=limit,
             partly=partly or is_text,
             with_older_alerts=is_text and sys.stdout.isatty(),
+            phrase_query=phrase_query,
         )
+        causes = _explain_empty(session, node, phrase_query or query, limit) if is_text and not outcome.matches else []
         is_listable = 0 < outcome.answer.get("total", 0) <= MATCHES_MAX
         linked_alerts = (
             _load_linked_alerts(session, node, query) if is_listable and is_text and sys.stdout.isatty() else []
@@ -89,10 +94,18 @@ def find(
     rows = outcome.answer["hits"]
     if form == "json":
         answer = {key: value for key, value in outcome.answer.items() if key != "sealed"}
-        print_json({**answer, **outcome.listed.json_keys(), "query": query})
+        print_json(
+            {
+                **answer,
+                **outcome.listed.json_keys(),
+                "query": query,
+                **({"phrase_query": phrase_query} if phrase_query else {}),
+            }
+        )
     else:
         if is_text:
-            _print_matches(outcome, query)
+            _print_matches(outcome, query, phrase_query)
+            print_notices(causes)
             _print_partial_matches(outcome, limit, to_stdout=partly or sys.stdout.isatty())
             for heading, row in linked_alerts:
                 say_lines(hanging_lines("", heading, 2, red))
@@ -118,8 +131,27 @@ def _load_linked_alerts(session: Session, node: Node, query: str) -> list[tuple[
     ]
 
 
-def _print_matches(outcome: SearchResult, query: str) -> None:
+def _explain_empty(session: Session, node: Node, query: str, limit: int) -> list[Notice]:
+    if " " not in query:
+        return []
+    from node.app.records.empty_answer import explain_empty_search  # imported late: it loads the search code
+
+    return explain_empty_search(session, node, query, limit=limit)
+
+
+def _print_readings(query: str, phrase_query: str) -> None:
+    """Say how the words were read."""
+    from node.text.queries import describe_query, query_notice  # imported late: it loads the search code
+
+    print_notices([query_notice(phrase_query or query, wall_ms())])
+    if phrase_query:
+        note(_("and also for: {query}").format(query=describe_query(query, wall_ms())))
+
+
+def _print_matches(outcome: SearchResult, query: str, phrase_query: str) -> None:
     """Print the full matches, or say that there are none. At a terminal, alerts in force come first."""
+    if phrase_query and outcome.answer["hits"]:
+        _print_readings(query, phrase_query)
     if outcome.matches:
         if sys.stdout.isatty():
             say_lines(hanging_lines("", _format_heading(outcome.matches, outcome.answer.get("total", 0)), 2, bold))
@@ -132,9 +164,8 @@ def _print_matches(outcome: SearchResult, query: str) -> None:
     elif outcome.partial_matches:
         alarm(_("NO EXACT MATCH. The closest, best first:"))
     else:
-        from node.text.queries import query_notice  # imported late: it loads the search code
-
-        print_notices([outcome.empty_notice, query_notice(query, wall_ms())])
+        print_notices([outcome.empty_notice])
+        _print_readings(query, phrase_query)
 
 
 def _alerts_first(matches: Sequence[SearchMatch]) -> list[SearchMatch]:

@@ -44,7 +44,9 @@ def stats(session: Session, *, words: list[str], by: str) -> int:
             print_notices([query_notice(outcome.query, wall_ms())])
         print_notices(outcome.gap_notices)
         if outcome.is_empty:
-            print_notices([nothing_notice(node)])
+            from node.app.records.empty_answer import explain_empty_figures  # imported late: as above
+
+            print_notices([nothing_notice(node), *explain_empty_figures(session, node, outcome.query)])
             return 1
     if rows:
         table((_(by), _("seizures"), _("grams"), _("other amounts")), [_format_row(row, by) for row in rows])

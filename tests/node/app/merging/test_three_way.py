@@ -2,7 +2,7 @@
 
 import pytest
 
-from node.app.tables.importing.three_way import ThreeWayMerge
+from node.app.merging.three_way import ThreeWayMerge
 from protocol.codec import Value
 
 

@@ -1,0 +1,55 @@
+"""Finds the period among the words of a query, and tells it from a name, an address or a year of birth."""
+
+import re
+from collections.abc import Sequence
+from datetime import date
+from typing import Final
+
+from ledger.search.language.folding import fold
+from ledger.search.language.gazetteer import region_of, substance_of
+from ledger.search.language.periods import Days, find_calendar_period, parse_period
+from ledger.search.language.query_words import check_neighbours, is_connecting_word, is_question_word
+from ledger.search.language.unused_words import WordReading
+from protocol.zone import local
+
+_PERIOD_WORDS_MAX: Final = 10
+_AGE_YEARS_MIN: Final = 14  # an older date beside a name is taken for that of a birth
+_REPORTING: Final = re.compile(r"(?:za|for|during) .+|.+ (?:uchun|davomida)")  # folded words that are no birth
+_BOUNDING: Final = re.compile(r"(?:do|posle|so?|po|before|after|since|until|from) .+|.+(?:gacha|dan [a-z]+)")
+_PLACING: Final = re.compile(r"(?:vo?|in) .+|.+da")
+
+
+def read_period(words: Sequence[str], now_ms: int) -> WordReading[Days] | None:
+    """Return the longest period among a query's words, and the other words; None if there is no clear one.
+
+    One word, or several in the middle, are a period only if the others are drugs, regions or filters: Maya is a name,
+    Juma a town, and «дом 3 кв 12» an address. Raises UnusedWordsError for «кроме марта» and the like.
+    """
+    is_known = [*map(is_name_or_empty, words)]
+    for size in range(min(len(words), _PERIOD_WORDS_MAX), 0, -1):
+        for start in range(len(words) - size + 1):
+            end, text = start + size, " ".join(words[start : start + size]).strip(",;?")
+            is_alone = all(is_known[:start] + is_known[end:])
+            is_introduced = any(pattern.fullmatch(fold(text)) for pattern in (_REPORTING, _BOUNDING))
+            is_long = size > 1 and not text.replace(" ", "").isdecimal()
+            is_clear = is_alone or is_introduced or (is_long and (start == 0 or end == len(words)))
+            days = parse_period(text, now_ms) if is_clear and '"' not in text else None
+            if days and (is_alone or not _may_be_birth(fold(text), days, local(now_ms).date())):
+                check_neighbours(words, start, end)
+                return WordReading(days, (*words[:start], *words[end:]))
+    return None
+
+
+def is_name_or_empty(word: str) -> bool:
+    """Return whether a query's word is a filter, a drug or a region, or means nothing."""
+    return bool(
+        ":" in word or is_connecting_word(word) or is_question_word(word) or substance_of(word) or region_of(word)
+    )
+
+
+def _may_be_birth(words: str, days: Days, today: date) -> bool:
+    """Return whether a period beside a name may say when that person was born."""
+    if _REPORTING.fullmatch(words) or _BOUNDING.fullmatch(words):
+        return False
+    is_bare_year = words[:4].isdecimal() and days == find_calendar_period(days[0], "year")
+    return (is_bare_year and not _PLACING.fullmatch(words)) or days[1].year <= today.year - _AGE_YEARS_MIN

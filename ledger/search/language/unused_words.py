@@ -1,0 +1,159 @@
+"""Decides what follows from the words that a reader of amounts, drugs, headers, dates, periods or phones did not use.
+
+No reader drops a word by itself. It returns a `WordReading`, and `judge` gives one of four verdicts:
+
+| the unused words                               | in a remark or a header | in a drug's name | beside a number |
+|------------------------------------------------|-------------------------|------------------|-----------------|
+| are all on the short list of empty words       | ignore                  | ignore           | ignore          |
+| are unknown                                    | keep, and show them     | ask              | refuse          |
+| change a meaning, as «до» and "not" do         | ask                     | ask              | refuse          |
+
+So an unknown word is never taken for harmless, and the lists here only decide how tiresome it is.
+"""
+
+import re
+from collections.abc import Callable, Iterable, Mapping
+from typing import Final, Generic, Literal, NamedTuple, TypeAlias, TypeVar
+
+from keys.errors import UsageError
+from ledger.search.language.folding import fold
+
+ValueKind: TypeAlias = Literal[
+    "amount", "date", "period", "after period", "phone", "drug", "remark", "header",
+    "amount header", "names", "question",
+]  # fmt: skip
+WordVerdict: TypeAlias = Literal["ignore", "keep", "ask", "refuse"]
+_Value = TypeVar("_Value")
+
+# All patterns are for folded words.
+_OF_DRUGS: Final = (  # they leave a drug what it is
+    r"(?:narkoti|sredstv|veshestv|psixotrop|silnodeystv|preparat|lekarstv|visushen|nevisushen|sushen|sux|izmelch"
+    r"|rastiteln|proisxojd|pressovan|giyo[hx]vand|vosita|modda|dori|quritil|quruq|maydalan|kuchli|gidroxlorid"
+    r"|hydrochlorid|narcotic|psychotropic|izyat)[a-z]*"
+    r"|n|s|v|ns|pv|vide|sir(?:oy|aya|es|ets)|xom|turidagi|drugs?|substances?|dried|dry|fresh|raw|pressed|ground|hcl"
+    r"|sul(?:f|ph)ate?|type|unspecified|other|non|specified|illicit|seized|of|forme?"
+)
+_OF_AMOUNTS: Final = (
+    r"netto|net|sof|ves(?:om)?|mass(?:a|oy)|obsh(?:im|ey|iy|aya|eye)|weighing|vsego|total|jami|umumiy|of"
+    r"|kolichestve|miqdorida|ogirlikda(?:gi)?"
+)
+_EMPTY_PATTERNS: Final[Mapping[ValueKind, str]] = {
+    "amount": _OF_AMOUNTS,
+    "date": r"at|on|of|the|vo?|goda?|g|yil(?:ning)?|y|soat|kuni|da",
+    "period": r"for|in|during|the|period|za|vo?|na|po itogam|techeniye|ves|vsyu",
+    "after period": r"uchun|davomida|mobaynida|boyicha|ichida|oraligida|yakuni|yakunlari",
+    "phone": r"(?!)",
+    "drug": f"{_OF_DRUGS}|{_OF_AMOUNTS}",
+    "remark": f"{_OF_DRUGS}|{_OF_AMOUNTS}",
+    "header": r"(?!)",
+    "amount header": f"{_OF_DRUGS}|{_OF_AMOUNTS}|in|chist[a-z]+|fakticheski[a-z]*|itogo|olingan|musodara|qilingan",
+    "names": r"i|ili|and|or|va|yoki|hamda|vo?|na|po|za|so?|ob?|pri|dlya|in|at|on|of|for|with|bilan|uchun|boyicha|haqida"
+    r"|izyat[oia]?|seized",  # they join the drugs and regions in a query
+    "question": r"vsego|itogo|skolko|bilo|izyat[oia]?|narkotik[a-z]*|respublike|jami|hammasi|qancha|olingan|respublika"
+    r"|total|how|much|many|was|were|seized|drugs",  # they only say that figures are wanted
+}
+_UNKNOWN_WORD_VERDICTS: Final[Mapping[ValueKind, WordVerdict]] = {
+    "remark": "keep",
+    "header": "keep",
+    "drug": "ask",
+    "amount header": "ask",
+}
+_MULTIPLIERS: Final = {
+    1000: r"tis|tisyach(?:a|i|ax)?|ming(?:ta|da)?|thousands?|thous|ths",
+    1_000_000: r"mln|million(?:a|ov|ax|s|ta)?",
+}
+_NEGATIONS: Final = (
+    r"ne|net|bez|krome|pomimo|isklyuch[a-z]+|vne|predelami|not|no|without|except|excluding|excl|outside"
+    r"|emas|tashqari|siz|yoq"
+)
+_BOUNDS: Final = (
+    r"do|ot|posle|svishe|boleye|bolshe|meneye|menshe|okolo|primerno|priblizitelno|poryadka|pochti|raneye|ranshe"
+    r"|pozdneye|pozje|nachal[aeo]|kon[sc][ae]|seredin[aei]|predpolojitelno|vozmojno|vozle|bliz|pod"
+    r"|before|after|until|till|since|over|under|above|below|about|around|approx|approximately|nearly|almost|near"
+    r"|more|less|least|up|early|late|mid|end|start|beginning|possibly|suspected"
+    r"|gacha|qadar|keyin|song|oldin|avval|beri|ortiq|kop|kam|taxminan|chamasi|qariyb|atrofida|yaqin(?:ida)?"
+    r"|boshi(?:da)?|oxiri(?:da)?"
+)
+SIGNS: Final = "~≈<>≤≥±?×"  # each is a word by itself
+_PUNCTUATION: Final = '.,;:()«»"-–— '
+_WORDS_MAX: Final = 12  # of a text in which `read_among_words` looks for a value
+_UNUSED_RUN_MAX: Final = 3
+
+
+class WordReading(NamedTuple, Generic[_Value]):
+    """A value, and the words of its text that played no part in it, as they were written."""
+
+    value: _Value
+    unused: tuple[str, ...] = ()
+
+
+class UnusedWordsError(UsageError):
+    """A text has words that may change the meaning of its value."""
+
+
+def judge(unused: Iterable[str], kind: ValueKind) -> WordVerdict:
+    """Return what follows from the words that the reader of this kind of value did not use."""
+    words = meaningful_words(unused, kind)
+    if not words:
+        return "ignore"
+    verdict = _UNKNOWN_WORD_VERDICTS.get(kind, "refuse")
+    return "ask" if verdict == "keep" and any(map(changes_meaning, words)) else verdict
+
+
+def accept_reading(reading: WordReading[_Value], kind: ValueKind, text: str) -> _Value:
+    """Return the value that was read from `text`. Raises UnusedWordsError unless all unused words are empty."""
+    if words := meaningful_words(reading.unused, kind):
+        raise UnusedWordsError(
+            "{text}: «{words}» is not understood here, and may change the meaning; write it without that",
+            text=text[:200],
+            words=" ".join(words)[:200],
+        )
+    return reading.value
+
+
+def meaningful_words(words: Iterable[str], kind: ValueKind) -> tuple[str, ...]:
+    """Return the words that are neither punctuation nor empty beside this kind of value."""
+    pattern = empty_words_pattern(kind)
+    return tuple(word for word in words if (bare := _bare(word)) and not re.fullmatch(pattern, bare))
+
+
+def empty_words_pattern(kind: ValueKind) -> str:
+    """Return a regular expression for the folded words that mean nothing beside this kind of value."""
+    return _EMPTY_PATTERNS[kind]
+
+
+def changes_meaning(word: str) -> bool:
+    """Return whether a word is known to negate, bound or multiply what stands beside it."""
+    if any(sign in word for sign in SIGNS):
+        return True
+    return is_negation(word) or bool(re.fullmatch(_BOUNDS, _bare(word))) or multiplier_of(word) > 1
+
+
+def is_negation(word: str) -> bool:
+    return re.fullmatch(_NEGATIONS, _bare(word)) is not None
+
+
+def multiplier_of(word: str) -> int:
+    """Return 1,000 for «тыс.» or "ming", a million for «млн», and 1 for any other word."""
+    return next((factor for factor, pattern in _MULTIPLIERS.items() if re.fullmatch(pattern, _bare(word))), 1)
+
+
+def read_among_words(text: str, read: Callable[[str], _Value]) -> WordReading[_Value]:
+    """Read a text with a function that accepts only a whole value, leaving out as few words as that takes.
+
+    The value is false if no words can be left out so. Words with digits never are.
+    """
+    value, words = read(text), text.split()
+    if value or len(words) > _WORDS_MAX:
+        return WordReading(value)
+    for size in range(1, min(_UNUSED_RUN_MAX + 1, len(words))):
+        for start in range(len(words) - size + 1):
+            unused = tuple(words[start : start + size])
+            rest = " ".join([*words[:start], *words[start + size :]])
+            if not any(map(str.isdigit, "".join(unused))) and (partial_value := read(rest.strip(" ,;"))):
+                return WordReading(partial_value, unused)
+    return WordReading(value)
+
+
+def _bare(word: str) -> str:
+    return fold(word).strip(_PUNCTUATION)
