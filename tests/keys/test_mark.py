@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from keys import files
 from keys.errors import MarkError
 from keys.mark import Mark, birth_ns_of
 from keys.signing import PublicKey
@@ -266,3 +267,14 @@ def test_the_harmless_cause_is_told_first(tmp_path: Path, monkeypatch: pytest.Mo
     assert "rekey" not in refusal(2)
     monkeypatch.setattr("keys.mark.birth_ns_of", lambda _file: 2)  # the key was moved to a stick
     assert ["delete this one file" in refusal(size) for size in (4, 5, 6)] == [False, True, False]
+
+
+def test_saving_a_mark_does_not_read_the_mount_table(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse(path: str, *_: object, **_options: object) -> None:
+        pytest.fail(f"{path} is read")
+
+    with (tmp_path / "probe").open("wb") as probe:
+        if not files._is_on_common_file_system(probe.fileno()):
+            pytest.skip("only the mount table tells what this file system is")
+    monkeypatch.setattr(files, "open", refuse, raising=False)
+    Mark.create(tmp_path / "m", KEY).adopt(1, identity(0))
