@@ -1,6 +1,6 @@
 """`make bench`: what hamkor costs, each figure beside its limit and the peers of the same run.
 
-    python -m tests.bench [--only ROW]... [--size N] [--rounds N] [--no-peers] [--json FILE]
+    python -m tests.bench [--only ROW]... [--size N] [--rounds N] [--no-peers] [--only-hypercore] [--json FILE]
 
 Machines differ and drift, so only the ratios mean anything; under 1.5 is a tie. What is compared is measured in
 turns, and the median of the rounds is shown. `taskset -c 0 make bench` pins everything to one core.
@@ -21,6 +21,7 @@ from tests.bench.daily import daily
 from tests.bench.files import files
 from tests.bench.growth import growth
 from tests.bench.hits import hits
+from tests.bench.lived import lived
 from tests.bench.local import Bench, admission, append, audit, commands, memory
 from tests.bench.network import gossip, idle, many, sync
 from tests.bench.page import page
@@ -37,7 +38,7 @@ ROWS: dict[str, Callable[[Bench], None]] = {
     "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth, "changes": changes,
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "export": export, "page": page, "hits": hits,
     "thin": thin, "breaking": breaking, "fleet": fleet, "years": years, "alerts": alerts, "station": station,
-    "daily": daily,
+    "daily": daily, "lived": lived,
 }  # fmt: skip
 
 
@@ -50,6 +51,7 @@ def main() -> None:
     )
     parser.add_argument("--rounds", type=int, default=3, help="of which the median is shown")
     parser.add_argument("--no-peers", action="store_true", help="without hypercore, ssb-db2 and OrbitDB")
+    parser.add_argument("--only-hypercore", action="store_true", help="compare a sync with no other peer")
     parser.add_argument("--json", type=Path, metavar="FILE", help="also write all rows to a file")
     args = parser.parse_args()
     if args.size < 1000 or args.rounds < 1:
@@ -57,10 +59,11 @@ def main() -> None:
     gc.set_threshold(50_000)  # as in a node
     table = Table()
     chosen = args.only or list(ROWS)
-    installed = peers.install(table) if {"append", "sync"} & set(chosen) and not args.no_peers else None
+    installed = peers.install(table) if {"append", "sync", "lived"} & set(chosen) and not args.no_peers else None
     with tempfile.TemporaryDirectory(prefix="hamkor-bench-") as name:
+        bench = Bench(table, Path(name), args.size, args.rounds, installed, args.only_hypercore)
         for row in chosen:
-            seconds = timed(lambda row=row: ROWS[row](Bench(table, Path(name), args.size, args.rounds, installed)))
+            seconds = timed(lambda row=row: ROWS[row](bench))
             table.say(f"{row} took {seconds:.0f} s")
     if args.json is not None:
         about = {"size": args.size, "rounds": args.rounds, "cores": os.cpu_count(), "python": platform.python_version()}

@@ -3,7 +3,6 @@
 It is measured with a fifth of `--size` records, and with a tenth of those.
 """
 
-import subprocess
 import time
 from collections.abc import Callable
 from contextlib import closing
@@ -20,10 +19,11 @@ from node.home.scrub import scrub
 from node.home.settings import format_settings
 from protocol.frame import Run
 from tests.bench.daily_history import DailyHistory
-from tests.bench.local import HAMKOR, Bench
-from tests.bench.pair import WAIT_S, Pair, holding, number
-from tests.bench.table import Row, Table, timed
-from tests.bench.wire import folder_bytes, own_memory, own_processor_s, processor_s
+from tests.bench.first_sync import measure_audit_s, measure_first_sync, pid_of, wait_for_rest
+from tests.bench.local import Bench
+from tests.bench.pair import WAIT_S, Pair, number
+from tests.bench.table import Row, Table
+from tests.bench.wire import own_memory, processor_s
 from tests.bench.years import Desk, measure_commands, measure_first_look, measure_screens
 from tests.support.cluster import Node, until
 from tests.support.page_world import PASSPHRASE, Units
@@ -31,7 +31,6 @@ from tests.support.page_world import PASSPHRASE, Units
 _GROWTH: Final = 10
 _RECORDS_PER_COMMIT: Final = 20  # so few entries are stored in the same way as single ones
 _LIVE_RECORDS: Final = 32
-_REST_S: Final = 0.5
 
 
 class Figure(NamedTuple):
@@ -59,7 +58,7 @@ def _measure(bench: Bench, count: int) -> list[Figure]:
     history = write_history(pair.first, count)
     try:
         units.cluster.start([pair.first], linked=False)
-        _wait_for_rest(pair.first)
+        wait_for_rest(pair.first)
         assert pair.first.ask("show", prefix=history.last_sealed.hex())["kind"] == "record", "it reads what is sealed"
         assert "not written" not in pair.first.home.log_path.read_text(), "it signs receipts and checkpoints"
         figures = [*_measure_first_sync(pair), *_measure_traffic(pair, history)]
@@ -88,31 +87,16 @@ def write_history(node: Node, count: int) -> DailyHistory:
 
 
 def _measure_first_sync(pair: Pair) -> list[Figure]:
-    """Start the empty second node, and measure it until it has also compared the checkpoints."""
-    node, entries = pair.second, number(pair.first, "entries")
-    node.start()
-    until(lambda: pair.connected, 60, "a connection", poll_s=0.001)
-    started = time.perf_counter()
-    pids = _pid(pair.first), _pid(node)
-    before_s = sum(map(own_processor_s, pids))
-    pair.cluster.ready(node)
-    with holding(node, entries) as holds:
-        until(holds, WAIT_S, "the first sync", poll_s=0.005)
-    sync_s, wire_bytes = time.perf_counter() - started, pair.wire_bytes()
-    spent_s = sum(map(own_processor_s, pids)) - before_s
-    until(lambda: number(node, "projected") >= entries, WAIT_S, "the index", poll_s=0.1)
-    searchable_s = time.perf_counter() - started
-    _wait_for_rest(node)
-    index_bytes = sum(path.stat().st_size for path in node.home.path.glob("search.db*"))
+    sync = measure_first_sync(pair)
     return [
-        Figure("first sync", sync_s, "s"),
-        Figure("  processor time of both nodes, without indexing", spent_s, "s"),
-        Figure("  until searchable", searchable_s, "s"),
-        Figure("  until all checkpoints are compared", time.perf_counter() - started - _REST_S, "s"),
-        Figure("  on the wire", wire_bytes / 1e6, "MB"),
-        Figure("the store", folder_bytes(node.home.store_path) / 1e6, "MB"),
-        Figure("the index", index_bytes / 1e6, "MB"),
-        Figure("memory of a node that reads the sealed records", sum(own_memory(_pid(pair.first))) / 1e6, "MB", 1),
+        Figure("first sync", sync.stored_s, "s"),
+        Figure("  processor time of both nodes, without indexing", sync.processor_s, "s"),
+        Figure("  until searchable", sync.searchable_s, "s"),
+        Figure("  until all checkpoints are compared", sync.compared_s, "s"),
+        Figure("  on the wire", sync.wire_bytes / 1e6, "MB"),
+        Figure("the store", sync.store_bytes / 1e6, "MB"),
+        Figure("the index", sync.index_bytes / 1e6, "MB"),
+        Figure("memory of a node that reads the sealed records", sum(own_memory(pid_of(pair.first))) / 1e6, "MB", 1),
     ]
 
 
@@ -123,7 +107,7 @@ def _measure_traffic(pair: Pair, history: DailyHistory) -> list[Figure]:
     node.home.settings_path.write_text(format_settings(replace(node.home.settings, links=1)))
     pair.cluster.start([node], linked=False)
     pair.settle()
-    _wait_for_rest(node)
+    wait_for_rest(node)
     before = pair.wire_bytes()
     for runs in history.write_records(_LIVE_RECORDS, int(time.time()), gap_s=0):
         for run in runs:
@@ -136,8 +120,8 @@ def _measure_traffic(pair: Pair, history: DailyHistory) -> list[Figure]:
 def _measure_waits(units: Units, table: Table, round_count: int) -> None:
     """Measure an officer who has never read the news, and then one who last read it a day ago."""
     node = units.nodes["tosheva"]
-    _wait_for_rest(node)
-    desk = Desk(units.folder, node.home, _pid(node), units.key("tosheva"), PASSPHRASE)
+    wait_for_rest(node)
+    desk = Desk(units.folder, node.home, pid_of(node), units.key("tosheva"), PASSPHRASE)
     measure_first_look(desk, table, round_count)
     desk = replace(desk, seen_arrival=desk.ask("news", since="1d", limit=1)["start"])
     measure_screens(desk, table, round_count)
@@ -151,42 +135,25 @@ def _measure_upkeep(node: Node, history: DailyHistory) -> list[Figure]:
         for record in (history.erasable.pop(0), history.last_sealed)
         for key in history.coordinators
     )
-    audit = [*HAMKOR, "audit", str(node.home.path), "--charter", str(node.home.path / "charter")]
     return [
         Figure("closing a record, processor time", close_s, "s"),
         Figure("erasing it, processor time", erase_s, "s"),
         Figure("closing a sealed record, processor time", close_sealed_s, "s"),
         Figure("erasing that, processor time", erase_sealed_s, "s"),
-        Figure("hamkor audit", timed(lambda: subprocess.run(audit, check=True, capture_output=True)), "s"),
+        Figure("hamkor audit", measure_audit_s(node), "s"),
     ]
 
 
 def _measure_processor_s(node: Node, work: Callable[[], None]) -> float:
-    _wait_for_rest(node)
-    before_s = processor_s(_pid(node))
+    wait_for_rest(node)
+    before_s = processor_s(pid_of(node))
     work()
     node.ask("find", words="type:case")  # waits for the index
-    _wait_for_rest(node)
-    return processor_s(_pid(node)) - before_s
+    wait_for_rest(node)
+    return processor_s(pid_of(node)) - before_s
 
 
 def _submit(node: Node, run: Run) -> None:
     answer = request(node.home.socket_path, run_request(run))
     assert isinstance(answer, dict)
     assert answer["admitted"] == len(run.rows)
-
-
-def _wait_for_rest(node: Node) -> None:
-    """Wait until a node has indexed everything, and uses next to no processor time."""
-
-    def is_resting() -> bool:
-        before_s = processor_s(_pid(node))
-        time.sleep(_REST_S)
-        return processor_s(_pid(node)) - before_s < 0.015
-
-    until(lambda: is_resting() and number(node, "projected") >= number(node, "entries"), WAIT_S, "the node's rest")
-
-
-def _pid(node: Node) -> int:
-    assert node.process is not None
-    return node.process.pid

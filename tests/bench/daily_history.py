@@ -12,25 +12,23 @@ from random import Random
 from typing import Final
 
 from keys.entropy import system_entropy
-from keys.signing import PublicKey, SigningKey
+from keys.signing import SigningKey
 from ledger.compartments.catalogue import empty_catalogue
 from ledger.compartments.encryption import prepare
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring
-from ledger.entries.checkpoint_store import FULL_EVERY
 from ledger.entries.ledger import Ledger
-from protocol import checkpoint, merkle
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.compartment import Grantee, definition
-from protocol.entry import EntryId, Place
+from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
-from protocol.frame import Draft, Run, sign_run
+from protocol.frame import Draft, Run
 from protocol.sealed_body import contents
 from tests.bench.daily_records import RecordSource
+from tests.bench.signed_logs import SignedLogs
 from tests.bench.work import admit
-from tests.support.cluster import Cluster, seeded
-from tests.support.cluster import sign_run as sign_plain_run
+from tests.support.cluster import Cluster, seeded, sign_run
 
 NODES: Final = 8
 RECORDS_A_YEAR: Final = 4000
@@ -65,10 +63,8 @@ class DailyHistory:
             )
         )
         self._unwritten_keys = [*self._units_pen.drafts, *self._agencies_pen.drafts]
-        logs = filter(None, (ledger.log(head.key) for head in ledger.heads))
-        self._logs = {log.key: (Place(log.key, log.size, log.id), [*log.peaks]) for log in logs}
-        self._attested: dict[PublicKey, tuple[int, EntryId]] = {}
-        self._checkpoint_count = self._now_s = 0
+        self._logs = SignedLogs(ledger)
+        self._now_s = 0
 
     def _certify(self, ledger: Ledger) -> None:
         acts = [
@@ -78,7 +74,7 @@ class DailyHistory:
             roles = ("coordinator", "officer") if key in self.coordinators else ("officer",)
             acts.append(Certify(key.public, "officer", f"Officer {number}", "mia", _UNITS[number % 2], roles))
         root, drafts = seeded("test", "mia"), [("act", encode_act(act)) for act in acts]
-        admit(ledger, [sign_plain_run(self._network_id, root, Cluster.place(ledger, root), drafts, 1)])
+        admit(ledger, [sign_run(self._network_id, root, Cluster.place(ledger, root), drafts, 1)])
 
     def write_records(self, count: int, until_s: int, gap_s: int = _GAP_S) -> Iterator[list[Run]]:
         """Yield, for each record, its run and those that follow from it. The last is written at `until_s`."""
@@ -88,7 +84,7 @@ class DailyHistory:
             if left % (RECORDS_A_YEAR // 12) == RECORDS_A_YEAR // 24 and len(self.erasable) > _ERASED_A_MONTH:
                 ids = [self.erasable.pop(self._rng.randrange(len(self.erasable) // 2)) for _ in range(_ERASED_A_MONTH)]
                 runs += [self.order_erasure(coordinator, ids) for coordinator in self.coordinators]
-            yield [*runs, *self._write_checkpoints()]
+            yield [*runs, *(self._logs.attest(node, self._now_s) for node in self._nodes)]
 
     def release_own_node(self) -> None:
         """Sign nothing more for the node that is about to run. It would fork the node's log."""
@@ -132,23 +128,7 @@ class DailyHistory:
     def _write_step(self, author: SigningKey, record: EntryId, step: str, **fields: object) -> Run:
         return self._sign(author, [("step", encode_step(record, step, fields), (record,))])[0]
 
-    def _write_checkpoints(self) -> list[Run]:
-        """Have all nodes attest the same state, as they do when the last one's entries reached them long before."""
-        logs = sorted(self._logs.items())
-        heads = [checkpoint.Attested(key, place.seq, place.prev) for key, (place, _peaks) in logs]
-        root = merkle.tree_root(merkle.log_leaf(key, place.seq, merkle.root(peaks)) for key, (place, peaks) in logs)
-        before = self._attested if self._checkpoint_count % FULL_EVERY else None
-        self._attested = {head.key: (head.size, head.id) for head in heads if head.id}
-        self._checkpoint_count += 1
-        bodies = ((node, checkpoint.draft(node, self._network_id, root, heads, before)) for node in self._nodes)
-        return [self._sign(node, [("checkpoint", body, ()) for body in parts])[0] for node, parts in bodies]
-
     def _sign(
         self, signer: SigningKey, drafts: Sequence[Draft], spaces: Sequence[bytes | None] = ()
     ) -> tuple[Run, EntryId]:
-        """Return the drafts as the next run of the signer's log, and the id of the last."""
-        place, peaks = self._logs.get(signer.public) or (Place(signer.public, 0, None), [])
-        run, ids = sign_run(signer, self._network_id, place, drafts, self._now_s * 1000, spaces)
-        next_place = Place(signer.public, place.seq + len(ids), ids[-1])
-        self._logs[signer.public] = next_place, merkle.append(peaks, place.seq, ids)
-        return run, ids[-1]
+        return self._logs.sign(signer, drafts, self._now_s, spaces)

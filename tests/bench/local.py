@@ -43,6 +43,7 @@ class Bench:
     size: int  # records
     rounds: int
     installed: Path | None  # the peers
+    only_hypercore: bool = False  # of the peers in a sync
 
 
 def append(bench: Bench) -> None:

@@ -10,6 +10,7 @@ from typing import Any
 from keys.signing import PublicKey
 from protocol.entry import Place, open_row
 from tests.bench import peers
+from tests.bench.first_sync import pid_of
 from tests.bench.limits import verifying
 from tests.bench.local import Bench
 from tests.bench.pair import WAIT_S, Met, Pair, growing, holding, many_logs, number
@@ -18,7 +19,7 @@ from tests.bench.pump import flood
 from tests.bench.table import Row, median
 from tests.bench.wire import folder_bytes, processor_s
 from tests.bench.work import AUTHORS, fill, report
-from tests.support.cluster import Cluster, Node, sign_run, until
+from tests.support.cluster import Cluster, sign_run, until
 
 _MORE = 100  # records that are new in an incremental sync
 _GOSSIP_NODES, _GOSSIP_RATE, _GOSSIP_S = 16, 100, 10
@@ -58,11 +59,11 @@ def sync(bench: Bench) -> None:
             if hyper is not None and (found := _try(bench, hyper)) is not None:
                 theirs.append(found)
     others = {"hypercore": _middle(theirs)} if theirs else {}
-    for kind in KINDS[1:]:
+    for kind in () if bench.only_hypercore else KINDS[1:]:
         with peers.writer(bench.table, bench.installed, kind, bench.folder / kind.name, bench.size) as writer:
             if writer is not None and (found := _try(bench, writer)) is not None:
                 others[kind.name] = found
-    cloned = peers.git(bench.table, bench.folder / "git", bench.size)
+    cloned = None if bench.only_hypercore else peers.git(bench.table, bench.folder / "git", bench.size)
     others |= {} if cloned is None else {"git": cloned}
     _show_sync(bench, ours, others, median(verifies))
 
@@ -83,12 +84,12 @@ def _sync_once(bench: Bench, cluster: Cluster, at: int) -> Synced:
     second.start()
     until(lambda: pair.connected, 60, "a connection", poll_s=0.001)
     started = time.perf_counter()
-    before = sum(processor_s(_pid(node)) for node in (first, second))
+    before = sum(processor_s(pid_of(node)) for node in (first, second))
     cluster.ready(second)
     with holding(second, first_entries) as holds:
         until(holds, WAIT_S, "full sync", poll_s=0.005)
     seconds = time.perf_counter() - started
-    spent = sum(processor_s(_pid(node)) for node in (first, second)) - before
+    spent = sum(processor_s(pid_of(node)) for node in (first, second)) - before
     wire = pair.wire_bytes()
     disk = folder_bytes(second.home.store_path)
     until(lambda: number(second, "projected") >= first_entries, WAIT_S, "the receiver's index")
@@ -104,11 +105,6 @@ def _sync_once(bench: Bench, cluster: Cluster, at: int) -> Synced:
     return Synced(
         size / seconds, 1e6 * spent / size, wire / size, disk / size, search / size, size / indexed, more, entries
     )
-
-
-def _pid(node: Node) -> int:
-    assert node.process is not None
-    return node.process.pid
 
 
 def _middle(figures: Sequence[Figures]) -> Figures:
@@ -253,9 +249,9 @@ def gossip(bench: Bench) -> None:
             until(lambda node=node: node.home.socket_path.exists(), WAIT_S, "a node")
         until(lambda: all(number(node, "peers") == _GOSSIP_NODES - 1 for node in cluster.nodes), WAIT_S, "links", 1.0)
         until(cluster.converged, WAIT_S, "equal roots", 0.5)
-        before = sum(processor_s(_pid(node)) for node in cluster.nodes)
+        before = sum(processor_s(pid_of(node)) for node in cluster.nodes)
         late, expected = _gossip(cluster)
-        spent = sum(processor_s(_pid(node)) for node in cluster.nodes) - before
+        spent = sum(processor_s(pid_of(node)) for node in cluster.nodes) - before
     finally:
         cluster.stop()
     flooded += flood(_GOSSIP_NODES, _GOSSIP_RATE, _GOSSIP_S / 2)

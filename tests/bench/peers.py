@@ -10,7 +10,7 @@ import os
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from hashlib import sha256
@@ -84,6 +84,14 @@ def install(table: Table) -> Path | None:
     return folder
 
 
+@dataclass(frozen=True, slots=True)
+class Work:
+    """The bodies that a peer holds, which go to so many logs in turn."""
+
+    bodies: Sequence[bytes]
+    authors: int
+
+
 class Peer:
     """One process of a peer's program; answers one request at a time."""
 
@@ -132,12 +140,16 @@ class Peer:
 class Writer:
     """A peer that holds the work and serves it; every `fetch` is by a new process with an empty store."""
 
-    def __init__(self, installed: Path, kind: Kind, folder: Path, size: int) -> None:
+    def __init__(self, installed: Path, kind: Kind, folder: Path, work: Work | int) -> None:
+        """`work` may be a number of the usual reports, of which the peer gets its share."""
+        if isinstance(work, int):
+            work = Work([report(number) for number in range(work // kind.share)], AUTHORS)
         self.kind = kind
-        self.count = size // kind.share
+        self.count = len(work.bodies)
+        self._authors = work.authors
         self._installed = installed
         self._folder = folder
-        self._files = _write_work(folder, self.count + 1000)
+        self._files = _write_work(folder, [*work.bodies, *map(report, range(self.count, self.count + 1000))])
         self._peer = Peer(installed, kind, folder / "writer")
         self.batches = self.count / self._append(0, self.count, 100)
         self._next = self.count
@@ -170,7 +182,7 @@ class Writer:
         return Figures(held, held / seconds, 1e6 * spent / held, wire / held, disk, more_s, more_bytes)
 
     def _append(self, first: int, count: int, batch: int) -> float:
-        seconds = self._peer.ask("append", first=first, count=count, authors=AUTHORS, batch=batch, **self._files)
+        seconds = self._peer.ask("append", first=first, count=count, authors=self._authors, batch=batch, **self._files)
         return float(seconds)
 
     def close(self) -> None:
@@ -179,13 +191,13 @@ class Writer:
 
 
 @contextmanager
-def writer(table: Table, installed: Path | None, kind: Kind, folder: Path, size: int) -> Iterator[Writer | None]:
+def writer(table: Table, installed: Path | None, kind: Kind, folder: Path, work: Work | int) -> Iterator[Writer | None]:
     """A peer with the work done, or None, said in the table."""
     found = None
     if installed is not None:
         folder.mkdir(parents=True)
         try:
-            found = Writer(installed, kind, folder, size)
+            found = Writer(installed, kind, folder, work)
         except PeerError as error:
             table.say(f"{kind.name} does not run ({error}): skipped")
     try:
@@ -195,14 +207,13 @@ def writer(table: Table, installed: Path | None, kind: Kind, folder: Path, size:
             found.close()
 
 
-def _write_work(folder: Path, count: int) -> dict[str, str]:
+def _write_work(folder: Path, bodies: Iterable[bytes]) -> dict[str, str]:
     """The records as peers take them: bodies with u32 sizes, and JSON lines."""
     records, values = folder / "records.bin", folder / "records.jsonl"
     with records.open("wb") as file, values.open("w") as lines:
-        for number in range(count):
-            body = report(number)
+        for body in bodies:
             file.write(len(body).to_bytes(4, "big") + body)
-            lines.write(json.dumps(as_json(body)["fields"]) + "\n")
+            lines.write(json.dumps(as_json(body)["fields"], default=bytes.hex) + "\n")
     return {"records": str(records), "values": str(values)}
 
 

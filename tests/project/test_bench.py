@@ -9,16 +9,20 @@ from statistics import mean
 
 import pytest
 
-from ledger.entries.ledger import load
+from ledger.entries.checkpoint_store import draft_next, is_due
+from ledger.entries.ledger import create, load
 from ledger.search.sqlite.projection import Projection
+from protocol.entry import open_row
 from protocol.schema import record_problems
+from sim.machines.disk import MemoryStorage
 from tests.bench.daily import write_history
 from tests.bench.daily_history import NODES
 from tests.bench.daily_records import RecordSource
+from tests.bench.fleet_history import FleetHistory
 from tests.bench.table import Row, rounds
 from tests.bench.wire import connections, own_memory, processor_s, tcp_bytes
-from tests.bench.work import as_json, plate, report
-from tests.support.cluster import Cluster
+from tests.bench.work import admit, as_json, plate, report
+from tests.support.cluster import Cluster, charter_file
 
 pytestmark = pytest.mark.live
 
@@ -98,6 +102,22 @@ def test_daily_history_has_valid_records_and_checkpoints_that_agree(tmp_path: Pa
         while index.catch_up(ledger) or index.compare(ledger, 0):
             continue
         assert len(index.judged("agrees")) == 12 * NODES
+
+
+def test_fleet_history_has_the_checkpoints_that_nodes_would_draft() -> None:
+    ledger = create(MemoryStorage(), charter_file())
+    history = FleetHistory(ledger, 9, 8, 1_780_000_000)
+    nodes, checkpoint_count = {node.public: node for node in history.nodes}, 0
+    for run in history.write():
+        entry = open_row(run.rows[0], run.place)
+        if entry.kind == "checkpoint":
+            with ledger.storage.read() as view:
+                assert draft_next(view, nodes[run.key], ledger.network_id) == [entry.body]
+            checkpoint_count += 1
+        admit(ledger, [run])
+    assert checkpoint_count > 5 * len(nodes)
+    with ledger.storage.read() as view:
+        assert not any(is_due(view, node) for node in nodes)
 
 
 def test_a_row_says_how_it_stands_to_its_limit_and_to_every_peer() -> None:
