@@ -29,7 +29,7 @@ class RecordChange:
     step: str = ""
     target: Target | None = None
     readers: Readers = None  # of a new record, or of a step that is sealed apart from its unsealed record
-    told: "tuple[Definition, ...]" = ()  # the further readers with whom a new record is shared at once
+    told: "tuple[Definition, ...]" = ()  # the further readers with whom the record is shared once this is signed
     is_mark_chosen: bool = False  # the writer has edited the mark that the record had taken from its source
     kept_ids: Collection[str] = ()  # that it takes over from an earlier plain record, so that they are no secret
     position: str = ""  # in a file of many

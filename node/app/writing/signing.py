@@ -64,29 +64,34 @@ def _sign_group(session: Session, changes: Sequence[RecordChange]) -> WriteResul
     if not first.is_sealed:
         return _sign_plain(session, changes)
     if first.target is not None and first.target.mine is not None:
-        return _sign_on_sealed_records(session, changes)
+        written = _sign_on_sealed_records(session, changes)
+        for change in changes:
+            if change.told and change.target is not None:
+                written = written.with_notices(*_share(session, [change.target.record], change.told))
+        return written
     from node.app.sealing.seal import write_sealed  # imported late: few commands seal
 
     records = [(change.assigned, change.draft) for change in changes]
     written = write_sealed(session, first.step or first.type, records, readers=first.readers, told=first.told)
-    if not first.told:
-        return written
-    before_submit, session.memory.before_submit = session.memory.before_submit, None  # it expects only the records
-    try:
-        share_with(session, written.ids, first.told)
-    except HamkorError as error:  # the records are written: whoever tried again would have them twice
-        text = _("It is written, but not shared with all of its readers yet: {why}").format(why=notice_of(error).text)
-        return written.with_notices(Notice(text, command=f"hamkor tell {written.ids[0].hex()[:7]}", is_alarm=True))
-    finally:
-        session.memory.before_submit = before_submit
-    return written
+    notices = _share(session, written.ids, first.told) if first.told else ()
+    return written.with_notices(*(notice for notice in notices if notice.is_alarm))  # its readers have been named
 
 
-def share_with(session: Session, records: Sequence[EntryId], audiences: "Sequence[Definition]") -> Sequence[Notice]:
-    """Share sealed records with readers who have been shown and agreed to. Return a sentence for each record."""
+def _share(session: Session, records: Sequence[EntryId], audiences: "Sequence[Definition]") -> Sequence[Notice]:
+    """Share what has just been signed with the readers who were agreed to, and say so.
+
+    A failure is only a notice, because whoever tried the whole command again would sign it twice.
+    """
     from node.app.sealing.share import share_as_agreed  # imported late: few commands seal
 
-    return share_as_agreed(session, records, audiences).notices
+    before_submit, session.memory.before_submit = session.memory.before_submit, None  # it expects only the changes
+    try:
+        return share_as_agreed(session, records, audiences).notices
+    except HamkorError as error:
+        text = _("It is written, but not shared with all of its readers yet: {why}").format(why=notice_of(error).text)
+        return [Notice(text, command=f"hamkor tell {records[0].hex()[:7]}", is_alarm=True)]
+    finally:
+        session.memory.before_submit = before_submit
 
 
 def _sign_plain(session: Session, changes: Sequence[RecordChange]) -> WriteResult:

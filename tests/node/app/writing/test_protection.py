@@ -138,7 +138,8 @@ def test_a_person_is_offered_to_share_in_the_same_step(town):
     with answering("yes") as questions:
         assert f"{rfi[:7]} is shared with scc/scc-hq" in town.ok(f"fix {rfi} to=scc-hq", "Karimov")
     assert questions == [f"Share {rfi[:7]} with them?"]
-    assert reads(town, rfi, "Tosheva")
+    town.carry("mia-hq", "scc-hq")
+    assert "Qorakol" in town.ok("handover", at="scc-hq").partition("what changed")[0]
 
 
 def test_who_may_not_share_gets_no_offer(town):
