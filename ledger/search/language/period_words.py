@@ -9,7 +9,7 @@ from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import region_of, substance_of
 from ledger.search.language.periods import Days, find_calendar_period, parse_period
 from ledger.search.language.query_words import check_neighbours, is_connecting_word, is_question_word
-from ledger.search.language.unused_words import WordReading
+from ledger.search.language.unused_words import WordReading, changes_meaning
 from protocol.zone import local
 
 _PERIOD_WORDS_MAX: Final = 10
@@ -25,7 +25,7 @@ def read_period(words: Sequence[str], now_ms: int) -> WordReading[Days] | None:
     One word, or several in the middle, are a period only if the others are drugs, regions or filters: Maya is a name,
     Juma a town, and «дом 3 кв 12» an address. Raises UnusedWordsError for «кроме марта» and the like.
     """
-    is_known = [*map(is_name_or_empty, words)]
+    is_known = [is_name_or_empty(word) or changes_meaning(word) for word in words]
     for size in range(min(len(words), _PERIOD_WORDS_MAX), 0, -1):
         for start in range(len(words) - size + 1):
             end, text = start + size, " ".join(words[start : start + size]).strip(",;?")

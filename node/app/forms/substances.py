@@ -60,6 +60,8 @@ def read_drug(name: str) -> WordReading[NamedDrug]:
     if len(name) > _NAME_CHARS_MAX or ("_" in name and _CODE.fullmatch(name)):  # a code names no part of itself
         code = substance_of(name)
         return WordReading(NamedDrug(code), () if code else (name,))
+    if len(words) == 1 and (code := substance_of(name)):  # the usual cell needs none of the tables below
+        return WordReading(NamedDrug(code))
     reading = _read_words(words)
     bracketed = _BRACKETED.fullmatch(name)
     if bracketed is None or (reading.value.code and judge(reading.unused, "drug") == "ignore"):

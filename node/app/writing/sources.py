@@ -1,7 +1,7 @@
 """Finds the records that a change refers to: those that a new record is made from, and any other that it names."""
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
@@ -48,17 +48,17 @@ def list_source_ids(type_name: str, fields: Mapping[str, Value]) -> list[str]:
     return [id_ for id_ in map(str.lower, ids) if _ID.fullmatch(id_)]
 
 
-def find_ids(value: Value) -> Iterator[str]:
-    """Yield each word in a value that may be an id or its beginning, whichever field or text it stands in."""
-    if isinstance(value, str):
-        yield from _ID.findall(value)
-    elif isinstance(value, list):
-        for element in value:
-            yield from find_ids(element)
-    elif isinstance(value, dict):
-        for name, element in value.items():
-            if name not in _HASH_FIELDS:
-                yield from find_ids(element)
+def find_ids(value: Value) -> list[str]:
+    """Return each word in a value that may be an id or its beginning, whichever field or text it stands in."""
+    texts, values = [], [value]
+    for part in values:  # it grows meanwhile; one search of all texts is much quicker than one of each
+        if isinstance(part, str):
+            texts.append(part)
+        elif isinstance(part, list):
+            values += part
+        elif isinstance(part, dict):
+            values += [element for name, element in part.items() if name not in _HASH_FIELDS]
+    return _ID.findall("\n".join(texts))
 
 
 class RecordFinder:

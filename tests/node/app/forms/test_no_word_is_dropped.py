@@ -345,7 +345,9 @@ def test_common_phrases_of_a_request_for_figures(text: str, query: str) -> None:
     assert figures_query(text) == query
 
 
-@pytest.mark.parametrize("text", ["героин кроме марта 2025", "героин не в Навои", "с конца марта 2025", "Navoiy emas"])
+@pytest.mark.parametrize(
+    "text", ["героин кроме марта 2025", "героин кроме марта", "героин не в Навои", "с конца марта 2025", "Navoiy emas"]
+)
 def test_figures_are_refused_if_a_word_would_turn_their_meaning(text: str) -> None:
     with pytest.raises(UsageError, match=r"«(кроме|не|конца|emas)»"):
         figures_query(text)
