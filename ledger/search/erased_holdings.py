@@ -35,11 +35,12 @@ class ErasedHoldings:
     def __init__(self, ledger: Ledger, index: Index, receivers: Receivers) -> None:
         self._ledger, self._index, self._receivers = ledger, index, receivers
         self._is_sealed = isinstance(ledger, InMemory)
+        self._owners_by_author: dict[bytes, frozenset[str]] = {}
 
     def find(self, exhibit: Entry) -> Holding | None:
         """Return what the best informed order says, with the steps that it did not see. None if no order says it."""
         candidates = []
-        for order in list_orders(self._ledger, exhibit):
+        for order in list_orders(self._ledger, exhibit, self._owners_by_author):
             for secret in () if order.is_cancelled else list_secrets(self._ledger, exhibit):
                 stated = Holding(self._reader.read(secret, exhibit.id, order.entry.refs), secret=secret)
                 sight = read_sight(secret, exhibit.id, order.entry.refs)

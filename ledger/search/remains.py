@@ -43,18 +43,25 @@ def find_stored(ledger: Ledger) -> Ledger | None:
     return ledger.beside if isinstance(ledger, InMemory) else ledger
 
 
-def list_orders(ledger: Ledger, text: Entry) -> list[StoredOrder]:
-    """Return the orders that name an entry. Cost: O(acts) if there are any."""
+def list_orders(
+    ledger: Ledger, text: Entry, owners_by_author: dict[bytes, frozenset[str]] | None = None
+) -> list[StoredOrder]:
+    """Return the orders that name an entry.
+
+    Cost: O(acts) if there are any. A caller that asks about many entries passes a cache as `owners_by_author`.
+    """
     stored = find_stored(ledger)
     if stored is None:
         return []
     with stored.storage.read() as view:
         ids = [order_id for log, seq, order_id in words_on(view, text.id) if seq < log.size]
-    owners = agencies_of(stored.authority, text.key, stored.acts) if ids else frozenset()
+    owners = {} if owners_by_author is None else owners_by_author
+    if ids and text.key not in owners:
+        owners[text.key] = agencies_of(stored.authority, text.key, stored.acts)
     erasures: list[tuple[Entry, Erasure]] = []
     for entry in stored.entries_of(ids):
         with suppress(FormatError):  # a malformed erasure orders nothing
-            if may_erase(stored.authority, entry.key, owners):
+            if may_erase(stored.authority, entry.key, owners[text.key]):
                 erasures.append((entry, parse_erasure(entry.plain or b"")))
     withdrawals = [entry for entry, erasure in erasures if erasure.ground is None]
     return [
