@@ -51,7 +51,8 @@ class ErasureHistory:
 
     def write(self, line: str, by: str, at: str) -> list[str]:
         """Run a careless command, which may be refused, and return the ids that it printed."""
-        status, out, _err = self.town.run(f"{line} --yes", by, at)
+        status, out, err = self.town.run(line, by, at)
+        assert "unrecognized" not in err, f"mistyped: {line}"
         return out.split()[:1] if status == 0 else []
 
     def maybe_connect(self) -> None:
@@ -78,8 +79,8 @@ class ErasureHistory:
 
     def play_alert(self, number: int) -> None:
         officers = {"mia-hq": "Karimov", "imt-4": "Yusupov"}
-        seal = self.draw.choice(["", "", "--sealed"])
-        chain = self.write(f"alert send --to scc-hq,imt-4 --target 01A{number:03}AA Stop {seal}", "Karimov", "mia-hq")
+        seal = "--sealed" if number % 2 else ""
+        chain = self.write(f"alert send --to scc-hq,imt-4 --target 01A{number:03}AA Stop {seal} --yes", "Karimov", "mia-hq")
         for _ in range(self.draw.randrange(3)):
             chain += self.write(f"alert send --update {chain[-1]} Armed", "Karimov", "mia-hq")
         self.town.carry("mia-hq", "imt-4")
@@ -101,7 +102,7 @@ class ErasureHistory:
 
     def play_exhibit(self, number: int) -> None:
         officers = {"mia-hq": "Karimov", "imt-4": self.draw.choice(["Aliyev", "Yusupov"])}
-        readers = self.draw.choice(["", "", "--to mia,scc,imt-4"])
+        readers = "--to mia,scc,imt-4 --yes" if number % 2 else ""
         (exhibit,) = self.write(f"add evidence exhibit_no=E{number} object=bag {readers}", "Karimov", "mia-hq")
         self.write(f"evidence give {exhibit} --to imt-4 {CONDITION}", "Karimov", "mia-hq")
         self.town.carry("mia-hq", "imt-4")
@@ -127,7 +128,7 @@ class ErasureHistory:
         )
 
 
-def play_erasures(seed: int, folder: Path, rounds: int = 3) -> None:
+def play_erasures(seed: int, folder: Path, rounds: int = 4) -> None:
     (folder / str(seed)).mkdir()
     with chdir(folder / str(seed)):
         history = ErasureHistory(seed)
