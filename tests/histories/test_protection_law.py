@@ -127,6 +127,8 @@ CASES = {
     "rfi delay": answering("rfi delay {id} {word} --until +2d", "rfi"),
     "evidence give": [Case("evidence", GIVE.replace("scc-hq", to)) for to in ("scc-hq", "Tosheva", "Тошева")],
     "evidence take": [Case("evidence", f"{GIVE}; T:evidence take {{id}} --seal A --mass 10 --remark {{word}}")],
+    "evidence withdraw": [Case("evidence", f"{GIVE}; evidence withdraw {{id}} --reason {{word}}")],
+    "evidence decline": [Case("evidence", f"{GIVE}; T:evidence decline {{id}} --reason {{word}}")],
     "asset move": [Case("asset", "asset move {id} --unit scc-hq --reason {word}")],
     "asset service": [Case("asset", "asset service {id} --condition broken")],
     "tell": [Case("rfi", "tell {id} --to scc-hq --yes", is_refused=True)],
