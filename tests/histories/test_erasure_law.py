@@ -80,7 +80,8 @@ class ErasureHistory:
     def play_alert(self, number: int) -> None:
         officers = {"mia-hq": "Karimov", "imt-4": "Yusupov"}
         seal = "--sealed" if number % 2 else ""
-        chain = self.write(f"alert send --to scc-hq,imt-4 --target 01A{number:03}AA Stop {seal} --yes", "Karimov", "mia-hq")
+        line = f"alert send --to scc-hq,imt-4 --target 01A{number:03}AA Stop {seal} --yes"
+        chain = self.write(line, "Karimov", "mia-hq")
         for _ in range(self.draw.randrange(3)):
             chain += self.write(f"alert send --update {chain[-1]} Armed", "Karimov", "mia-hq")
         self.town.carry("mia-hq", "imt-4")
@@ -90,6 +91,8 @@ class ErasureHistory:
             known += written if node == "mia-hq" else []
         self.maybe_connect()
         self.write(f"alert cancel {chain[0]} Found", "Karimov", "mia-hq")
+        if self.draw.random() < 0.6:  # imt-4 has not heard of that, and only the ends reach so late an update
+            self.write(f"alert send --update {chain[0]} Later", "Yusupov", "imt-4")
         if self.draw.random() < 0.2:
             self.write(f"alert cancel {chain[0]} --undo", "Karimov", "mia-hq")
         self.tell_listener()
