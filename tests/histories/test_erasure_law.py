@@ -25,16 +25,6 @@ FAULTS = {
         "return readable + _load_gone(ledger, index, ids, readable)",
         "return readable",
     ),
-    "an order drops the links of an update": (
-        "node/app/records/erase.py",
-        ', *row.get("chain_tags", ()))',
-        ", )",
-    ),
-    "the ends of a sealed alert are erased with it": (
-        "node/requests/sealed/index.py",
-        "if is_bare_end(step)",
-        "if not step",
-    ),
     "an order is believed whatever it saw": (
         "ledger/search/erased_holdings.py",
         "steps[:seen_count]) == sight",

@@ -176,3 +176,19 @@ def test_updates_keep_their_conflict_and_their_end_when_the_first_alert_is_erase
     assert "cannot be put back in force" in town.refused(f"alert cancel {late} --undo", "Karimov")
     follow(town, "cancel", ours)
     assert wanted(town) == []
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize("seal", ["", "--sealed"])
+def test_a_late_update_stays_cancelled_when_the_middle_and_then_the_first_alert_are_erased(town, seal):
+    first = send(town, seal, to="scc-hq,imt-4")
+    middle = follow(town, "update", first)
+    town.carry("mia-hq", "imt-4")
+    follow(town, "cancel", follow(town, "update", middle))
+    follow(town, "update", middle, "Later", "Yusupov", "imt-4")
+    assert wanted(town, "imt-4") == [PLATE]
+    for alert in (middle, first):
+        town.ok(f"erase {alert} {ERASE}", "Karimov")
+        town.carry("mia-hq", "imt-4")
+        assert wanted(town, "imt-4") == []
