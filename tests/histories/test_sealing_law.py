@@ -120,8 +120,15 @@ class World:
                 if action.other_way and "would reveal it" in out + err:
                     action.line = action.other_way
                     status, out, err = self.town.run(f"{action.line.format(*self.ids)} --json", action.officer)
+                elif action.other_way and is_protected and self.is_stored_on_second(action):
+                    action.line = action.other_way
                 assert status in (0, 8), (line, out, err)  # 8 says that operations overlap
                 self.ids.append([*json.loads(out)["ids"], ""][0])
+
+    def is_stored_on_second(self, action):
+        """Return whether a link was written on the second of its records, as `same` does if only that one is sealed."""
+        first, second = (self.history.actions[int(number)] for number in re.findall(r"\{(\d+)\}", action.line))
+        return first.level < FOR_NODE <= second.level
 
     def name(self, text):
         """Replace each id by the number of the action that wrote it, and any other id or key by a dash."""

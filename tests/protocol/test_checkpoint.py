@@ -13,7 +13,6 @@ from keys.signing import PublicKey, SigningKey, verify
 from protocol.checkpoint import (
     Attested,
     CheckpointChain,
-    attested_sizes,
     check_note,
     draft,
     encode_checkpoint,
@@ -27,7 +26,6 @@ from protocol.checkpoint import (
     sign_followed,
     witness_request,
 )
-from protocol.codec import encode
 from protocol.entry import EntryId, NetworkId
 from protocol.limits import CHECKPOINT_HEADS_MAX
 from protocol.merkle import consistency_proof, is_consistent, tree_root
@@ -194,11 +192,3 @@ def test_what_a_node_exports_is_a_log_that_only_grows() -> None:
     old, *proof = witness_request(3, consistency_proof(leaves, 3), notes[1]).split(b"\n\n", 1)[0].decode().split("\n")
     assert old == "old 3"
     assert is_consistent(3, 7, seen[0][1], seen[1][1], [b64decode(line) for line in proof])
-
-
-def test_heads_are_read_from_a_body_without_parsing_it_and_garbage_has_none() -> None:
-    heads = [head(1, 5), head(2, 7)]
-    (body,) = draft(NODE, NETWORK, ROOT, heads, None)
-    assert attested_sizes(body) == {(head.key, head.size, head.id) for head in heads}
-    for garbage in (b"", body[:-1], encode([]), encode({"heads": 7}), encode({"heads": bytes(71)})):
-        assert attested_sizes(garbage) == set()

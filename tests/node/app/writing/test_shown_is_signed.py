@@ -171,6 +171,10 @@ CASES = {
     "evidence take": [
         Case("evidence", "evidence take {id} --seal A1 --mass 24350", by="Tosheva", first=(GIVE, "Karimov"))
     ],
+    "evidence withdraw": [Case("evidence", "evidence withdraw {id} --reason Mistaken", first=(GIVE, "Karimov"))],
+    "evidence decline": [
+        Case("evidence", "evidence decline {id} --reason Broken", by="Tosheva", first=(GIVE, "Karimov"))
+    ],
     "asset move": [Case("asset", "asset move {id} --unit scc-hq", has("holder_unit", "scc-hq"))],
     "asset service": [Case("asset", "asset service {id} --condition broken")],
     "tell": [
