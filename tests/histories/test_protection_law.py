@@ -237,12 +237,11 @@ def list_undoable_work(town):
             yield f"{line.format(record[:7])} fails: {err}"
 
 
-@pytest.mark.parametrize("protection", PROTECTIONS)
 @pytest.mark.parametrize(
-    "commands",
+    ("commands", "protection"),
     [
-        pytest.param(QUICK, id="quick"),
-        pytest.param(CASES.keys() - QUICK, id="others", marks=[pytest.mark.slow, pytest.mark.ci]),
+        pytest.param(QUICK, "kept from the addressee", id="quick"),
+        *(pytest.param(CASES, name, id=name, marks=[pytest.mark.slow, pytest.mark.ci]) for name in PROTECTIONS),
     ],
 )
 def test_a_careless_write_is_refused_or_reaches_its_addressee_and_no_outsider(town, commands, protection):

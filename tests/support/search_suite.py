@@ -264,6 +264,15 @@ class SearchSuite:
         index.follow_erasures(office.ledger)
         assert found(index, "posti", office) == []
 
+    def test_is_not_wiped_until_it_has_followed_an_erasure(self, index: IndexWriter, office: Office) -> None:
+        office.follow(index)
+        assert index.is_wiped(office.ledger)
+        office.write(office.key("scc"), [("erasure", encode_erasure(Erasure((office.same,), "court", "order 7")), ())])
+        office.ledger.scrub(lambda *_files: None)
+        assert not index.is_wiped(office.ledger)
+        index.follow_erasures(office.ledger)
+        assert index.is_wiped(office.ledger)
+
     def test_steps_that_cannot_be_read_yet_are_listed(self, index: IndexWriter, office: Office) -> None:
         late = office.write(office.scc, [("step", encode_step(office.first, "tag", {"add": ["x"]}), [office.first])])
         office.write(office.scc, [("record", b"\xc1", ())])

@@ -198,7 +198,9 @@ def _split_edge(words: str) -> tuple[str, str]:
     if (edge := _EDGE.fullmatch(words)) is None:
         return words, ""
     period = edge[1] or edge[2]
-    return f"this {period}" if re.fullmatch(_UNIT, period) else period, "end" if _END_WORD.match(words) else "start"
+    if re.fullmatch(_UNIT, period):
+        period = f"this {period}"
+    return period, "end" if _END_WORD.match(words) else "start"
 
 
 def _find_latest(words: str, now_ms: int, day: date) -> Days | None:

@@ -227,8 +227,11 @@ def _as_list(name: str, schema: Schema, value: Value, choose: Choose = choose) -
         return value
     if not isinstance(value, str):
         return [value]
-    is_of_texts = resolve(resolved.get("items", {})).get("type", "string") == "string"
-    return list(filter(None, (split_texts if is_of_texts else split_list)(name, value, choose)))
+    if resolve(resolved.get("items", {})).get("type", "string") == "string":
+        parts = split_texts(name, value, choose)
+    else:
+        parts = split_list(name, value, choose)
+    return [part for part in parts if part]
 
 
 def _find_original_words(original: Value, fitted: Value) -> Value:
