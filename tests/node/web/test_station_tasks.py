@@ -25,7 +25,8 @@ def test_handover_to_a_person_or_a_laboratory_is_confirmed(units: Units) -> None
             exhibit = units.write("tosheva", "add", "evidence", f"exhibit_no=E-{number}", "object=bag")
             until(units.cluster.converged, HANGS_S, "both nodes hold the same")
             fields = {"to": receiver, "seal_no": "A1", "net_mass_g": "5"}
-            assert "Sent to oct" in served.window.get(served.window.send(f"/r/{exhibit}/step/give", fields))
+            answers = ["Yes"] if receiver == "City laboratory" else []  # it is outside the network
+            assert "Sent to oct" in served.window.get(served.window.send(f"/r/{exhibit}/step/give", fields, answers))
 
 
 def test_correction_that_a_tab_brings_back_after_a_restart_is_signed(units: Units) -> None:
