@@ -16,7 +16,7 @@ from ledger.search.marked_records import late_marks
 from node.api.arguments import Request, ids_in
 from node.api.masking import content_rows, drop_links, hide_or_collect, pop_counted_records, record_id_of
 from node.api.signed_reading import check_purpose
-from node.api.table import SEARCHES, spec_of
+from node.api.table import spec_of
 from node.requests.audit_log.journal import JournalLine
 from node.system.clock import wall_ms
 from protocol.body import Consultation, encode_consultation, encode_search
@@ -210,7 +210,7 @@ def _take_search_counts(request: Request, answer: Value) -> tuple[set[EntryId], 
 
     They are the marked records that were counted, and how many plain and sealed marked records were searched.
     """
-    if not isinstance(answer, dict) or request.get("op") not in SEARCHES:
+    if not isinstance(answer, dict) or not spec_of(request.get("op")).searches:
         return set(), 0, 0
     plain, sealed = (answer.pop(name, None) for name in ("searched", "searched_sealed"))
     return pop_counted_records(answer), plain if isinstance(plain, int) else 0, sealed if isinstance(sealed, int) else 0

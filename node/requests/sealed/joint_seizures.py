@@ -27,6 +27,7 @@ from node.api.calls.seizures import (
     UncountedItems,
 )
 from node.api.request import Purpose
+from node.api.table import Joins, spec_of
 from node.requests.audit_log.marked_search import compare_amounts
 from node.requests.handlers import seizures
 from node.requests.views.same_event import InPlain, read_same
@@ -48,8 +49,10 @@ class JointSeizures:
         self._sources, self._below, self._question, self._may_be_named = sources, below, question, may_be_named
         self._purpose = cast("Purpose", {name: question[name] for name in ("why", "command") if question.get(name)})
         self.has_purpose = bool(question.get("why"))
-        self._is_same_request = question.get("op") == SameRequest.op
-        self._words = str(question.get("words") or "") if question.get("op") != "find" else ""
+        joins = spec_of(question.get("op")).joins
+        self._named_reports = ids_in(question, "records") if Joins.LINKED_REPORTS in joins else []
+        selects_seizures = bool(joins & (Joins.JOINT_SEIZURES | Joins.LINKED_REPORTS))
+        self._words = str(question.get("words") or "") if selects_seizures else ""
 
     # -- which report counts ----------------------------------------------------------------------
 
@@ -196,7 +199,7 @@ class JointSeizures:
     @cached_property
     def _linked_rows(self) -> tuple[dict[bytes, SameSeizureRow], frozenset[bytes]]:
         """The reports that links connect across the indexes, by id, and which of them are in this one."""
-        index, named = self._sources.index, ids_in(self._question, "records") if self._is_same_request else []
+        index = self._sources.index
         pairs = [*index.said_same(SAME_EVENT), *index.said_same(OTHER_EVENT)]
         linked = {record for pair in pairs for record in pair}
         foreign = {record for record in linked if not cast("InMemory", self._sources.ledger).opened(record)}
@@ -204,7 +207,7 @@ class JointSeizures:
         rows = {row["record"]: row for row in below if not row.get("masked")}
         seeds = {
             *foreign,
-            *named,
+            *self._named_reports,
             *(other for row in rows.values() for other, _ in (*row["same"], *row.get("denied", ()))),
         }
         own_rows = self._describe_own(_connected(seeds, pairs)) if seeds else {}

@@ -14,6 +14,7 @@ from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from node.api.arguments import Request
 from node.api.calls.search import FindRequest
+from node.api.table import Joins
 from node.requests.handlers.search import parse_search
 from node.requests.sealed.open_records import DecryptedRecords
 from node.requests.views.sources import Sources
@@ -29,18 +30,19 @@ class LoneSteps:
     sources: Sources
     records: DecryptedRecords
 
-    def list_elsewhere(self, question: Request) -> list[Value]:
+    def list_elsewhere(self, question: Request, joins: Joins) -> list[Value]:
         """Return the "steps" of the argument "elsewhere": those that have the words of a search, or that are news."""
         if not self.records.foreign_records():
             return []
-        if question.get("op") == "news":
+        if Joins.NEW_STEPS in joins:
             came = self.sources.index.came(
                 cast("int", question["after"]), SEQ_MAX, cast("bytes", question["by"] or b"")
             )
             return [
                 [record, step, arrival, 0, ""] for arrival, step, record in came if record not in self.records.items
             ]
-        if not (question.get("words") or question.get("any_words") or question.get("of_records")):
+        has_words = question.get("words") or question.get("any_words") or question.get("of_records")
+        if Joins.MATCHING_STEPS not in joins or not has_words:
             return []
         request = FindRequest.parse({**question, "limit": 1})
         query = parse_search(self.sources, request)[0]

@@ -43,6 +43,7 @@ from ledger.search.index import Index
 from ledger.search.sqlite.index_rows import SEALING
 from node.api.calls.sealed import UnreadForAnswer
 from node.api.request import as_value
+from node.api.table import Joins, spec_of
 from node.requests.sealed.index import DecryptedIndex, DecryptionKeys
 from node.requests.sealed.key_reports import (
     awaited_view,
@@ -302,9 +303,10 @@ class SealedReader:
         }
         if question is None:
             return sealed_result
-        if question.get("op") == "show" and self._catalogue is not None:
+        joins = spec_of(question.get("op")).joins
+        if Joins.READERS in joins and self._catalogue is not None:
             sealed_result["readers"] = self._describe_access(EntryId(bytes.fromhex(str(question["prefix"]))))
-        if question.get("op") == "find" and self._catalogue is not None:
+        if Joins.AWAITED_KEYS in joins and self._catalogue is not None:
             sealed_result["awaited"] = as_value(
                 awaited_view(self._holders, self._without_epoch_key(self._me), self._me)
             )
