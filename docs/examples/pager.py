@@ -1,4 +1,4 @@
-"""pager HOME DATABASE COMMAND...: run a command with the text of each alert on its standard input."""
+"""pager [--in-clear] HOME DATABASE COMMAND...: run a command with each alert on its standard input."""
 
 import hashlib
 import math
@@ -11,7 +11,8 @@ from typing import Any
 from node.client import changes, running_node
 from node.home import open_home
 
-home, database, *command = sys.argv[1:]
+in_clear = sys.argv[1:2] == ["--in-clear"]  # pass on the texts of sealed and marked alerts too
+home, database, *command = sys.argv[1 + in_clear :]
 node, db = running_node(open_home(Path(home))), sqlite3.connect(database, isolation_level=None)
 db.executescript("""
     CREATE TABLE IF NOT EXISTS sent (id TEXT PRIMARY KEY, hash BLOB);
@@ -26,6 +27,8 @@ while True:
         units, targets = ", ".join(fields.get("to", [])), ", ".join(fields.get("targets", []))
         news = f"to {units}: {fields.get('instruction')} {targets}".strip() if is_call else "no longer in force"
         text_hash = hashlib.sha256(news.encode()).digest()
+        if is_call and (row.get("sealed") or row.get("marked")) and not in_clear:
+            news = "a sealed or marked alert; read it in hamkor"
         earlier = db.execute("SELECT hash FROM sent WHERE id = ?", [row["id"]]).fetchone()
         if earlier != (text_hash,) and (is_call or earlier):
             db.execute("REPLACE INTO sent VALUES (?, NULL)", [row["id"]])  # from now on it may have been sent

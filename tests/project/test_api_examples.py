@@ -155,7 +155,8 @@ def test_the_mirror_equals_the_export_after_kills_corrections_a_revocation_and_a
 def test_the_pager_misses_nothing_while_it_or_the_node_restarts(office, tmp_path):
     node, messages = office.nodes[0], tmp_path / "messages"
     messages.touch()
-    pager = command_for("pager.py", tmp_path, node.home.path, tmp_path / "pager.db", "sh", "-c", f"cat >> {messages}")
+    arguments = node.home.path, tmp_path / "pager.db", "sh", "-c", f"cat >> {messages}"
+    pager = command_for("pager.py", tmp_path, "--in-clear", *arguments)
 
     def send(plate, *more, status="actual"):
         return office.write(
@@ -192,6 +193,27 @@ def test_the_pager_misses_nothing_while_it_or_the_node_restarts(office, tmp_path
         f"{first[:7]}: no longer in force",
         f"{marked[:7]}: to unit-0: Stop 01A222AA",
         f"{marked[:7]}: to unit-0: Armed 01A222AA",
+    }
+
+
+@pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
+def test_the_pager_leaves_out_sealed_and_marked_texts(office, tmp_path):
+    node, messages = office.nodes[0], tmp_path / "messages"
+    messages.touch()
+    pager = command_for("pager.py", tmp_path, node.home.path, tmp_path / "pager.db", "sh", "-c", f"cat >> {messages}")
+    alert = "add", "alert", "kind=alert", "status=actual", "to[]=unit-0", "instruction=Stop", "targets[]=01A111AA"
+    office.cluster.start()
+    plain = office.write(0, *alert, by=0)
+    marked = office.write(0, *alert, "handling.tlp=AMBER", by=0)
+    sealed = office.write(0, *alert, "--to=unit-0", "--yes", by=0)
+    with running(pager):
+        until(lambda: len(messages.read_text().splitlines()) >= 3, HANGS_S, "3 messages")
+    assert set(messages.read_text().splitlines()) == {
+        f"{plain[:7]}: to unit-0: Stop 01A111AA",
+        f"{marked[:7]}: a sealed or marked alert; read it in hamkor",
+        f"{sealed[:7]}: a sealed or marked alert; read it in hamkor",
     }
 
 
