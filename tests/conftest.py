@@ -15,7 +15,7 @@ from importlib.util import find_spec
 from tempfile import TemporaryDirectory
 
 import pytest
-from hypothesis import HealthCheck, settings
+from hypothesis import HealthCheck, Phase, settings
 
 from keys import unlocked_key
 from node.cli.terminal.startup import use_terminal
@@ -39,6 +39,7 @@ os.environ.pop("HAMKOR_KEY", None)
 os.environ.pop("COLUMNS", None)  # xdist says 80 in its workers, though nothing here writes to a terminal
 settings.register_profile("random", deadline=None, suppress_health_check=[HealthCheck.too_slow], print_blob=True)
 settings.register_profile("seeded", settings.get_profile("random"), derandomize=True)
+settings.register_profile("unshrunk", settings.get_profile("seeded"), phases=[Phase.explicit, Phase.generate])
 settings.load_profile("seeded")
 collect_ignore_glob = [] if find_spec("fastecdsa") else ["node/transport/test_*.py"]  # they import all of libp2p
 

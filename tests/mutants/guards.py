@@ -1,18 +1,13 @@
-"""Finds the guards in a source file, and compiles the file with a switch for each way to weaken one."""
+"""Finds the guards in a source file, and puts a switch on each way to weaken one."""
 
 import ast
 import re
-import sys
-from collections import Counter
 from copy import deepcopy
-from dataclasses import dataclass
-from importlib.machinery import PathFinder, SourceFileLoader
 from itertools import pairwise
-from pathlib import Path
 
-ROOT = Path(__file__).parents[2]  # tests.support may be imported only after pytest has started
+from tests.mutants.switches import call_switch
 
-_GUARDED = (
+GUARDED = (
     "ledger/entries/ingest.py", "ledger/entries/capped_logs.py", "protocol/entry.py",  # admission
     "ledger/authority/*.py", "ledger/records/stand_ins.py", "ledger/audit/*.py",
     "ledger/proof/*.py", "protocol/verify_proof.py",
@@ -30,74 +25,6 @@ _LIMIT = re.compile(r"_max\b", re.IGNORECASE)
 _MISTAKES = ("AssertionError", "NotImplementedError")
 
 
-@dataclass(frozen=True)
-class Mutant:
-    file: str
-    line: int
-    name: str  # the function and the change; it stays the same when lines move
-
-    def __str__(self):
-        return f"{self.file}:{self.line}  {self.name}"
-
-
-class Switches:
-    """What the compiled guards call. It notes which were tripped, and weakens the one that is `active`."""
-
-    def __init__(self):
-        self.mutants, self.tripped, self.active = [], set(), None
-
-    def operand(self, number, value, neutral):
-        """Return an operand's value, or the value with which it has no say."""
-        if bool(value) is neutral:
-            return value
-        self.tripped.add(number)
-        return neutral if number == self.active else value
-
-    def first_only(self, number, items):
-        for index, item in enumerate(items):
-            if index:
-                self.tripped.add(number)
-                if number == self.active:
-                    return
-            yield item
-
-    def swap(self, number, right, wrong):
-        self.tripped.add(number)
-        return wrong if number == self.active else right
-
-
-def list_guarded_files():
-    return sorted({str(path.relative_to(ROOT)) for pattern in _GUARDED for path in ROOT.glob(pattern)})
-
-
-def install(files):
-    """Make later imports of these files load them with switches, and return the switches."""
-    switches = Switches()
-    codes = {str(ROOT / file): _compile(file, switches) for file in files}
-
-    class Loader(SourceFileLoader):
-        def exec_module(self, module):
-            module._switches = switches
-            exec(codes[self.path], module.__dict__)
-
-    class Finder(PathFinder):
-        @classmethod
-        def find_spec(cls, name, path=None, target=None):
-            spec = super().find_spec(name, path, target)
-            if spec is None or spec.origin not in codes:
-                return None
-            spec.loader = Loader(name, spec.origin)
-            return spec
-
-    sys.meta_path.insert(0, Finder)
-    return switches
-
-
-def _compile(file, switches):
-    tree = _Weakener(file, switches.mutants).visit(ast.parse((ROOT / file).read_text()))
-    return compile(ast.fix_missing_locations(tree), str(ROOT / file), "exec", dont_inherit=True)
-
-
 def _is_refusal(statement):
     if isinstance(statement, ast.Raise):
         return statement.exc is not None and not ast.unparse(statement.exc).startswith(_MISTAKES)
@@ -106,11 +33,11 @@ def _is_refusal(statement):
     return bool(_REFUSING_CALL.search(name) or (isinstance(statement, ast.Expr) and _CHECKING_CALL.search(name)))
 
 
-class _Weakener(ast.NodeTransformer):
+class Weakener(ast.NodeTransformer):
     """Puts a switch on each refusal, and on each part of a condition that leads to one."""
 
-    def __init__(self, file, mutants):
-        self._file, self._mutants, self._names = file, mutants, Counter()
+    def __init__(self, file, switches):
+        self._file, self._switches = file, switches
         self._scope, self._is_deciding = [], file.startswith(_DECIDING)
 
     def visit(self, node):
@@ -120,7 +47,7 @@ class _Weakener(ast.NodeTransformer):
             return self._scope.pop()
         if isinstance(node, ast.stmt) and self._scope and _is_refusal(node):
             number = self._add(node, "skips")
-            return ast.copy_location(ast.If(self._call("swap", number, *map(ast.Constant, (1, 0))), [node], []), node)
+            return ast.copy_location(ast.If(call_switch("swap", number, *map(ast.Constant, (1, 0))), [node], []), node)
         return super().visit(node)
 
     def visit_If(self, node):
@@ -140,7 +67,7 @@ class _Weakener(ast.NodeTransformer):
     def visit_For(self, node):
         inner = (part for statement in node.body for part in [statement, *getattr(statement, "body", ())])
         if any(map(_is_refusal, inner)):
-            node.iter = self._call("first_only", self._add(node.iter, "checks only the first of"), node.iter)
+            node.iter = call_switch("first_only", self._add(node.iter, "checks only the first of"), node.iter)
         return self.generic_visit(node)
 
     def visit_While(self, node):
@@ -168,11 +95,11 @@ class _Weakener(ast.NodeTransformer):
 
     def _weaken(self, test, *, refuses_if):
         """Put a switch on each part of a condition, or on the whole if it has no parts."""
-        count, original = len(self._mutants), deepcopy(test)
+        count, original = len(self._switches.mutants), deepcopy(test)
         test = self._weaken_parts(test, refuses_if=refuses_if)
-        if len(self._mutants) > count and not isinstance(original, ast.Call):
+        if len(self._switches.mutants) > count and not isinstance(original, ast.Call):
             return test
-        return self._call("operand", self._add(original, "ignores"), test, ast.Constant(not refuses_if))
+        return call_switch("operand", self._add(original, "ignores"), test, ast.Constant(not refuses_if))
 
     def _weaken_parts(self, test, *, refuses_if):
         """Put a switch on each part of a condition that can lead to the refusal by itself."""
@@ -188,7 +115,7 @@ class _Weakener(ast.NodeTransformer):
                 return self._weaken_parts(ast.BoolOp(ast.And(), parts), refuses_if=False)
             case ast.Call(func=ast.Name(id="all" | "any" as name)) if (name == "any") == refuses_if:
                 other = "all" if refuses_if else "any"
-                test.func = self._call(
+                test.func = call_switch(
                     "swap", self._add(test, f"has {other} for"), test.func, ast.Name(other, ast.Load())
                 )
         return test
@@ -198,16 +125,9 @@ class _Weakener(ast.NodeTransformer):
         for node in ast.walk(test):
             if isinstance(node, ast.Compare) and _LIMIT.search(ast.unparse(node.comparators[-1])):
                 number, limit = self._add(node, "has no limit in"), node.comparators[-1]
-                node.comparators[-1] = self._call("swap", number, limit, ast.Constant(float("inf")))
+                node.comparators[-1] = call_switch("swap", number, limit, ast.Constant(float("inf")))
         return test
 
     def _add(self, node, verb):
         name = f"{'.'.join(scope.name for scope in self._scope)} {verb} {ast.unparse(node)[:100].strip()}"
-        self._names[name] += 1
-        repeat = f" ({self._names[name]})" if self._names[name] > 1 else ""
-        self._mutants.append(Mutant(self._file, node.lineno, name + repeat))
-        return len(self._mutants) - 1
-
-    def _call(self, method, number, *arguments):
-        function = ast.Attribute(ast.Name("_switches", ast.Load()), method, ast.Load())
-        return ast.Call(function, [ast.Constant(number), *arguments], [])
+        return self._switches.add(self._file, node.lineno, name, is_omission=False)
