@@ -18,6 +18,7 @@ from node.text.notices import Notice
 from node.text.prompter import current_prompter
 
 _PASSPHRASE_BYTES_MAX: Final = 1024
+_SAFE_CHARS_MIN: Final = 12
 _TRIES: Final = 3
 _SHIFT_MS: Final = 8 * 3_600_000
 
@@ -78,10 +79,20 @@ def choose_passphrase(what: str, *, is_optional: bool = False) -> bytes:
             notify(Notice(_("The passphrase cannot be empty."), advice))
         elif not passphrase:
             notify(Notice(_("the passphrase cannot be empty")))
-        elif passphrase == ask_passphrase(_("Repeat the passphrase: ")):
-            return passphrase
         else:
-            notify(Notice(_("the two passphrases differ")))
+            warn_if_short(passphrase, advice=_("To choose another, press Enter."))
+            repeated = ask_passphrase(_("Repeat the passphrase: "))
+            if repeated == passphrase:
+                return passphrase
+            if repeated:
+                notify(Notice(_("the two passphrases differ")))
+
+
+def warn_if_short(passphrase: bytes, *, advice: str = "") -> None:
+    """Warn of a new passphrase that a thief of the key file could find by trying. It is accepted all the same."""
+    if 0 < len(passphrase.decode(errors="replace").strip()) < _SAFE_CHARS_MIN:
+        text = _("This passphrase is short: whoever copies the key file can guess it. Five random words are safe.")
+        notify(Notice(text, advice, is_alarm=True))
 
 
 def ask_passphrase(prompt: str) -> bytes:

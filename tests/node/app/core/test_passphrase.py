@@ -107,3 +107,14 @@ def test_without_a_terminal_a_descriptor_is_asked_for(monkeypatch: pytest.Monkey
     monkeypatch.setattr(sys.stdin, "isatty", lambda: False, raising=False)
     with pytest.raises(UsageError, match="--passphrase-fd"):
         ask()
+
+
+@pytest.mark.parametrize(
+    ("passphrase", "is_new", "is_warned"),
+    [("short", True, True), ("олтин калит", True, True), ("twelve chars", True, False), ("short", False, False)],
+)
+def test_script_is_warned_of_a_short_new_passphrase(pipe, capsys, passphrase, is_new, is_warned) -> None:
+    os.write(pipe[1], f"{passphrase}\n".encode())
+    assert ask(pipe[0], new=is_new) == passphrase.encode()
+    printed = capsys.readouterr()
+    assert (printed.out, "is short" in printed.err) == ("", is_warned)

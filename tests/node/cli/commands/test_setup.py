@@ -266,6 +266,18 @@ def test_founder_is_asked_everything_before_the_others_are_called(tmp_path: Path
     first.stop()
 
 
+def test_short_passphrase_gets_a_warning_in_time_to_choose_another(tmp_path: Path) -> None:
+    founder = Terminal(tmp_path, "hamkor agency new mia --title M --key mia.key --kdf interactive")
+    founder.answers("Choose a passphrase", "short")
+    founder.reads("This passphrase is short")
+    founder.answers("Repeat the passphrase", "")
+    founder.answers("Choose a passphrase", "five words are long enough")
+    founder.answers("Repeat the passphrase", "five words are long enough")
+    founder.ends()
+    assert founder.seen.count("is short") == 1
+    assert "differ" not in founder.seen
+
+
 def test_founder_is_asked_again_after_wrong_words_or_an_invalid_short_name(tmp_path: Path) -> None:
     host_port, guest_port = free_ports(2)
     host = founder(tmp_path / "mia", "hamkor found", "mia", host_port, ("Uzbekistan", "2"))
