@@ -20,6 +20,7 @@ MAKE = re.compile(r"(?:^|[`$;&]|\bsudo)\s*make +(?:-\w+ +)*([a-z][\w-]*)", re.MU
 
 MANUAL_WORDS_MAX = 55_000
 GUIDE_WORDS_MAX = 2_900
+CHANGELOG_WORDS_MAX = 2_400
 PRINTED_BY_A_PROGRAM = {"docs/reference.md"}  # It counts towards the total, but is not a guide.
 
 
@@ -87,6 +88,7 @@ def test_manual_stays_within_its_budget() -> None:
     words = words_of_the_manual()
     assert {"README.md", "CHANGELOG.md", "docs/setup.md", *PRINTED_BY_A_PROGRAM} <= set(words)
     assert sum(words.values()) <= MANUAL_WORDS_MAX
+    assert words["CHANGELOG.md"] <= CHANGELOG_WORDS_MAX
 
 
 def test_no_guide_is_too_long() -> None:
