@@ -9,7 +9,7 @@ import pytest
 from keys.keyfile import load_key_file
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.app.reading.prior_records import describe_prior_records
+from node.app.subjects.prior_records import describe_prior_records
 from node.home import open_home
 from node.system.clock import wall_ms
 from protocol.acts import Certify, encode_act

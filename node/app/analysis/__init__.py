@@ -1,1 +1,1 @@
-"""Many records at once: a search as a table, the figures of a period, and the chart of ties."""
+"""Many records at once: the dossier of a subject, a search as a table, the figures of a period, and the chart."""

@@ -12,8 +12,8 @@ from node.api.calls.match_table import MatchTableAnswer, MatchTableRequest, Sort
 from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
-from node.app.cases.linked import load_linked
 from node.app.core.session import Session
+from node.app.reading.linked import load_linked
 from node.app.reading.local_cleanup import note_subjects
 from node.app.records.find import SearchResult, read_search, search, search_alerts
 from node.client import Node

@@ -19,9 +19,9 @@ from node.api.calls.match_table import MatchTableRequest
 from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
-from node.app.cases.linked import load_linked
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
+from node.app.reading.linked import load_linked
 from node.app.records.find import read_search
 from node.app.subjects.identity import Likeness, Mention, Subject, mentions_in
 from node.client import Node

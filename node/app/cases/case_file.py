@@ -17,9 +17,9 @@ from node.api.request import send
 from node.api.row_duties import holder, is_pending, units_owing
 from node.api.row_state import is_in_force, is_withdrawn
 from node.app.cases.exhibits import find_exhibits_of, load_exhibits
-from node.app.cases.linked import load_linked
 from node.app.cases.membership import ids_added_by_name, member_ids
 from node.app.core.session import Session
+from node.app.reading.linked import load_linked
 from node.app.records.drug_totals import add_up_drugs
 from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event

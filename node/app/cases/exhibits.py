@@ -10,10 +10,10 @@ from node.api.calls.search import FindRequest, SearchMatch
 from node.api.calls.states import StateRow
 from node.api.calls.teamwork import CustodyRequest, ExhibitRow
 from node.api.request import send
-from node.app.cases.linked import load_linked
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
+from node.app.reading.linked import load_linked
 from node.client import Node
 
 _BATCH_SEIZURES: Final = 200  # whose exhibits one search finds

@@ -5,31 +5,23 @@ so such a case is linked to the record instead, as `includes`, and the link is a
 A second link in the same direction, `name_only`, says that the record was added because of a name alone.
 """
 
-from collections.abc import Sequence
 from typing import Final
 
 from keys.errors import UsageError
 from ledger.records.document import LINK
 from node.api.calls.records import ShowAnswer, ShowRequest
-from node.api.calls.search import FindRequest, SearchMatch
-from node.api.calls.states import StateRow
 from node.api.request import send
-from node.app.cases.linked import load_linked
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.all_matches import find_all
+from node.app.reading.case_links import INCLUDES, PART_OF
 from node.app.reading.reader import open_reading
 from node.app.records.links import read_link, write_link
 from node.app.writing.path import write_changes
 from node.app.writing.target import Target, target_of
-from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
 
-PART_OF: Final = "part_of"
-INCLUDES: Final = "includes"
 NAME_ONLY: Final = "name_only"
-_BATCH_RECORDS: Final = 200  # whose cases one search finds
 
 
 def member_ids(case: ShowAnswer) -> list[str]:
@@ -49,20 +41,6 @@ def load_member_ids(session: Session, case_id: str) -> list[str]:
     with open_reading(session) as node:
         case = send(node, ShowRequest(prefix=case_id, **session.purpose()))
     return member_ids(case) if case else []
-
-
-def load_cases_of(session: Session, node: Node, records: Sequence[SearchMatch]) -> list[StateRow]:
-    """Return the standing cases that these records are in, whichever end has the link. They must have their links."""
-    ids = {link["to"]: None for record in records for link in record.get("links") or () if link["relation"] == PART_OF}
-    for start in range(0, len(records), _BATCH_RECORDS):
-        members = {record["id"] for record in records[start : start + _BATCH_RECORDS]}
-        request = FindRequest(
-            words="type:case", of_records=[*map(bytes.fromhex, sorted(members))], links=True, **session.purpose()
-        )
-        for case in find_all(node, request)["hits"]:
-            if any(link["relation"] == INCLUDES and link["to"] in members for link in case.get("links") or ()):
-                ids[case["id"]] = None
-    return [row for row in load_linked(session, node, ids) if row["type"] == "case" and not row["retracted"]]
 
 
 def add_to_case(

@@ -4,9 +4,9 @@ from node.api.calls.changes import Wanted
 from node.api.calls.sealed import SealedStateAnswer, SealedStateRequest
 from node.api.calls.search import FindRequest
 from node.api.request import send
-from node.app.cases.linked import load_linked
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
+from node.app.reading.linked import load_linked
 from node.app.reading.reader import ReadingNode
 from node.client import Node
 from node.requests.feed.answers import list_targets

@@ -12,10 +12,10 @@ from ledger.records.seized_items import has_stale_mass
 from ledger.search.likeness import SAME_EVENT
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import Fields
+from node.app.analysis.dossier import Dossier
 from node.app.core.session import Session
 from node.app.forms.questions import Answers
 from node.app.records.links import check_relation
-from node.app.subjects.dossier import Dossier
 from node.app.submission.link_lines import link_text
 from node.app.writing.target import target_of
 from node.text.entities import entities_in

@@ -4,9 +4,10 @@ from dataclasses import replace
 
 from node.api.calls.records import ShowAnswer
 from node.app.cases.case_file import load_case_file
-from node.app.cases.membership import NAME_ONLY, PART_OF
+from node.app.cases.membership import NAME_ONLY
 from node.app.cases.sections import list_sections
 from node.app.core.session import Session
+from node.app.reading.case_links import PART_OF
 from node.app.reading.reader import open_reading
 from node.cli.terminal.output import bold, hanging_lines, say, say_lines
 from node.cli.views.record_page import record_page

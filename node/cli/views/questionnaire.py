@@ -15,8 +15,8 @@ from node.app.core.session import Session
 from node.app.forms.defaults import answer_menu, implied_answers, suggested_answers
 from node.app.forms.prompts import code_explained
 from node.app.forms.questions import Answers, Question, first_questions
-from node.app.reading.prior_records import describe_prior_records, named_in
 from node.app.records.drafts import keep
+from node.app.subjects.prior_records import describe_prior_records, named_in
 from node.app.submission.answers import (
     add_implied_answers,
     describe_plate_words,

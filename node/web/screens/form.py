@@ -20,11 +20,11 @@ from node.app.forms.defaults import answer_menu, implied_answers
 from node.app.forms.points import describe_point
 from node.app.forms.questions import Answers, Question, summarize_answers
 from node.app.reading.near_alerts import find_near_alerts
-from node.app.reading.prior_records import known_as
 from node.app.records.correct import current_answers
 from node.app.records.drafts import drop, keep, list_drafts
 from node.app.records.show import load_entry
 from node.app.subjects.alerts import find_alerts_about
+from node.app.subjects.prior_records import known_as
 from node.app.submission.all_fields import POINT_FIELDS, all_questions, as_draft
 from node.app.submission.answers import add_implied_answers, describe_plate_words
 from node.app.submission.next_steps import FormStart, complete_links, start_from_record

@@ -15,11 +15,11 @@ from node.api.calls.teamwork import ExhibitRow, ProgressRequest
 from node.api.request import as_value, send
 from node.api.signed_reading import check_purpose
 from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
-from node.app.cases.linked import load_linked
 from node.app.cases.listing import case_title
 from node.app.cases.membership import relation_to_case
 from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts
+from node.app.reading.linked import load_linked
 from node.app.records.history import AUTOMATIC_STEPS, handover_warnings
 from node.app.records.links import removable_links
 from node.app.records.show import displayed_fields, load_entry

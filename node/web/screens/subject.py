@@ -8,11 +8,11 @@ from node.api.calls.records import ShowRequest
 from node.api.calls.teamwork import ProgressRequest
 from node.api.incomplete import Claim
 from node.api.request import send
-from node.app.cases.membership import load_cases_of
+from node.app.analysis.dossier import Dossier, load_dossier
+from node.app.analysis.linked_alerts import find_linked_alerts
+from node.app.reading.case_links import load_cases_of
 from node.app.reading.freshness import check_freshness
-from node.app.subjects.dossier import Dossier, load_dossier
 from node.app.subjects.identity import read_subject
-from node.app.subjects.linked_alerts import find_linked_alerts
 from node.app.submission.next_steps import start_from_dossier
 from node.text.cut_list import cut_list
 from node.web.core.request import PageCall, Responder

@@ -11,7 +11,7 @@ from ledger.entries.ledger import load
 from ledger.search.reviews import MONTH_MS
 from ledger.storage.lmdb_store import open_lmdb
 from node.app.core.session import Session
-from node.app.reading.prior_records import describe_prior_records
+from node.app.subjects.prior_records import describe_prior_records
 from node.cli import main
 from node.system.clock import wall_ms
 from node.text.i18n import LANGUAGES, _, use

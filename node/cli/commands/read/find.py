@@ -121,8 +121,8 @@ def find(
 
 def _load_linked_alerts(session: Session, node: Node, query: str) -> list[tuple[str, SearchMatch]]:
     """Return the alerts on what is linked to the plate, phone or person that a query names, each with a heading."""
-    from node.app.subjects.dossier import load_dossier  # imported late: programs need none of it
-    from node.app.subjects.linked_alerts import find_linked_alerts
+    from node.app.analysis.dossier import load_dossier  # imported late: programs need none of it
+    from node.app.analysis.linked_alerts import find_linked_alerts
 
     dossier = load_dossier(session, node, query)
     return [

@@ -146,7 +146,7 @@ def test_an_empty_answer_names_its_cause_and_counts_only_what_may_be_listed(town
 def test_an_import_beside_many_similar_names_still_finds_the_wanted_one(
     town: Town, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("node.app.reading.prior_records._READ_MATCHES_MAX", 1)
+    monkeypatch.setattr("node.app.subjects.prior_records._READ_MATCHES_MAX", 1)
     seize(town, "героин 5 г порошок", more="suspects='Каримов Олим; Алиев Вали'")
     town.ok("alert send 'Рахимов Азиз' --to mia-hq --yes", "Karimov")
     rows = (f"14.03.2025;Навои;опий;5;{name}" for name in ("Каримов Олим", "Алиев Вали", "Рахимов Азиз"))

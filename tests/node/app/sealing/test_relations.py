@@ -6,8 +6,9 @@ from pathlib import Path
 import pytest
 
 from ledger.search.query import parse_query
-from node.app.cases.membership import add_to_case, load_cases_of
+from node.app.cases.membership import add_to_case
 from node.app.core.session import Session
+from node.app.reading.case_links import load_cases_of
 from node.app.reading.reader import open_reading
 from node.client import open_node
 from node.home import open_home

@@ -5,9 +5,9 @@ from dataclasses import dataclass
 from typing import Final
 
 from node.api.calls.search import FindRequest, SearchMatch
+from node.app.analysis.dossier import Dossier, SubjectEvent, judge_match
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
-from node.app.subjects.dossier import Dossier, SubjectEvent, judge_match
 from node.app.subjects.identity import Likeness, Subject, mentions_in
 from node.client import Node
 from node.text.i18n import _

@@ -1,0 +1,41 @@
+"""Finds the cases that records are in. `node/app/cases/membership.py` writes those links, and explains them."""
+
+from collections.abc import Sequence
+from typing import Final
+
+from node.api.calls.search import FindRequest, SearchMatch
+from node.api.calls.states import StateRow
+from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
+from node.app.reading.linked import RecordReader, load_linked
+
+PART_OF: Final = "part_of"
+INCLUDES: Final = "includes"
+_BATCH_RECORDS: Final = 200  # whose cases one search finds
+
+
+def load_cases_of(session: Session, node: RecordReader, records: Sequence[SearchMatch]) -> list[StateRow]:
+    """Return the standing cases that these records are in, whichever end has the link. They must have their links."""
+    return [case for case, _member_ids in load_cases_with_members(session, node, records)]
+
+
+def load_cases_with_members(
+    session: Session, node: RecordReader, records: Sequence[SearchMatch]
+) -> list[tuple[StateRow, set[str]]]:
+    """Return what `load_cases_of` does, each case with the ids of those of the records that are in it."""
+    members_by_case: dict[str, set[str]] = {}
+    for record in records:
+        for link in record.get("links") or ():
+            if link["relation"] == PART_OF:
+                members_by_case.setdefault(link["to"], set()).add(record["id"])
+    for start in range(0, len(records), _BATCH_RECORDS):
+        ids = {record["id"] for record in records[start : start + _BATCH_RECORDS]}
+        request = FindRequest(
+            words="type:case", of_records=[*map(bytes.fromhex, sorted(ids))], links=True, **session.purpose()
+        )
+        for case in find_all(node, request)["hits"]:
+            for link in case.get("links") or ():
+                if link["relation"] == INCLUDES and link["to"] in ids:
+                    members_by_case.setdefault(case["id"], set()).add(link["to"])
+    rows = load_linked(session, node, members_by_case)
+    return [(row, members_by_case[row["id"]]) for row in rows if row["type"] == "case" and not row["retracted"]]
