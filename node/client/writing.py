@@ -13,7 +13,7 @@ from typing import Final, TypeAlias
 
 from keys.entropy import system_entropy
 from keys.errors import AdmissionError, BusyError, HamkorError, KeyFileError, MarkError, StorageError
-from keys.mark import Mark, kept_path, mark_path
+from keys.mark import Mark, mark_path
 from keys.signing import PublicKey, SigningKey
 from keys.translatable import translatable
 from node.api.calls.writing import ClockDoubt, PrepareRequest
@@ -32,6 +32,7 @@ from protocol.entry import EntryId, NetworkId, Place
 from protocol.frame import Draft, Run, dated, sign_run
 
 _TYPED_KINDS: Final = ("record", "step", "sealed")  # these are doubled if a command is repeated
+_ANY_KIND: Final = ""  # no rank is barred from it; the node checks the real kinds when the rows are submitted
 # Called with each batch of drafts and their ids. If it raises, that batch is discarded.
 BeforeSubmit: TypeAlias = Callable[[Node, Sequence[Draft], Sequence[EntryId]], None]
 
@@ -73,7 +74,7 @@ def write(
             for draft_kind, body, _refs in drafts
             if draft_kind == "act" and (capability := required_capability(body)) is not None
         }
-        prepared = _flush_pending(node, key_path, mark, kind, sorted(capabilities))
+        prepared = _flush_pending(node, mark, kind, sorted(capabilities))
         check_clock(prepared.doubt, prepared.now_ms, insisted=clock_is_right)
         with suppress(OSError, HamkorError):  # this must not stop a writer; `news` tries again and reports the failure
             forget_unsent(node, key_path)
@@ -86,8 +87,6 @@ def write(
             except (HamkorError, OSError, KeyboardInterrupt) as error:
                 if not _is_waiting(mark, batch_ids[-1], error):
                     raise
-                with suppress(OSError):  # the key's next write sends the run in any case
-                    kept_path(key_path).touch()
                 raise _kept_error(error, drafts, start + len(batch_ids)) from error
 
         batches = _sign_batches(prepared, signer, drafts, spaces)
@@ -190,7 +189,11 @@ def _kept_error(cause: BaseException, drafts: Sequence[Draft], signed_count: int
 
 
 def _flush_pending(
-    node: Node, key_path: Path, mark: Mark, kind: str, capabilities: Sequence[str] = ()
+    node: Node,
+    mark: Mark,
+    kind: str,
+    capabilities: Sequence[str] = (),
+    announce: Callable[[Notice], None] | None = None,
 ) -> "_NextPosition":
     """Resubmit any pending rows and say so, then return where the log ends. `capabilities` is `PrepareRequest.can`."""
     prepared = _fetch_next_position(node, mark.public, kind, capabilities)
@@ -203,9 +206,8 @@ def _flush_pending(
             raise BusyError("the node accepted the last signed entries, but its log did not grow; restart the node")
         message = _("Entries that were signed earlier and kept with the key are now stored: {count}. The last is {id}.")
         count = sum(len(run.rows) for run in runs)
-        current_prompter().notify(Notice(message.format(count=count, id=(mark.id or b"").hex()[:10]), is_alarm=True))
-    with suppress(OSError):  # on a read-only disk; the file only saves looking into the mark
-        kept_path(key_path).unlink(missing_ok=True)
+        announce = announce or current_prompter().notify
+        announce(Notice(message.format(count=count, id=(mark.id or b"").hex()[:10]), is_alarm=True))
     return prepared
 
 
@@ -215,12 +217,21 @@ def resubmit(node: Node, public: PublicKey, key_path: Path, kind: str) -> None:
     Call this before reading the ledger to decide what to write next.
     """
     with lock_key_file(key_path):
-        _flush_pending(node, key_path, Mark.open(mark_path(key_path), public), kind)
+        _flush_pending(node, Mark.open(mark_path(key_path), public), kind)
+
+
+def resubmit_unless_signing(node: Node, public: PublicKey, key_path: Path, announce: Callable[[Notice], None]) -> None:
+    """Do what `resubmit` does, unless another command is signing with the key: that one submits its own rows."""
+    with suppress(BlockingIOError), lock_key_file(key_path, waits=False):
+        _flush_pending(node, Mark.open(mark_path(key_path), public), _ANY_KIND, announce=announce)
 
 
 @contextmanager
-def lock_key_file(key_path: Path) -> Iterator[None]:
-    """Lock a key file for signing, waiting for any other process that has it. A process that dies loses its lock."""
+def lock_key_file(key_path: Path, *, waits: bool = True) -> Iterator[None]:
+    """Lock a key file for signing. A process that dies loses its lock.
+
+    If another process has it, wait; or without `waits`, raise BlockingIOError.
+    """
     while True:
         try:
             descriptor = os.open(key_path, os.O_RDWR)  # never written; some file systems lock only what could be
@@ -229,7 +240,7 @@ def lock_key_file(key_path: Path) -> Iterator[None]:
                 "{key_path} cannot be locked for signing: {strerror}", key_path=key_path, strerror=error
             ) from None
         try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX)
+            fcntl.flock(descriptor, fcntl.LOCK_EX if waits else fcntl.LOCK_EX | fcntl.LOCK_NB)
             # A new passphrase replaces the file, and a lock on the old one would keep nobody out.
             if key_path.exists() and os.path.samestat(os.fstat(descriptor), key_path.stat()):
                 yield

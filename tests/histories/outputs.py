@@ -438,6 +438,7 @@ def contentless_requests(view):
     ids, key = _ids(view), bytes(32)
     arguments = {
         "gone": {"ids": ids},
+        "stored": {"id": bytes(32)},
         "returning": None,  # `laws.py` compares what `erase` and `revoke` announce with what returns
         "void": next(({"name": event.slot} for event in view.events if event.kind == "revoke"), None),
         "receipts": {"prefix": next(iter(view.records)), "all": True},

@@ -48,6 +48,13 @@ class PrepareRequest(NodeRequest[PrepareAnswer]):
     now_ms: int | None = None  # the clock that the caller will sign by; by default the node's
 
 
+class StoredRequest(NodeRequest[bool]):
+    """Ask whether the node's store has an entry. Unlike "prepare", this is answered for a key that may not write."""
+
+    op = "stored"
+    id: bytes
+
+
 class SubmitAnswer(TypedDict):
     admitted: int
     duplicates: int

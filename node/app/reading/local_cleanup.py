@@ -49,28 +49,19 @@ def note_subjects(session: Session, query: str, matches: Sequence[SearchMatch]) 
 
 
 def clean_mark(session: Session, node: Node) -> None:
-    """Remove from the mark file beside the officer's key any text that was erased since they signed it.
-
-    Also send what a failed write has left there.
-    """
+    """Remove from the mark file beside the officer's key any text that was erased since they signed it."""
     from keys.mark import mark_path  # imported late: a search does not need it
 
     officer = officer_of(session)
     if officer is None or not mark_path(officer[0]).exists():
         return
-    from node.client.marks import forget_erased, send_kept  # imported late: it loads the formats of entries
+    from node.client.marks import forget_erased  # imported late: it loads the formats of entries
 
     try:
         forget_erased(node, officer[1].public, officer[0])
     except UnknownRequestError:
         return  # a node that has not been restarted since the upgrade
     except HamkorError as error:
-        notify(notice_of(error))
-    try:
-        if not session.is_view:
-            send_kept(node, officer[1].public, officer[0])
-    except HamkorError as error:
-        notify(Notice(_("What you signed last is kept with your key, and still cannot be sent."), is_alarm=True))
         notify(notice_of(error))
 
 

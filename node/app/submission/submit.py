@@ -10,7 +10,7 @@ from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.questions import Answers, Question
-from node.app.records.drafts import drop
+from node.app.records.drafts import drop, note_record_id
 from node.app.submission.answers import add_implied_answers, move_plate_words
 from node.app.submission.readers import choose_readers
 from node.app.writing.path import WriteBatch, preview, write_changes
@@ -54,6 +54,7 @@ def submit_form(
     preview(session, [record], batch)
     protector = batch.protector(session)
     protector.confirm_readers(answers.type, protector.plan(answers.type, record.fields, readers))
+    batch.before_submit = lambda _node, _drafts, ids: note_record_id(session, answers, ids[-1])
     try:
         written = write_changes(session, [record], batch)
     except BaseException as error:

@@ -41,6 +41,7 @@ def show_first_screen(session: Session, *, explain: bool = False) -> int:
         return _print_welcome(session)
     # Imported late: a machine without a node, and a mistyped command, need none of this.
     from node.api.calls.status import StatusRequest
+    from node.app.core.kept_entries import send_kept_entries
     from node.app.hits.news import read_hit_news
     from node.app.reading.freshness import check_freshness
     from node.app.reading.lapsing_alerts import warn_of_lapsing_alerts
@@ -58,12 +59,13 @@ def show_first_screen(session: Session, *, explain: bool = False) -> int:
     limits = ScreenLimits(news=rows_max, owed=rows_max, own=rows_max)
     with open_reading(session) as node:
         stale_warning, silent_links = check_freshness(session, node)
+        forget_erased_locally(session, node)
+        notices = send_kept_entries(session, node)
         unsent = unsent_sentence(node)
         status = send(node, StatusRequest())
-        forget_erased_locally(session, node)
         inbox = load_inbox(session, node, status, limits=limits)
         hits, review_due = read_hit_news(session, node), count_reviews_due(node, status)
-        notices = [*certificate_notices(session, node), *warn_of_lapsing_alerts(session, node)]
+        notices += [*certificate_notices(session, node), *warn_of_lapsing_alerts(session, node)]
     lines = _node_lines(session, status, stale_warning, silent_links)
     names = REASONS.keys() - {
         "stale" if not status["running"] else "",

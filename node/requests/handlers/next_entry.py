@@ -11,7 +11,7 @@ from ledger.entries.causal_past import acts_to_name, certificate_to_name
 from ledger.entries.clock_check import find_clock_problem
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import find_nodes_lacking_any
-from node.api.calls.writing import PrepareAnswer, PrepareRequest
+from node.api.calls.writing import PrepareAnswer, PrepareRequest, StoredRequest
 from node.api.submit import log_is_full
 from node.requests.views.rows import doubt_row
 from node.requests.views.sources import Sources
@@ -20,6 +20,7 @@ from node.text.i18n import noted
 from protocol.kinds import KINDS
 from protocol.limits import ROOT_ENTRIES_MAX
 
+_ID_BYTES: Final = 32
 _AWAITED: Final = noted("this node lost its store and is restoring it from other nodes; try again when it has finished")
 
 
@@ -58,6 +59,10 @@ def prepare(sources: Sources, request: PrepareRequest) -> PrepareAnswer:
         "awaited": _AWAITED if ledger.awaited else "",
         "clock": doubt_row(find_clock_problem(ledger, key, wall_ms() if request.now_ms is None else request.now_ms)),
     }
+
+
+def is_stored(sources: Sources, request: StoredRequest) -> bool:
+    return len(request.id) == _ID_BYTES and sources.ledger.entry(request.id) is not None
 
 
 def _check_may_write(ledger: Ledger, key: PublicKey, kind: str) -> Standing:

@@ -6,6 +6,8 @@ from starlette.responses import Response
 
 from node.api.calls.seizures import StatsRequest
 from node.api.request import send
+from node.app.core.interaction import notify
+from node.app.core.kept_entries import send_kept_entries
 from node.app.forms.points import describe_vicinity
 from node.app.reading.lapsing_alerts import warn_of_lapsing_alerts
 from node.app.reading.local_cleanup import forget_erased_locally
@@ -33,6 +35,8 @@ def now(call: PageCall) -> Response:
     with call.reading() as node:
         if call.shift.cleaned_moment != (moment := (status["arrived"], wall_ms() // 60_000)):
             forget_erased_locally(session, node)  # it reads all that the key signed last, which may be a whole import
+            for notice in send_kept_entries(session, node):
+                notify(notice)
             call.shift.lapse_notices = warn_of_lapsing_alerts(session, node)
             call.shift.cleaned_moment = moment
         limits = None if call.part("all") else _screen_limits()

@@ -189,6 +189,7 @@ class BusyLedger:
             *(seizures.StatsRequest(by=by, twins=True) for by in ("substance", "region", "month", "agency")),
             records.MarksRequest(records=ids),
             erasures.GoneRequest(ids=ids),
+            writing.StoredRequest(id=ids[0]),
             erasures.ReturningRequest(ids=ids, keys=[officer], sizes=[0]),
             erasures.VoidRequest(name="Aliyev", key=officer),
             search.FindRequest(words="since:1970", limit=1000, total=True, links=True),

@@ -154,6 +154,7 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "agencies": [{}], "seizure_facts": [{"days": [*range(20_000, 21_000)]}], "seizure_briefs": [{"records": ids}],
         "seizure_questions": [{"agency": agency, "alike": True} for agency in ("mia", "scc")],
         "knowledge": [{"words": WORD}, *({"record": one["prefix"]} for one in each)], "removed": [{"all": True}],
+        "stored": [{"id": ids[0]}],
         "gone": [{"ids": ids}], "returning": [{"keys": [key], "sizes": [0]}], "review": [{"agency": "*"}],
         "waiting": [{"unit": "imt-1", "by": key, "exhibits": True}, {"unit": "imt-1", "given": ["imt-1", WORD]}],
         "progress": [{"records": ids}], "imported_by_0_1": [{}],

@@ -14,6 +14,7 @@ from node.api.incomplete import Claim
 from node.api.request import as_value, send
 from node.api.row_duties import pending_gives, units_owing
 from node.app.core.interaction import agreed, can_ask
+from node.app.core.kept_entries import send_kept_entries
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.app.reading.freshness import check_freshness
@@ -23,6 +24,7 @@ from node.app.teamwork.inbox import InboxRow, describe_owing_units, inbox_row
 from node.app.teamwork.waiting import ScreenLimits
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say, say_lines, screen_height
+from node.cli.terminal.prompter import print_notices
 from node.cli.views.gaps import count_masked
 from node.cli.views.news_lines import (
     exhibit_lines,
@@ -54,6 +56,7 @@ def handover(session: Session, *, since: str) -> int:
     """Print one page for the next shift, and offer to lock the officer's key."""
     with open_reading(session) as node:
         check_freshness(session, node)
+        print_notices(send_kept_entries(session, node))
         status = send(node, StatusRequest())
         is_for_person = sys.stdout.isatty() and not session.json
         # Some of the news is in the other sections, so more is loaded than is shown.
