@@ -48,6 +48,7 @@ def write(
     clock_is_right: bool = False,
     spaces: Sequence[bytes | None] = (),
     before_submit: BeforeSubmit | None = None,
+    on_signed: Callable[[Sequence[Draft], Sequence[EntryId]], None] = lambda _drafts, _ids: None,
 ) -> list[EntryId]:
     """Sign `drafts` and submit them in batches. Return their ids once all are durable.
 
@@ -57,7 +58,8 @@ def write(
     refused.
 
     `progress` is called with the number of entries done. With `clock_is_right`, this machine's clock is trusted even if
-    the ledger contradicts it. `spaces` is passed to `sign_run`.
+    the ledger contradicts it. `spaces` is passed to `sign_run`. `on_signed` gets each batch that is in the log, or that
+    is kept with the key and will enter it.
 
     Raises:
         MarkError: the home was restored from an older copy.
@@ -80,14 +82,17 @@ def write(
             forget_unsent(node, key_path)
 
         def submit(run: Run, batch_ids: Sequence[EntryId], start: int) -> None:
+            batch = drafts[start : start + len(batch_ids)]
             if before_submit is not None:
-                before_submit(node, drafts[start : start + len(batch_ids)], batch_ids)
+                before_submit(node, batch, batch_ids)
             try:
                 _submit_run(node, mark, run, batch_ids)
             except (HamkorError, OSError, KeyboardInterrupt) as error:
                 if not _is_waiting(mark, batch_ids[-1], error):
                     raise
+                on_signed(batch, batch_ids)
                 raise _kept_error(error, drafts, start + len(batch_ids)) from error
+            on_signed(batch, batch_ids)
 
         batches = _sign_batches(prepared, signer, drafts, spaces)
         run, ids = next(batches)

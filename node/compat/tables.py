@@ -7,7 +7,6 @@ from pathlib import Path
 
 from keys.errors import StorageError
 from ledger.entries.ledger import Ledger
-from node.app.core.session import Session
 from node.app.reading.store import damage_notices
 from node.app.tables.column_formats import cleaned, is_total_label, number_in
 from node.app.tables.import_rows import plan_rows, show_preview, sign_plan
@@ -18,13 +17,14 @@ from node.app.tables.importing.preview_text import problem_notice, sample_notice
 from node.app.tables.table_rows import ImportedRow
 from node.cli.commands.import_export.importing import print_import
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.text.notices import Notice
 from protocol.frame import Draft
 from protocol.ids import EntryId
 
 
 def take(
-    session: Session,
+    session: TerminalSession,
     brought: Iterable[ImportedRow],
     header: Sequence[str],
     rows: int,
@@ -40,7 +40,7 @@ def take(
     return print_import(session, replace(result, notices=notices), options)
 
 
-def show_first(session: Session, brought: Iterable[ImportedRow], name: str, *, options: ImportOptions) -> None:
+def show_first(session: TerminalSession, brought: Iterable[ImportedRow], name: str, *, options: ImportOptions) -> None:
     """Show the first records of the file `name` as they would be signed, or say why they would be refused."""
     checker = RowChecker(session, name, options, {})
     for row in islice(brought, 3):
@@ -50,7 +50,7 @@ def show_first(session: Session, brought: Iterable[ImportedRow], name: str, *, o
             print_notices([*sample_notices(row.line, checked.fields)])
 
 
-def write_all(session: Session, kind: str, drafts: list[Draft]) -> list[EntryId]:
+def write_all(session: TerminalSession, kind: str, drafts: list[Draft]) -> list[EntryId]:
     return session.write(kind, drafts, show_progress=False)
 
 

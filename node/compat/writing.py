@@ -6,13 +6,13 @@ from ledger.records.field_values import names
 from node.app.core.interaction import notify
 from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.sealing import seal
 from node.app.writing import path
 from node.app.writing.addressees import list_units, unknown_unit_errors
 from node.app.writing.change import RecordChange, apply_step
 from node.app.writing.read import read_correction, read_record
 from node.app.writing.target import Target
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.written import print_ids
 from node.client import Node
 from node.text.notices import notice_of
@@ -21,20 +21,29 @@ from protocol.frame import Draft
 from protocol.ids import EntryId
 
 
-def tell_ids(session: Session, ids: Sequence[EntryId]) -> int:
+def tell_ids(session: TerminalSession, ids: Sequence[EntryId]) -> int:
     print_ids(session, WriteResult(tuple(ids)))
     return 0
 
 
 def write_records(
-    session: Session, type_name: str, records: Sequence[tuple[Mapping[str, Value], Draft]], *, readers: Readers = None
+    session: TerminalSession,
+    type_name: str,
+    records: Sequence[tuple[Mapping[str, Value], Draft]],
+    *,
+    readers: Readers = None,
 ) -> list[EntryId]:
     changes = [RecordChange(type_name, fields, draft, fields, readers=readers) for fields, draft in records]
     return list(path.write_changes(session, changes).ids)
 
 
 def write_record(
-    session: Session, type_name: str, fields: Mapping[str, Value], *, to_units: bool = False, readers: Readers = None
+    session: TerminalSession,
+    type_name: str,
+    fields: Mapping[str, Value],
+    *,
+    to_units: bool = False,
+    readers: Readers = None,
 ) -> WriteResult:
     record = read_record(session, type_name, fields, readers=readers)
     if to_units:
@@ -50,18 +59,22 @@ def check_units(node: Node, fields: Mapping[str, Value], *, refuse: bool = True)
         notify(notice_of(error))
 
 
-def write_steps(session: Session, target: Target, drafts: list[Draft]) -> list[EntryId]:
+def write_steps(session: TerminalSession, target: Target, drafts: list[Draft]) -> list[EntryId]:
     return list(path.write_changes(session, [apply_step(target, draft, session.key[1].agency) for draft in drafts]).ids)
 
 
 def write_changes(
-    session: Session, target: Target, step_name: str, changed: Mapping[str, Value], proposal: str = ""
+    session: TerminalSession, target: Target, step_name: str, changed: Mapping[str, Value], proposal: str = ""
 ) -> WriteResult:
     accepted = proposal if step_name == "accept" else ""
     return path.write_changes(session, [read_correction(session, target, changed, proposal=accepted)])
 
 
 def write_sealed(
-    session: Session, type_name: str, records: Sequence[tuple[Mapping[str, Value], Draft]], *, readers: Readers = None
+    session: TerminalSession,
+    type_name: str,
+    records: Sequence[tuple[Mapping[str, Value], Draft]],
+    *,
+    readers: Readers = None,
 ) -> list[EntryId]:
     return list(seal.write_sealed(session, type_name, records, readers=readers).ids)

@@ -1,11 +1,15 @@
 """What an action tells the person besides its result: a warning, a caveat or a hint."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from typing import Literal
 
 from keys.errors import HamkorError
 from keys.translatable import split_advice
 from node.system.suggested_commands import for_this_node
 from node.text.i18n import translate
+
+# What a program can act on without reading the sentence. docs/api.md says what each means.
+NoticeKind = Literal["", "wanted", "known", "second_report", "proposal", "overlap", "invalid_field"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,6 +23,8 @@ class Notice:
     advice: str = ""  # a clause or sentence for the terminal, such as "--why TEXT includes them"
     command: str = ""  # a command that the terminal adds in parentheses, such as "hamkor review"
     is_alarm: bool = False
+    kind: NoticeKind = field(default="", kw_only=True)
+    records: tuple[str, ...] = field(default=(), kw_only=True)  # the ids of the other records that it is about
 
     def with_advice(self) -> str:
         """Return the text followed by the command and the advice, as a terminal shows them."""

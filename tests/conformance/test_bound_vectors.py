@@ -22,9 +22,9 @@ from ledger.entries.capped_logs import find_capped_logs
 from ledger.entries.ledger import create
 from ledger.proof.verdict import verify_file
 from ledger.records.document import fold
-from node.app.core.session import Session
 from node.app.reading.store import write_bundle
 from node.cli.commands.import_export.export import export
+from node.cli.terminal.session import TerminalSession
 from node.client.enrolment import hosting, visit
 from node.engine import events
 from node.engine.engine import Engine
@@ -137,7 +137,7 @@ def check_record(case: Case, _folder: Path) -> None:
 def check_bundle(case: Case, folder: Path) -> None:
     raw, home = bundle_of(case), new_home(folder)
     take_in(home, raw.hex())
-    session = Session(command="export", home_option=home.path)
+    session = TerminalSession(command="export", home_option=home.path)
     export(session, file=folder / "all.bundle", words=[], format_="bundle", peer=None, released=False)
     answer: Any = session.ask("consultations")
     [read] = answer["pending"]

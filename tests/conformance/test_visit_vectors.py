@@ -18,8 +18,8 @@ from trio.testing import MockClock
 from keys.errors import FormatError, LocalError
 from keys.keyfile import COSTS, KeyOwner, create_key_file
 from keys.signing import PublicKey, SigningKey
-from node.app.core.session import Session
 from node.cli.commands.enrol import found
+from node.cli.terminal.session import TerminalSession
 from node.client.enrolment import _serve_visitor
 from node.daemon.links.enrolment import EnrolmentService
 from node.daemon.links.enrolment_host import Meeting
@@ -129,7 +129,7 @@ def founding(case: Case) -> None:
     plan = found.FoundingPlan("mia-hq", "mia", "", listen, no_passphrase=True, network="example", count="3")
     drawn = {"wall_ms": lambda: T0, "system_entropy": partial(filler, "nonce"), "time": SimpleNamespace(sleep=waits)}
     with TemporaryDirectory() as folder, patch.multiple(found, **drawn), suppress(LocalError):
-        session = Session(home_option=Path(folder, "home"), yes=True)
+        session = TerminalSession(home_option=Path(folder, "home"), yes=True)
         create_key_file(path := Path(folder, "mia.key"), root, b"", owner, cost=COSTS["none"])
         found._Founder(session, root, owner, path, plan=plan).lead(encode_card_file(CARDS[0], root), calls)
     assert heard == [step["hears"] for step in case["steps"]]

@@ -3,12 +3,13 @@
 import ast
 import re
 from collections.abc import Iterator
-from dataclasses import is_dataclass
+from dataclasses import fields, is_dataclass
 from importlib import import_module
 from pathlib import Path
 
 import pytest
 
+from node.app.core.session import Session
 from node.cli.parsing.table import COMMANDS
 from tests.support.catalogues import called, parsed, texts
 from tests.support.paths import ROOT
@@ -35,6 +36,14 @@ def terminal_uses(tree: ast.AST) -> list[ast.AST]:
 def test_shared_code_neither_prints_nor_looks_for_a_terminal() -> None:
     assert len(terminal_uses(ast.parse("print(1); sys.stderr = file; file.isatty(); page.print"))) == 3
     assert [place(path, node) for path in sources(*SHARED) for node in terminal_uses(parsed(path))] == []
+
+
+def test_no_action_knows_how_its_result_is_shown_or_looks_for_a_key() -> None:
+    """Whatever an action could see of these, a check might come to depend on, as those for a second report once did."""
+    assert not {"json", "may_sign"} & {field.name for field in fields(Session)}
+    from_account = re.compile(r"environ\S*\W+HAMKOR_(KEY|WHY)\b|session\.json\b")
+    assert from_account.search((ROOT / "node/cli/terminal/session.py").read_text())
+    assert [path.name for path in sources("node/app", "node/library") if from_account.search(path.read_text())] == []
 
 
 def exit_statuses(tree: ast.AST) -> Iterator[ast.AST]:

@@ -23,8 +23,8 @@ from urllib.parse import urlencode, urlsplit
 from keys.keyfile import KeyOwner, create_key_file, load_key_file
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.app.core.session import Session
 from node.cli.parsing.adapter import session_of
+from node.cli.terminal.session import TerminalSession
 from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.parser import parse
 from node.home import open_home
@@ -231,7 +231,7 @@ def serving(units: Units, key: Path | None = None) -> Iterator[Served]:
 @contextmanager
 def serving_home(home: Home, key: Path | None, folder: Path) -> Iterator[Served]:
     """The page of any home and key, which keeps its socket in `folder`."""
-    workplace = Workplace(Session(home_option=home.path, key_option=key))
+    workplace = Workplace(TerminalSession(home_option=home.path, key_option=key))
     server, tickets = PageServer(workplace), Queue[str]()
     thread = Thread(target=asyncio.run, args=(server.serve(folder / "tickets", tickets.put),))
     thread.start()

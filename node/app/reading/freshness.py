@@ -28,7 +28,7 @@ class Freshness(NamedTuple):
 
 def check_freshness(session: Session, node: Node) -> Freshness:
     """Have the node check its links, which takes at most a second. For a script, nothing is checked or sent."""
-    if session.json or session.is_view or not current_prompter().is_person():
+    if session.is_view or not current_prompter().is_person():
         return Freshness()
     try:
         answer = send(node, HeardRequest())

@@ -1,4 +1,4 @@
-"""The session that the terminal and the page give to actions. Its node answers with the officer's own records too."""
+"""The session that each front end gives to actions. Its node answers with the officer's own records too."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -65,7 +65,7 @@ def write_sealed(
         for audience in groups:
             warn_of_old_nodes(node, sealed, audience, "sealed")
             levels = [never_plain(records[index][0]) for index in groups[audience]]
-            is_warned = warn_of_open_list(sealed, audience, levels) and can_ask() and not session.json
+            is_warned = warn_of_open_list(sealed, audience, levels) and session.is_answering
             _confirm_audience(session, sealed, [audience, *told], signer.public, readers, is_warned=is_warned)
             if can_ask():
                 addressees |= _other_places(session, sealed, audience)
@@ -121,7 +121,7 @@ def unconfirmed_readers_error() -> UsageError:
 
 def clarify_readers(session: Session, node: Node, directory: Directory, readers: Readers) -> Readers:
     """If a person is there, accept readers as people say them, such as "customs", and ask about unclear ones."""
-    if not isinstance(readers, list) or not can_ask() or session.yes or session.json:
+    if not isinstance(readers, list) or not session.is_answering:
         return readers
     from node.app.sealing.resolve_readers import clarify_names  # imported late: programs need none of it
 

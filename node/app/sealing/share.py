@@ -6,7 +6,6 @@ from shlex import quote
 
 from keys.entropy import system_entropy
 from keys.errors import LocalError, UsageError
-from keys.locked_memory import close_to_others
 from keys.translatable import translatable
 from ledger.compartments.audiences import Audiences, draft_grants
 from ledger.compartments.encryption import prepare_for_any_writer
@@ -81,7 +80,7 @@ def _share(
 ) -> ShareResult:
     """Share the records with these ids, whose threads `sealed` has."""
     readers = tuple(compartment_text(sealed.held, audience) for audience in audiences)
-    close_to_others()
+    session.guard_memory()
     decrypted = complete_threads(node, sealed.open(session.signer(session.key[0])[0]), entry_ids)
     accesses = (_check_shareable(decrypted, entry_id) for entry_id in entry_ids)
     records = {access.record: access for access in accesses}

@@ -43,7 +43,7 @@ _SAMPLES: Final = 3  # records that are shown before anything is signed
 def import_source(session: Session, source: RowSource, options: ImportOptions) -> ImportResult:
     """Import rows without asking for a confirmation. A dry run shows the preview; otherwise only warnings are shown."""
     plan, preview = plan_rows(session, source, options, with_values=options.dry_run)
-    show_preview(preview, is_whole=options.dry_run and not session.json)
+    show_preview(preview, is_whole=options.dry_run)
     return sign_plan(session, plan, preview)
 
 
@@ -86,7 +86,7 @@ def sign_plan(
     options = plan.options
     if not options.dry_run:
         _ask_about_lookalikes(session, plan)
-        check_changes(session, plan)
+        check_changes(plan)
     if options.refused is not None:
         save_refused_rows(options.refused, preview.header, plan.refused_rows, is_secret=bool(options.readers))
     with import_turn(session, is_needed=can_ask() and not options.dry_run):  # a script has had it from the start

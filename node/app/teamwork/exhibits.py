@@ -133,10 +133,10 @@ def give_exhibit(
     give |= held.for_dissolved
     warn_of_plain_step(session, held.exhibit)
     last: Fields = {"seal_no": held.last_condition.seal_no, "net_mass_g": held.last_condition.mass_g}
-    changes = [] if session.json else describe_condition_changes(last, fill_step("evidence", "give", give, wall_ms()))
+    changes = describe_condition_changes(last, fill_step("evidence", "give", give, wall_ms()))
     for change in changes:
         notify(Notice(change, is_alarm=True))
-    if must_confirm or (changes and can_ask() and not session.yes):
+    if must_confirm or (changes and session.is_answering):
         summary = _("To {unit}: seal {seal}, {mass}")
         notify(Notice(summary.format(unit=to, seal=condition.seal_no, mass=amount_text(condition.mass_g, "g"))))
         if not agreed(_("Hand it over?"), default=not changes):
@@ -225,16 +225,15 @@ def take_exhibit(
     take = stated_fields(give=give["id"], seal_no=condition.seal_no, net_mass_g=condition.mass_g) | dict(fields)
     take = fill_step("evidence", "take", take, wall_ms())
     if handover.step == "reclaim":
-        if not session.json:
-            notify(Notice(_("This undoes the handover {id}, and all that follow from it.").format(id=give["short"])))
-        if can_ask() and not (session.yes or session.json) and not agreed(_("Does your unit still have the exhibit?")):
+        notify(Notice(_("This undoes the handover {id}, and all that follow from it.").format(id=give["short"])))
+        if session.is_answering and not agreed(_("Does your unit still have the exhibit?")):
             return declined()
-    elif not session.json and (differences := describe_handover_differences(give, take)):
+    elif differences := describe_handover_differences(give, take):
         for difference in differences:
             notify(Notice(difference, is_alarm=True))
-        if can_ask() and not session.yes and not agreed(_("Accept the exhibit and record this difference?")):
+        if session.is_answering and not agreed(_("Accept the exhibit and record this difference?")):
             return declined()
-    elif can_ask() and not session.json:
+    elif can_ask():
         message = _("Seal and mass match the handover: {seal}, {mass}")
         notify(Notice(message.format(seal=give["seal_no"], mass=amount_text(str(give["net_mass_g"]), "g"))))
     return write_step(session, handover.exhibit, handover.step, take)

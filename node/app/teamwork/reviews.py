@@ -47,8 +47,6 @@ def keep_records(session: Session, ids: Sequence[str], reason: str, *, until: st
         days.add(day)
         steps.append(read_step(session, target, "review", {"reason": reason, "review_at": day}))
     written = write_changes(session, steps)
-    if session.json:
-        return written
     return written.with_notices(Notice(_("next review on {days}").format(days=", ".join(sorted(days)))))
 
 

@@ -50,7 +50,7 @@ def message_text(
 def resolve_units(session: Session, typed_names: Sequence[str]) -> list[str]:
     """Return the units that a person means, asking them if they named none. A program may also say "all"."""
     is_for_all = len(typed_names) == 1 and means_every_unit(typed_names[0])
-    if not is_for_all and (not can_ask() or (typed_names and (session.json or session.yes))):
+    if not is_for_all and (not can_ask() or (typed_names and not session.is_answering)):
         return [*typed_names]
     from node.app.forms.unit_lookup import UnitNames  # imported late: programs need none of it
 
@@ -72,7 +72,7 @@ def warn_of_readers(session: Session, units: Sequence[str], command: str, *, wil
 
     With `will_ask`, the question whether to send it follows, and the advice is to answer no.
     """
-    if not can_ask() or session.json:
+    if not can_ask():
         return
     if units:
         notify(Notice(_("To {units}.").format(units=", ".join(units))))
@@ -94,7 +94,7 @@ def settle_audience(
     """
     if audience is Audience.ADDRESSEES:
         return audience
-    may_ask = can_ask() and not (session.json or session.yes) and session.passphrase_fd is None
+    may_ask = session.is_answering and session.passphrase_fd is None
     will_ask = (
         audience is Audience.NOT_CHOSEN and has_text and may_ask and session.open_signer(session.key[0]) is not None
     )
@@ -120,8 +120,6 @@ def check_unchanged(target: Target, seen: str | None) -> None:
 
 def quote_answered(session: Session, target: Target) -> None:
     """Show which question or alert is being answered, and to whom the answer goes, before anything is signed."""
-    if session.json:
-        return
     if target.marked:
         text = _("marked {mark}").format(mark=target.marked)
     else:

@@ -17,7 +17,7 @@ from node.api.arguments import LIMIT_MAX
 from node.api.calls.rows import FieldValue
 from node.api.calls.seizures import SeizureBrief, SeizureBriefsRequest, SeizureFactsRequest
 from node.api.request import send
-from node.app.core.interaction import Unranked, can_ask, choose, notify
+from node.app.core.interaction import Unranked, choose, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
 from node.text.cut_list import cut_list
@@ -85,7 +85,7 @@ class TwinCheck:
 
     def __init__(self, session: Session, *, ask: bool = True, readers: Readers = None) -> None:
         self._session, self._readers = session, readers
-        self._may_ask = ask and can_ask() and not session.yes
+        self._may_ask = ask and session.is_answering
         self._pool = SeizurePool()
         self._loaded_days: set[int] = set()
         self._pool_size = 0
@@ -98,13 +98,14 @@ class TwinCheck:
         """
         linked_records = list(records)
         try:
-            twins = {} if self._session.json else self._find_twins([fields for fields, _draft in records])
+            twins = self._find_twins([fields for fields, _draft in records])
         except HamkorError as error:  # a broken index must not keep anybody from writing
             self._warn_incomplete(notice_of(error))
             return linked_records
         if not twins:
             return linked_records
-        notify(Notice(_("Possibly already reported by another unit: {count}").format(count=len(twins))))
+        text = _("Possibly already reported by another unit: {count}").format(count=len(twins))
+        notify(Notice(text, kind="second_report", records=tuple(twin["id"] for twin in twins.values())))
         pairs = [(seizure_text(records[index][0]), report_text(twin)) for index, twin in twins.items()]
         if not self._may_ask:
             _show_first(pairs)

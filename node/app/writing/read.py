@@ -182,7 +182,7 @@ def check(problems: Sequence[Problem], what: str, position: str = "") -> None:
     if position:
         notify(Notice(f"{position}:"))
     for problem in problems:
-        notify(Notice(translate(problem_message(problem)), typing_advice(problem)))
+        notify(Notice(translate(problem_message(problem)), typing_advice(problem), kind="invalid_field"))
     type_name = what.split(maxsplit=1)[0]
     raise UsageError(
         "nothing was written: {count} fields of {what} are invalid",

@@ -129,7 +129,7 @@ def _erasure_warning(session: Session, changes: Sequence[RecordChange]) -> Itera
     """Warn that what an officer adds to another agency's record is erased with it, until one such step is written."""
     agencies = {change.target.agency for change in changes if change.target and change.step in _FINDING_STEPS}
     agencies -= {session.key[1].agency}
-    is_due = agencies and can_ask() and not session.json and _WARNED_KEY not in read_own(own_file(session, "seen"))
+    is_due = agencies and can_ask() and _WARNED_KEY not in read_own(own_file(session, "seen"))
     if is_due:
         risk = _("If {agency} erases this record, your comments, replies and files on it are erased too.")
         remedy = _("Keep your findings in a record of your own, and link the two.")

@@ -1,6 +1,6 @@
 """Turns parsed arguments into the call of a typed function, so that no command handles an `argparse.Namespace`.
 
-    def find(session: Session, *, words: list[str], limit: int, format_: str) -> int
+    def find(session: TerminalSession, *, words: list[str], limit: int, format_: str) -> int
 
 A function gets the session if its first parameter asks for it, and each keyword-only parameter gets the option of its
 name (less a `_` at the end). A parameter whose type is a dataclass gets the options that its fields name.
@@ -19,7 +19,7 @@ from node.app.core.results import WriteResult
 from node.cli.parsing.reading_commands import only_reads
 
 if TYPE_CHECKING:
-    from node.app.core.session import Session
+    from node.cli.terminal.session import TerminalSession
 
 
 class Adapter:
@@ -44,7 +44,7 @@ class Adapter:
         """Call the function in the session that `args` describe."""
         return self.call(session_of(args) if self.takes_session else None, args, *more, **named)
 
-    def call(self, session: "Session | None", args: Namespace, /, *more: Any, **named: Any) -> Any:
+    def call(self, session: "TerminalSession | None", args: Namespace, /, *more: Any, **named: Any) -> Any:
         """Call the function in this session. Its changes to a dataclass of options are copied back to `args`."""
         options = {
             parameter.name: _get_argument(parameter, vars(args))
@@ -71,14 +71,14 @@ def _get_argument(parameter: Parameter, options: dict[str, Any]) -> object:
     return options.get(parameter.name.removesuffix("_"), default)
 
 
-def session_of(args: Namespace) -> "Session":
+def session_of(args: Namespace) -> "TerminalSession":
     """Return the session that the options describe. All sessions of one `args` share their memory and coverage."""
     from node.app.core.session import SessionMemory  # not above: help needs no keys
-    from node.app.reading.session import ReadingSession
+    from node.cli.terminal.session import TerminalSession
 
     options = vars(args)
     key = options.get("key")
-    return ReadingSession(
+    return TerminalSession(
         command=options.get("typed", ""),
         home_option=options.get("home"),
         key_option=key if isinstance(key, Path) else None,  # `log --key` names a log
@@ -86,6 +86,8 @@ def session_of(args: Namespace) -> "Session":
         accepts_passphrase_fd="passphrase_fd" in options,
         why=options.get("why"),
         json=bool(options.get("json")),
+        may_sign="key" in options and not only_reads(options),
+        is_scripted=bool(options.get("json")),
         yes=bool(options.get("yes")),
         clock_is_right=bool(options.get("clock_is_right")),
         hit=options.get("hit") or "",

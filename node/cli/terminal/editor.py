@@ -14,10 +14,10 @@ from keys.errors import LocalError, UsageError, is_kept
 from keys.files import replace_file
 from keys.translatable import translatable
 from node.app.core.officer_files import own_file, write_own
-from node.app.core.session import Session
 from node.app.forms.fields import parse_json
 from node.app.writing.target import Target
 from node.cli.terminal.output import note
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _, translate
 from protocol.codec import Value
 from protocol.schema import resolve, type_schema
@@ -59,7 +59,9 @@ class Typed:
 
 
 @contextmanager
-def typed(session: Session, about: str, target: Target | None = None, steps: Iterable[str] = ()) -> Iterator[Typed]:
+def typed(
+    session: TerminalSession, about: str, target: Target | None = None, steps: Iterable[str] = ()
+) -> Iterator[Typed]:
     """Yield the editor text for a type, or about `target`. If the block fails, it is kept and its path is printed.
 
     A text about a marked record is not kept. Any other is deleted when the record is erased, or one of the `steps`

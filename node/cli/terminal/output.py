@@ -9,6 +9,7 @@ import os
 import re
 import sys
 from collections.abc import Callable, Iterable, Sequence
+from contextvars import ContextVar
 from datetime import UTC, datetime
 from decimal import Decimal
 from shutil import get_terminal_size
@@ -35,6 +36,7 @@ _PIPE_CHARS: Final = 1000  # the width of a line in a pipe, which scripts search
 _INVISIBLE: Final = "[\x7f-\x9f\xad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]"
 _STYLES: Final = re.compile("\x1b\\[[0-9]*m")
 _BOLD, _DIM, _RED, _END = "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[0m"
+has_printed_json: Final = ContextVar("has_printed_json", default=False)  # a command prints one value at most
 
 
 class Styled(str):
@@ -62,6 +64,7 @@ def print_json(value: object) -> None:
         value, coverage.is_in_json = {**value, "coverage": reasons}, True
     ascii_only = (getattr(sys.stdout, "encoding", None) or "utf-8").lower().replace("-", "") != "utf8"
     text = json.dumps(value, ensure_ascii=ascii_only, sort_keys=True, default=bytes_as_hex)
+    has_printed_json.set(True)
     _write(re.sub(_INVISIBLE, lambda match: f"\\u{ord(match[0]):04x}", text))
 
 

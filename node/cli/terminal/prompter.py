@@ -4,6 +4,7 @@ import os
 import sys
 from collections.abc import Iterable, Sequence
 from contextlib import AbstractContextManager, suppress
+from contextvars import ContextVar
 from textwrap import wrap
 from typing import Final
 
@@ -19,6 +20,8 @@ from node.text.prompter import ProgressDisplay, Prompter
 
 _PASTE_S: Final = 0.05  # lines that follow faster than this were pasted
 _PASTE_END_S: Final = 0.2  # a pasted file is over when no further line comes for this long
+# Collects the notices of a writing command that prints JSON.
+command_notices: Final[ContextVar[list[Notice] | None]] = ContextVar("command_notices", default=None)
 
 
 def print_notices(notices: Iterable[Notice]) -> None:
@@ -36,7 +39,12 @@ class TerminalPrompter(Prompter):
         return sys.stdin is not None and sys.stdin.isatty() and sys.stderr.isatty()
 
     def notify(self, notice: Notice) -> None:
-        (alarm if notice.is_alarm else note)(notice.with_advice())
+        if (collected := command_notices.get()) is not None:
+            collected.append(notice)
+        if notice.is_alarm:
+            alarm(notice.with_advice())
+        else:
+            note(notice.with_advice())
 
     def agree(self, question: str, *, default: bool) -> bool:
         while True:

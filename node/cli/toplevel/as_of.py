@@ -24,12 +24,12 @@ from ledger.entries.ledger import Ledger, create
 from ledger.records.view import author_view, short_id
 from ledger.search.language.moments import span
 from ledger.search.sqlite.projection import Projection
-from node.app.core.session import Session
 from node.app.reading.store import open_reader
 from node.cli.parsing.adapter import session_of
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, say, table
 from node.cli.terminal.progress import progress
+from node.cli.terminal.session import TerminalSession
 from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.parser import parse
 from node.home import Home
@@ -62,7 +62,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("words", nargs=REMAINDER, metavar="COMMAND", help=_("the command to run for that moment"))
 
 
-def as_of(session: Session, *, node: str, moment: str, words: list[str]) -> int:
+def as_of(session: TerminalSession, *, node: str, moment: str, words: list[str]) -> int:
     """Run a reading command on what a node held at a checkpoint.
 
     Return that command's exit status; 1 if that state cannot be shown, and 2 if the node's name is ambiguous.

@@ -12,9 +12,9 @@ from keys.errors import HamkorError
 from node.api.calls.search import FindRequest
 from node.api.calls.status import StatusRequest
 from node.api.request import send
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, list_of, runs
 from node.cli.parsing.table import COMMANDS
+from node.cli.terminal.session import TerminalSession
 from node.cli.toplevel.errors import Chosen
 from node.cli.toplevel.help import group_names
 from node.cli.toplevel.parser import build_parser
@@ -57,7 +57,7 @@ def declare(parser: Parser) -> None:
     list_of(parser, "words", str, "WORD", nargs="*", text=_("used by the completion script: the words typed so far"))
 
 
-def completion(session: Session, *, shell: str, words: list[str]) -> int:
+def completion(session: TerminalSession, *, shell: str, words: list[str]) -> int:
     """Print the completion script for a shell or, if `shell` is "words", the candidates that the script asks for."""
     if shell != "words":
         sys.stdout.write(SCRIPTS[shell])
@@ -69,7 +69,7 @@ def completion(session: Session, *, shell: str, words: list[str]) -> int:
     return 0 if candidates else 1
 
 
-def _list_candidates(session: Session, before: Sequence[str], unfinished: str) -> Iterator[str]:
+def _list_candidates(session: TerminalSession, before: Sequence[str], unfinished: str) -> Iterator[str]:
     """Yield the options, commands or values that may follow the words `before`. The caller filters them by prefix."""
     parser: argparse.ArgumentParser = build_parser([*before, ""], whole=False)
     positional_count = 0
@@ -99,7 +99,11 @@ def _list_candidates(session: Session, before: Sequence[str], unfinished: str) -
 
 
 def _list_values(
-    session: Session, parser: argparse.ArgumentParser, place: argparse.Action, before: Sequence[str], unfinished: str
+    session: TerminalSession,
+    parser: argparse.ArgumentParser,
+    place: argparse.Action,
+    before: Sequence[str],
+    unfinished: str,
 ) -> Iterator[str]:
     """Yield what the argument `place` of a command accepts."""
     if place.dest == "about":

@@ -12,11 +12,11 @@ from node.api.incomplete import REASONS, STATUS
 from node.api.request import send
 from node.app.core.interaction import can_ask, choose
 from node.app.core.officer_files import officer_of, own_file, read_own, write_own
-from node.app.core.session import Session
 from node.app.reading.local_cleanup import forget_erased_locally
 from node.cli.parsing.table import COMMANDS
 from node.cli.terminal.output import bold, hanging_lines, note, red, say, say_lines, screen_height, terminal_width
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.errors import near
 from node.cli.toplevel.guesses import commands_meant
@@ -35,7 +35,7 @@ _RARE: Final = ("stolen", "import", "watch")  # left out first if not all comman
 _ID: Final = re.compile(r"(?=.*\d)[0-9a-f]{7,64}")  # it has a digit, so it is not a name
 
 
-def show_first_screen(session: Session, *, explain: bool = False) -> int:
+def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int:
     """Print the first screen. This is `hamkor` alone."""
     if not _may_be_home(session.home_path):
         return _print_welcome(session)
@@ -87,12 +87,12 @@ def show_first_screen(session: Session, *, explain: bool = False) -> int:
     return STATUS if is_lagging else 0
 
 
-def _describe_missing_officer(session: Session) -> str:
+def _describe_missing_officer(session: TerminalSession) -> str:
     """Say why no officer is named: there is no key, or there are several."""
     return _("several keys: set HAMKOR_KEY") if session.found_keys() else _("no key yet: hamkor officer new")
 
 
-def _node_lines(session: Session, status: "StatusAnswer", stale_warning: str, silent_links: int) -> list[str]:
+def _node_lines(session: TerminalSession, status: "StatusAnswer", stale_warning: str, silent_links: int) -> list[str]:
     """Return the heading with the node, the officer and the links, and in red whatever is wrong with the node."""
     from node.app.reading.status import links, next_command, sentence, troubles
     from node.requests.status.facts import requires_attention, status_notices
@@ -159,7 +159,7 @@ def _command_hints(count: int) -> list[str]:
     return [*lines[: count - 1], last_line]
 
 
-def _print_welcome(session: Session) -> int:
+def _print_welcome(session: TerminalSession) -> int:
     """Say that there is no node here, and list the ways to begin."""
     say(_("hamkor: a ledger shared by several agencies and owned by none of them."))
     if session.home_option or os.environ.get("HAMKOR_HOME") or session.found_machine_home:
@@ -181,7 +181,7 @@ def _print_welcome(session: Session) -> int:
     return 0
 
 
-def handle_unknown_word(session: Session, *, words: list[str]) -> int:
+def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
     """Handle a first word that is not a command: suggest one if it is one letter off, else search for it."""
     word = " ".join(words)
     home = ["--home", str(session.home_option)] if session.home_option else []

@@ -64,10 +64,10 @@ def tell(*, about: list[str], home: Path | None = None) -> int:
     if topic in COMMANDS:
         parse([*about, "--help"])
     elif topic == "writing":
-        from node.app.core.session import Session
         from node.app.enrolment.new_key import node_place  # not above: other help needs no node
+        from node.cli.terminal.session import TerminalSession
 
-        agency, unit = node_place(Session(home_option=home))
+        agency, unit = node_place(TerminalSession(home_option=home))
         place = " " + _("Agency: {agency}; unit: {unit}.").format(agency=agency, unit=unit or "-") if agency else ""
         text = _(_BEGINNINGS[topic]).format(agency=agency or _("AGENCY"), place=place)
     elif topic in _BEGINNINGS:

@@ -5,8 +5,8 @@ from typing import TYPE_CHECKING
 
 from ledger.search.sqlite.import_notes import NOTES_FILE
 from node.api.calls.imports import ImportAnswer
-from node.app.core.session import Session
 from node.cli.terminal.output import alarm, note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.home import Home
 from node.home.command_lines import command_for
 from node.home.settings import FETCH_ALL_KIB
@@ -39,7 +39,7 @@ def counts_text(counts: Mapping[str, int]) -> str:
     return ", ".join(f"{name} {count}" for name, count in counts.items())
 
 
-def print_copy(session: Session, copy: "CopyResult") -> int:
+def print_copy(session: TerminalSession, copy: "CopyResult") -> int:
     """Print what a copy holds and what it lacks, and return the exit status: 1 if anything is damaged."""
     if session.json:
         lacks = {"unfetched_files": copy.unfetched.count, "unfetched_records": copy.unfetched.records}

@@ -6,16 +6,16 @@ from node.api.calls.records import ShowAnswer
 from node.app.cases.case_file import load_case_file
 from node.app.cases.membership import NAME_ONLY
 from node.app.cases.sections import list_sections
-from node.app.core.session import Session
 from node.app.reading.case_links import PART_OF
 from node.app.reading.reader import open_reading
 from node.cli.terminal.output import bold, hanging_lines, say, say_lines
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.record_page import record_page
 from node.text.cut_list import cut_list
 from protocol import list_limits
 
 
-def case_page(session: Session, case: ShowAnswer, now_ms: int, *, all_: bool) -> None:
+def case_page(session: TerminalSession, case: ShowAnswer, now_ms: int, *, all_: bool) -> None:
     rows_max, links = None if all_ else list_limits.CASE_ROWS, case.get("linked_from", [])
     links = [link for link in links if link["relation"] != NAME_ONLY]  # its history has these labels
     if cut_list(links, rows_max).is_cut:  # its history counts the members, and lists the first

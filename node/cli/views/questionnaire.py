@@ -11,7 +11,6 @@ from typing import Final
 
 from keys.errors import HamkorError
 from node.app.core.plain_text_rules import Readers
-from node.app.core.session import Session
 from node.app.forms.defaults import answer_menu, implied_answers, suggested_answers
 from node.app.forms.prompts import code_explained
 from node.app.forms.questions import Answers, Question, first_questions
@@ -26,6 +25,7 @@ from node.app.submission.answers import (
 )
 from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.prompt import line, yes_or_no
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.form_summary import show_summary
 from node.text.formatting import fit, shorten_ids
 from node.text.i18n import _, noted, translate
@@ -66,7 +66,12 @@ class _Progress:
 
 
 def ask_all(
-    session: Session, questions: Sequence[Question], answers: Answers, *, again: bool = False, readers: Readers = None
+    session: TerminalSession,
+    questions: Sequence[Question],
+    answers: Answers,
+    *,
+    again: bool = False,
+    readers: Readers = None,
 ) -> None:
     """Ask the unanswered questions, saving a draft after each. With `again`, ask all and offer the earlier answers."""
     index, has_shown_hint = 0, False
@@ -87,7 +92,9 @@ def ask_all(
         keep(session, answers, readers=readers)
 
 
-def fill_in(session: Session, questions: Sequence[Question], answers: Answers, *, readers: Readers = None) -> None:
+def fill_in(
+    session: TerminalSession, questions: Sequence[Question], answers: Answers, *, readers: Readers = None
+) -> None:
     """Ask the first questions of a new record. Implied answers are not asked for, but only shown in the summary."""
     implied_names = implied_answers(session, answers).keys() - {"exhibit_no"}  # that is usually on the bag already
     first = [question for question in first_questions(answers.type, questions) if question.name not in implied_names]
@@ -98,7 +105,7 @@ def fill_in(session: Session, questions: Sequence[Question], answers: Answers, *
 
 
 def review(
-    session: Session,
+    session: TerminalSession,
     questions: Sequence[Question],
     answers: Answers,
     below: Callable[[], None],
@@ -141,7 +148,7 @@ def review(
         keep(session, answers, readers=readers)
 
 
-def _change_answer(session: Session, question: Question, index: int, answers: Answers) -> None:
+def _change_answer(session: TerminalSession, question: Question, index: int, answers: Answers) -> None:
     """Let the officer edit the answer at `index` to a question. If that is past the last answer, let them add some."""
     name = question.name
     lines, values = answers.lines.get(name, []), answers.values.get(name, [])
@@ -160,7 +167,13 @@ def _change_answer(session: Session, question: Question, index: int, answers: An
 
 
 def _ask_question(
-    session: Session, question: Question, answers: Answers, offer: str, *, readers: Readers = None, once: bool = False
+    session: TerminalSession,
+    question: Question,
+    answers: Answers,
+    offer: str,
+    *,
+    readers: Readers = None,
+    once: bool = False,
 ) -> bool:
     """Ask one question line by line, and store the answers. Return False if the officer wants the previous question.
 
@@ -211,7 +224,7 @@ def _ask_question(
 
 
 def _take_reply(
-    session: Session,
+    session: TerminalSession,
     question: Question,
     answers: Answers,
     progress: _Progress,
@@ -321,7 +334,7 @@ def _format_hint(question: Question, offer: str) -> str:
 
 
 def _print_understood(
-    session: Session,
+    session: TerminalSession,
     question: Question,
     answers: Answers,
     value: Value,

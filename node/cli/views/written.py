@@ -4,17 +4,18 @@ import sys
 
 from node.app.core.interaction import notify
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.reading.delivery import delivery_notice
-from node.cli.terminal.output import print_json, say, say_lines
+from node.cli.terminal.output import say, say_lines
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
+from node.cli.views.outcome_json import print_outcome_json
 from node.client import Node
 from node.text.cut_list import cut_list
 from node.text.i18n import _
 from protocol import list_limits
 
 
-def print_written(session: Session, written: WriteResult) -> int:
+def print_written(session: TerminalSession, written: WriteResult) -> int:
     """Print the ids, the notices and the state of delivery, and return the exit status."""
     if written.ids or (session.json and not written.is_declined):
         print_ids(session, written)
@@ -23,9 +24,9 @@ def print_written(session: Session, written: WriteResult) -> int:
     return 1 if written.is_declined else 0
 
 
-def print_ids(session: Session, written: WriteResult) -> None:
+def print_ids(session: TerminalSession, written: WriteResult) -> None:
     if session.json:
-        print_json({"ids": list(written.ids)})
+        print_outcome_json({"ids": list(written.ids)}, written.notices)
         return
     template, record = "{id}", written.steps_on.hex()[:7] if written.steps_on else ""
     if sys.stdout.isatty():
@@ -36,7 +37,7 @@ def print_ids(session: Session, written: WriteResult) -> None:
     say_lines(ids.lines())
 
 
-def print_delivery(session: Session, written: WriteResult, node: Node | None = None) -> None:
+def print_delivery(session: TerminalSession, written: WriteResult, node: Node | None = None) -> None:
     """Say whether other nodes have the entries. A script is not kept waiting, and is told only if it named units."""
     if not written.ids:
         return

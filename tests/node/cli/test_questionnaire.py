@@ -11,7 +11,6 @@ from keys.errors import BusyError
 from keys.keyfile import KeyOwner, create_key_file
 from keys.signing import SigningKey
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.forms.questions import questions_of
 from node.cli import main
 from node.cli.commands.write import add, new
@@ -19,6 +18,7 @@ from node.cli.terminal import prompt as asking
 from node.cli.terminal import prompter
 from node.cli.terminal.editor import Typed
 from node.cli.terminal.prompter import TerminalPrompter
+from node.cli.terminal.session import TerminalSession
 from node.cli.views import questionnaire as questions
 from node.text import i18n
 from protocol.schema import type_names
@@ -68,7 +68,7 @@ class Desk:
 
     def run(self, *typed: str, kind: str = "seizure", fields: tuple[str, ...] = ()) -> int:
         self.typed = list(typed)
-        outcome = new.new(Session(command=kind, key_option=self.key), type_=kind, fields=list(fields), photo=[])
+        outcome = new.new(TerminalSession(command=kind, key_option=self.key), type_=kind, fields=list(fields), photo=[])
         return 0 if isinstance(outcome, WriteResult) and outcome.ids else outcome
 
     @property

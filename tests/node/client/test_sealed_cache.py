@@ -20,8 +20,8 @@ from ledger.search.index import SHORT_BACKLOG
 from node.api.calls.search import FindRequest
 from node.api.calls.teamwork import AlertsRequest
 from node.api.framing import framed
-from node.app.core.session import Session
 from node.app.reading.reader import open_reading
+from node.cli.terminal.session import TerminalSession
 from node.web.core.key_process import open_privately
 from tests.support.cluster import peer_pid, until
 from tests.support.erasures import certify_chiefs
@@ -47,7 +47,7 @@ def unlocked(office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.setenv("XDG_RUNTIME_DIR", str(tmp_path))
     monkeypatch.setattr("node.cli.commands.trust.unlock.other_officer", lambda *_: None)  # the keys share a folder
     monkeypatch.setattr("node.cli.commands.trust.unlock.is_swapped", lambda: False)
-    for module in ("node.cli.commands.trust.unlock", "node.app.reading.sealed", "keys.locked_memory"):
+    for module in ("node.cli.commands.trust.unlock", "keys.locked_memory"):
         monkeypatch.setattr(f"{module}.close_to_others", lambda: "")  # it would hold for all other tests
     office.ok(1, "unlock", by=2)
     yield
@@ -197,7 +197,7 @@ def test_key_of_a_page_has_a_cache_that_lists_alerts_first_and_ends_with_it(offi
     before, key = living(), open_privately(office.keys[2], SECRET)
 
     def ask(request: AlertsRequest | FindRequest, *, alerts_first: bool) -> tuple[Any, bool]:
-        session = Session(home_option=office.nodes[1].home.path, key_option=office.keys[2])
+        session = TerminalSession(home_option=office.nodes[1].home.path, key_option=office.keys[2])
         session.memory.unlocked[office.keys[2]], session.memory.alerts_first = (key, key.owner), alerts_first
         with open_reading(session) as node:
             answer = node.ask(request.op, **request.fields())

@@ -72,7 +72,7 @@ class RowChecker:
     def __init__(
         self, session: Session, file_name: str, options: ImportOptions, columns: Mapping[str, Sequence[str]]
     ) -> None:
-        self._names = FieldNames(columns, is_for_person=can_ask() and not session.json)
+        self._names = FieldNames(columns, is_for_person=can_ask() and not session.is_scripted)
         self._session, self._file_name, self._options = session, file_name, options
         self._agency = session.key[1].agency
         self._quoted_agency = quoted(self._agency)

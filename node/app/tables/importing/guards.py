@@ -66,12 +66,14 @@ def wide_change_error(plan: ImportPlan) -> UsageError | None:
     )
 
 
-def check_changes(session: Session, plan: ImportPlan) -> None:
+def check_changes(plan: ImportPlan) -> None:
     """Raise UsageError if much of a source would be retracted or rewritten, and nobody has agreed to that."""
     if error := wide_change_error(plan):
         raise error
     count = len(plan.retracted)
-    if count <= max(_RETRACTED_SHARE_MAX * plan.origin_size, plan.options.expect or 0) or session.yes:
+    if plan.options.confirms_retractions:
+        return
+    if count <= max(_RETRACTED_SHARE_MAX * plan.origin_size, plan.options.expect or 0):
         return
     question = _("Retract {count} of the {total} records of this source?").format(count=count, total=plan.origin_size)
     if not can_ask() or not agreed(question, default=False):

@@ -26,6 +26,7 @@ class ImportOptions:
     whole: bool = False  # the file has all rows of that source, so the records of the others are retracted
     readers: Sequence[str] | None = None  # for whom new records are sealed
     expect: int | None = None  # so many of the source's records may be retracted or rewritten
+    confirms_retractions: bool = False  # however many rows are missing, the file is known not to be cut off
 
 
 @dataclass(frozen=True, slots=True)

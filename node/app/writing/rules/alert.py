@@ -7,7 +7,6 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.causes import alert_is_in_force
 from ledger.records.field_values import expiry_ms, names
-from node.app.core.interaction import can_ask
 from node.app.reading.returning import ask_what_returns
 from node.app.writing.change import RecordChange
 from node.app.writing.ended_alerts import list_end_steps, plan_ends
@@ -87,9 +86,9 @@ class AlertRules(AddressedRules):
 
     def _warn_of_unlisted_plates(self, change: RecordChange, short_id: str) -> Iterator[Notice]:
         """Warn if an alert has no targets although its text names plates. Only targets reach the wanted list."""
-        if change.after.get("targets") or change.after.get("kind") == "cancel" or self.session.json or not can_ask():
+        if change.after.get("targets") or change.after.get("kind") == "cancel":
             return
-        from ledger.search.language.selectors import plates  # imported late: scripts that send alerts do not need it
+        from ledger.search.language.selectors import plates  # imported late: most alerts have targets
 
         if named_plates := plates(str(change.after.get("instruction", ""))):
             text = _("{plates}: only in the text, so not on the wanted list for cameras.")

@@ -165,7 +165,7 @@ class Rules:
             if change.step == "amend" and change.target and change.target.agency != self.agency:
                 text = _("this is a proposal, because the record belongs to {agency}")
                 advice = _("its officers can accept it with: hamkor accept {id}").format(id=entry_id.hex()[:7])
-                yield from [] if self.session.json else [Notice(text.format(agency=change.target.agency), advice)]
+                yield Notice(text.format(agency=change.target.agency), advice, kind="proposal")
 
 
 def list_other_links(source: Target, other_id: str) -> Iterator[UsageError]:

@@ -39,8 +39,8 @@ class ExhibitRules(Rules):
             check_calling_off(self.session, change.target, change.step, str(change.fields["give"]))
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
-        may_read = can_ask() and not (self.session.json or change.position or change.is_imported)
-        is_compared = may_read and change.alters("net_mass_g", "record")
+        is_single = not (change.position or change.is_imported)  # each row of a file would cost a reading
+        is_compared = is_single and change.alters("net_mass_g", "record")
         if is_compared and (warning := _describe_mismatch(self.session, change.after)):
             yield RuleFinding(Notice(warning, is_alarm=True), question=_("Is this mass right?"))
 
@@ -52,7 +52,7 @@ class ExhibitRules(Rules):
         assert give.target is not None, "a step has a record"
         _moves, for_dissolved = check_holder(self.session, give.target)
         fields = {**give.fields, **for_dissolved}
-        if can_ask() and not (self.session.json or self.session.yes or give.position):
+        if self.session.is_answering and not give.position:
             fields["to"] = self._resolve_receiver(str(fields["to"]))
         completed = read_steps(self.session, give.target, "give", [(give.position, fields)])[0]
         self._receiver_check.confirm_outsider(completed)
@@ -84,7 +84,7 @@ class ExhibitRules(Rules):
     def follow_up(self, signed: Sequence[tuple[RecordChange, EntryId]]) -> Iterator[Notice]:
         yield from super().follow_up(signed)
         (change, entry_id), *others = signed
-        if not (change.step or others) and can_ask() and not self.session.json:
+        if not (change.step or others) and can_ask():
             yield Notice("", _("To hand it over: hamkor evidence give {id}").format(id=entry_id.hex()[:7]))
 
 

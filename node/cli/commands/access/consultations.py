@@ -3,11 +3,11 @@
 from keys.errors import UsageError
 from node.api.arguments import LIMIT_MAX
 from node.app.auditing.questions import TimeLimits, ask_who_knew, describe_blind_spots, list_readings
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, Words, add_own_key, add_why, runs
 from node.cli.parsing.options import add_cursor, add_period
 from node.cli.terminal.output import note, print_json
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import print_cut_notice, print_page_notice
 from node.cli.views.readings import print_knowledge, print_readings
 from node.text.cut_list import cut_by_option
@@ -39,7 +39,7 @@ def declare(parser: Parser) -> None:
 
 
 def consultations(
-    session: Session,
+    session: TerminalSession,
     *,
     about: str | None,
     since: str | None,
@@ -68,7 +68,7 @@ def consultations(
     return status
 
 
-def _print_who_knew(session: Session, target: str, period: TimeLimits, limit: int, cursor: int) -> int:
+def _print_who_knew(session: TerminalSession, target: str, period: TimeLimits, limit: int, cursor: int) -> int:
     answer = ask_who_knew(session, target, period, limit=limit, cursor=cursor)
     if session.json:
         readings = [event["reading"] for event in reversed(answer["events"]) if "reading" in event]

@@ -5,13 +5,13 @@ from node.api.calls.erasures import ErasureAnswer
 from node.api.calls.inquiries import RemovedRequest
 from node.api.incomplete import Claim
 from node.api.request import send
-from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.records.erase import erasure_rows, foreign_steps_text, lost_node_lines, old_node_notices, state_line
 from node.cli.parsing.arguments import Parser, add_why, runs
 from node.cli.parsing.options import add_cursor, add_period
 from node.cli.terminal.output import note, print_json, say, say_row
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.erasure_page import print_orders
 from node.cli.views.gaps import print_page_notice
 from node.text.formatting import when, who_of
@@ -31,7 +31,7 @@ def declare(parser: Parser) -> None:
 
 
 def erased(
-    session: Session,
+    session: TerminalSession,
     *,
     id_: str | None,
     all_: bool = False,
@@ -60,7 +60,7 @@ def erased(
     return status
 
 
-def _list_removals(session: Session, request: RemovedRequest) -> int:
+def _list_removals(session: TerminalSession, request: RemovedRequest) -> int:
     """Print each removed entry, and below it who removed it and why."""
     with open_reading(session) as node:
         answer = send(node, request.with_purpose(session.purpose()))

@@ -1,15 +1,17 @@
 """Orders an erasure and prints its outcome, for `hamkor erase` and `hamkor review erase`."""
 
 from keys.errors import UsageError
-from node.app.core.session import Session
+from node.app.core.interaction import notify
 from node.app.records.erase import erase_texts, erase_void_texts
-from node.cli.terminal.output import print_json, say_row
+from node.cli.terminal.output import say_row
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
+from node.cli.views.outcome_json import print_outcome_json
 from node.text.notices import Notice
 
 
 def erase(
-    session: Session,
+    session: TerminalSession,
     *,
     ids: list[str],
     reason: str,
@@ -20,10 +22,11 @@ def erase(
     """Order the erasure, and print the state of the texts afterwards. Exits with 1 if nothing was signed."""
     if bool(ids) == bool(void):
         raise UsageError("give either record ids, or --void with a revoked key")
+    preview = notify if session.json else _print_line
     if void:
-        erasure = erase_void_texts(session, name=void, reason=reason, ground=ground, undo=undo, preview=_print_line)
+        erasure = erase_void_texts(session, name=void, reason=reason, ground=ground, undo=undo, preview=preview)
     else:
-        erasure = erase_texts(session, ids=ids, reason=reason, ground=ground, undo=undo, preview=_print_line)
+        erasure = erase_texts(session, ids=ids, reason=reason, ground=ground, undo=undo, preview=preview)
     if not erasure.ids:
         print_notices(erasure.notices)
         return 1
@@ -31,9 +34,9 @@ def erase(
         for notice in erasure.notices:
             _print_line(notice)
     elif void:
-        print_json({"id": erasure.ids[-1], "closed": erasure.closed_count, "erased": erasure.erased_count})
+        print_outcome_json({"id": erasure.ids[-1], "closed": erasure.closed_count, "erased": erasure.erased_count})
     else:
-        print_json({"id": erasure.ids[-1], "rows": erasure.rows})
+        print_outcome_json({"id": erasure.ids[-1], "rows": erasure.rows})
     return 0
 
 

@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 
 from keys.errors import UsageError
-from node.app.core.session import Session
 from node.app.sealing.reader_lists import (
     NO_SUCH_LIST,
     ReaderListRow,
@@ -14,6 +13,7 @@ from node.app.sealing.reader_lists import (
 from node.cli.parsing.arguments import Parser, add_key, runs
 from node.cli.terminal.output import alarm, bold, note, print_json, say, say_row
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.written import print_delivery
 from node.text.access import describe_crossed_change, reader_lines
 from node.text.i18n import _, translate
@@ -37,7 +37,7 @@ def declare(parser: Parser) -> None:
 
 
 def readers(
-    session: Session, *, name: str | None, add: list[str] | None, remove: list[str] | None, unread: bool
+    session: TerminalSession, *, name: str | None, add: list[str] | None, remove: list[str] | None, unread: bool
 ) -> int:
     """Show lists, or change one. Exits with 1 if there is nothing to show, or the person declines the change."""
     if add or remove:
@@ -59,7 +59,7 @@ def readers(
     return 0 if lists else 1
 
 
-def _print_unreadable(session: Session) -> int:
+def _print_unreadable(session: TerminalSession) -> int:
     """Print who can read the entries that this node cannot open, and return the exit status."""
     rows = count_unreadable_entries(session)
     if session.json:
@@ -70,7 +70,7 @@ def _print_unreadable(session: Session) -> int:
     return 0 if rows else 1
 
 
-def _print_lists(session: Session, lists: Sequence[ReaderListRow]) -> None:
+def _print_lists(session: TerminalSession, lists: Sequence[ReaderListRow]) -> None:
     if session.json:
         print_json({"lists": lists})
         return

@@ -1,10 +1,10 @@
 """`hamkor tell`: share sealed records, with all their steps, with more readers (SPEC.md 13.8)."""
 
-from node.app.core.session import Session
 from node.app.sealing.share import share_records
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
 from node.cli.terminal.output import print_json, say
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.written import print_delivery
 from node.text.i18n import _
 
@@ -20,7 +20,7 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def tell(session: Session, *, ids: list[str], to: list[str]) -> int:
+def tell(session: TerminalSession, *, ids: list[str], to: list[str]) -> int:
     """Share the records. Exits with 1 if the person declines."""
     shared = share_records(session, ids=ids, to=to)
     if not shared.records:

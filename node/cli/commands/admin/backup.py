@@ -7,9 +7,9 @@ from shlex import join
 from keys.errors import LocalError
 from node.app.admin.copy import make_copy
 from node.app.core.files import numbered_paths
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_why, runs
 from node.cli.terminal.output import say
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.bundles import print_copy
 from node.home.command_lines import command_for
 from node.home.layout import SETTINGS
@@ -25,7 +25,7 @@ def declare(parser: Parser) -> None:
     add_why(parser)
 
 
-def backup(session: Session, *, folder: Path) -> int:
+def backup(session: TerminalSession, *, folder: Path) -> int:
     """Put a dated copy of the home into `folder`, and print the command that restores it. Damage gives 1."""
     if (folder / SETTINGS).exists():  # `restore` and `audit` would take the folder itself, and not the newest copy
         raise LocalError("{path} is a node folder or a copy of one; give another folder for backups", path=folder)

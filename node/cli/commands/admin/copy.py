@@ -3,8 +3,8 @@
 from pathlib import Path
 
 from node.app.admin.copy import make_copy
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_why, runs
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.bundles import print_copy
 from node.text.i18n import _
 
@@ -15,5 +15,5 @@ def declare(parser: Parser) -> None:
     add_why(parser)
 
 
-def copy(session: Session, *, folder: Path) -> int:
+def copy(session: TerminalSession, *, folder: Path) -> int:
     return print_copy(session, make_copy(session, folder))

@@ -2,10 +2,10 @@
 
 from pathlib import Path
 
-from node.app.core.session import Session
 from node.app.reading.bundles import write_heads
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -14,7 +14,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("-o", "--output", type=Path, required=True, metavar="FILE")
 
 
-def heads(session: Session, *, output: Path) -> int:
+def heads(session: TerminalSession, *, output: Path) -> int:
     count = write_heads(session.home, output)
     if session.json:
         print_json({"file": str(output), "logs": count})

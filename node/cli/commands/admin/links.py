@@ -2,12 +2,12 @@
 
 from node.api.calls.operating import LinksRequest
 from node.api.request import send
-from node.app.core.session import Session
 from node.cli.terminal.output import print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
-def set_links(session: Session, *, up: bool) -> int:
+def set_links(session: TerminalSession, *, up: bool) -> int:
     """Have the node open or close all its links."""
     answer = send(session, LinksRequest(up=up))
     if session.json:

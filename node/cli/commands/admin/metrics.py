@@ -10,9 +10,9 @@ from node.api.calls.operating import PeersAnswer, PeersRequest
 from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.request import send
 from node.app.core.files import check_target
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, say_lines
+from node.cli.terminal.session import TerminalSession
 from node.client import open_node
 from node.home import Home
 from node.reports.metrics import NodeFacts, render_metrics
@@ -29,7 +29,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("-o", "--output", metavar="FILE", type=Path, help=text)
 
 
-def metrics(session: Session, *, output: Path | None) -> int:
+def metrics(session: TerminalSession, *, output: Path | None) -> int:
     """Print or write the metrics. Exits with 0 even if the node is stopped or unhealthy, since the metrics say that."""
     home = session.home
     status, peers = _ask_node(home)

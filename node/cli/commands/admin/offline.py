@@ -1,13 +1,13 @@
 """`hamkor offline`: close every link until 'online' or a restart."""
 
-from node.app.core.session import Session
 from node.cli.commands.admin.links import set_links
 from node.cli.parsing.arguments import Parser, runs
+from node.cli.terminal.session import TerminalSession
 
 
 def declare(parser: Parser) -> None:
     runs(parser, offline, "hamkor offline")
 
 
-def offline(session: Session) -> int:
+def offline(session: TerminalSession) -> int:
     return set_links(session, up=False)

@@ -9,10 +9,10 @@ from typing import Final
 
 from node.api.calls.operating import PeerRow, PeersAnswer, PeersRequest
 from node.api.request import send
-from node.app.core.session import Session
 from node.app.network.troubles import describe_troubles
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import hanging_lines, print_json, say, say_lines, table
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.bundles import counts_text
 from node.system.clock import wall_ms
 from node.text.formatting import moment
@@ -27,7 +27,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("-v", "--verbose", action="store_true", help=_("also show the traffic of each connection"))
 
 
-def peers(session: Session, *, verbose: bool = False) -> int:
+def peers(session: TerminalSession, *, verbose: bool = False) -> int:
     """List the other nodes. Exits with 0 if any is linked, otherwise with 1."""
     answer = send(session, PeersRequest())
     peer_rows = answer["peers"]

@@ -1,9 +1,9 @@
 """`hamkor reindex`: rebuild the search index; may be interrupted."""
 
 from node.app.admin.reindex import rebuild_index
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -11,7 +11,7 @@ def declare(parser: Parser) -> None:
     runs(parser, reindex, "hamkor reindex")
 
 
-def reindex(session: Session) -> int:
+def reindex(session: TerminalSession) -> int:
     """Rebuild the search index. After an interruption, the next run resumes."""
     entries, counts = rebuild_index(session.home)
     malformed = counts.pop("")

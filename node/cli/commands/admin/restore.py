@@ -8,7 +8,6 @@ from keys.errors import UsageError
 from ledger.authority.evaluate import Authority, Standing
 from node.app.admin.restore import RestoreResult, find_restored_node, next_name, open_copy, read_copy, restore_node
 from node.app.core.interaction import Unranked, can_ask, choose
-from node.app.core.session import Session
 from node.app.enrolment.new_home import NodePlan, check_agency, check_new_node, refuse_home
 from node.cli.commands.enrol.new_node import (
     add_node_options,
@@ -23,6 +22,7 @@ from node.cli.commands.enrol.new_node import (
 )
 from node.cli.parsing.arguments import Parser, add_if_missing, runs
 from node.cli.terminal.output import alarm, note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.bundles import list_fetch_advice
 from node.home import Home, open_home
 from node.home.command_lines import command_for
@@ -41,7 +41,7 @@ def declare(parser: Parser) -> None:
     add_if_missing(parser)
 
 
-def restore(session: Session, *, copy: Path, plan: NodePlan, if_missing: bool = False) -> int:
+def restore(session: TerminalSession, *, copy: Path, plan: NodePlan, if_missing: bool = False) -> int:
     """Make this machine's node from a copy. If the copy is the home, it becomes the node where it is.
 
     Exits with 1 if the node was made but part of the copy was damaged.
@@ -69,9 +69,9 @@ def restore(session: Session, *, copy: Path, plan: NodePlan, if_missing: bool = 
     return int(bool(restored.warnings))
 
 
-def _complete_plan(session: Session, plan: NodePlan, authority: Authority, old_node: Standing | None) -> None:
+def _complete_plan(session: TerminalSession, plan: NodePlan, authority: Authority, old_node: Standing | None) -> None:
     """Fill in the agency, unit and name. The defaults come from the node of which the copy was taken."""
-    agencies, asks = sorted(authority.council.members), can_ask() and not (session.yes or session.json)
+    agencies, asks = sorted(authority.council.members), session.is_answering
     if plan.agency is None and old_node is not None:
         plan.agency = old_node.agency
     elif plan.agency is None and can_ask():
@@ -111,7 +111,9 @@ def _warn_of_settings(copied: Settings, home: Home, plan: NodePlan) -> None:
         note(f"  {remark}")
 
 
-def _print_result(session: Session, home: Home, plan: NodePlan, restored: RestoreResult, lost: Standing | None) -> None:
+def _print_result(
+    session: TerminalSession, home: Home, plan: NodePlan, restored: RestoreResult, lost: Standing | None
+) -> None:
     """Print what was made, and all that remains to do. `lost` is the replaced node, if it is still certified."""
     key_option = ["--key", f"{plan.agency}.key"]
     certify = command_for(home.path, join(["certify", str(home.card_path), *key_option]))

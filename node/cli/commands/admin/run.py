@@ -8,10 +8,10 @@ from keys.keyfile import load_key_file
 from keys.signing import SigningKey
 from keys.translatable import translatable
 from node.app.core.passphrase import read_passphrase
-from node.app.core.session import Session
 from node.app.enrolment.new_home import NO_PASSPHRASE_COST
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import note
+from node.cli.terminal.session import TerminalSession
 from node.home import Home
 from node.home.layout import is_alive, refuse_copy
 from node.home.write_check import is_read_only, why_unwritable
@@ -31,7 +31,7 @@ def declare(parser: Parser) -> None:
     add_signing(parser)
 
 
-def run(session: Session) -> int:
+def run(session: TerminalSession) -> int:
     """Run the node. If it fails under systemd, the reason is passed on for `systemctl status`."""
     try:
         return _run(session)
@@ -40,7 +40,7 @@ def run(session: Session) -> int:
         raise
 
 
-def _run(session: Session) -> int:
+def _run(session: TerminalSession) -> int:
     home = session.home
     if session.found_machine_home and is_service_home(home.path) and not is_supervised():
         raise UsageError("systemd runs this machine's node; start it with: {command}", command=systemctl_line("start"))
@@ -72,7 +72,7 @@ def _run(session: Session) -> int:
     return 0
 
 
-def _unlock_node(session: Session, home: Home) -> tuple[SigningKey, bytes]:
+def _unlock_node(session: TerminalSession, home: Home) -> tuple[SigningKey, bytes]:
     """Return the node's key and its passphrase, which comes from --passphrase-fd, systemd or a prompt."""
     from keys.errors import KeyFileError
     from keys.keyfile import read_cost

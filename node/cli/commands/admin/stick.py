@@ -4,7 +4,6 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from keys.errors import StorageError
-from node.app.core.session import Session
 from node.app.stick.exchange import exchange_with_stick
 from node.app.stick.summary import (
     describe_imported,
@@ -16,6 +15,7 @@ from node.app.stick.summary import (
 from node.app.stick.sync import ExchangeReport
 from node.cli.parsing.arguments import Parser, add_passphrase, runs
 from node.cli.terminal.output import hanging_lines, print_json, red, say_lines
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -25,7 +25,7 @@ def declare(parser: Parser) -> None:
     add_passphrase(parser)
 
 
-def stick(session: Session, *, folder: Path) -> int:
+def stick(session: TerminalSession, *, folder: Path) -> int:
     """Exchange entries with a stick. Exits with 1 if anything was not imported or did not fit.
 
     If no new file could be written, its error is raised after the summary is printed.

@@ -2,9 +2,9 @@
 
 from node.api.calls.operating import UnlinkRequest
 from node.api.request import send
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -14,7 +14,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--undo", action="store_true", help=_("allow connections with this agency again"))
 
 
-def unlink(session: Session, *, agency: str, undo: bool) -> int:
+def unlink(session: TerminalSession, *, agency: str, undo: bool) -> int:
     answer = send(session, UnlinkRequest(agency=agency, undo=undo))
     if session.json:
         print_json(answer)

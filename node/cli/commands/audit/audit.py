@@ -28,12 +28,12 @@ from ledger.storage.lmdb_store import open_lmdb, open_untouched, was_copied_open
 from node.app.auditing.answers import can_check_answers, prepare_check
 from node.app.core.file_input import handed, read_file
 from node.app.core.files import write_new
-from node.app.core.session import Session
 from node.app.reading.settled_store import settled_view
 from node.cli.commands.audit.worker_processes import on_all_cores
 from node.cli.parsing.arguments import Parser, add_passphrase, list_of, runs
 from node.cli.terminal.output import note, print_json
 from node.cli.terminal.progress import ProgressBar
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.audit import print_audit
 from node.home import Home
 from node.home.bundle_import import DAMAGED
@@ -88,7 +88,7 @@ def declare(parser: Parser) -> None:
 
 
 def audit(
-    session: Session,
+    session: TerminalSession,
     *,
     sources: list[Path],
     charter: Path,
@@ -128,7 +128,7 @@ def audit(
     return 0 if report["verdict"] == "sound" else 1
 
 
-def _report_unreadable(session: Session, error: HamkorError) -> int:
+def _report_unreadable(session: TerminalSession, error: HamkorError) -> int:
     if session.json:
         print_json({"verdict": "unreadable", "why": str(error)})
     note(f"hamkor: {_('unreadable: {why}').format(why=' '.join(translate(error.told).split()))}")
@@ -140,7 +140,7 @@ class _AuditRun:
 
     def __init__(
         self,
-        session: Session,
+        session: TerminalSession,
         charter: Charter,
         *,
         sources: list[Path],
@@ -266,7 +266,7 @@ class _AuditRun:
         return (Finding("resumed", None, None, None, description, "", meaning),)
 
 
-def _unlock_reader_key(session: Session, *, key: Path) -> SigningKey:
+def _unlock_reader_key(session: TerminalSession, *, key: Path) -> SigningKey:
     """Unlock the key in --key. A node's key may have no passphrase, and then none is asked for."""
     if read_owner(key).rank == "node" and session.passphrase_fd is None:
         with suppress(KeyFileError):

@@ -10,12 +10,12 @@ from ledger.search.marked_records import record_marks
 from node.api.masking import hide, record_id_of
 from node.app.core.files import check_own
 from node.app.core.input_errors import as_usage_error
-from node.app.core.session import Session
 from node.app.reading.gaps import add_node_faults
 from node.app.reading.purpose import consult
 from node.app.reading.store import open_reader
 from node.cli.parsing.arguments import Parser, add_why, runs
 from node.cli.terminal.output import note, print_json, red, say, table
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.entry_page import entry_line
 from node.cli.views.key_changes import ended_words
 from node.client.offline import up_to_date
@@ -30,7 +30,7 @@ def declare(parser: Parser) -> None:
     add_why(parser)
 
 
-def authority(session: Session, *, at: str | None) -> int:
+def authority(session: TerminalSession, *, at: str | None) -> int:
     """Run `hamkor authority`. Return 1 if --at names no entry."""
     home, marked = session.home, list[EntryId]()
     check_own(home)

@@ -6,9 +6,9 @@ from keys.errors import LocalError, UsageError
 from keys.files import replace_file
 from node.api.calls.checkpoints import CheckpointAnswer, CheckpointRequest, CheckpointsRequest, NoteRequest
 from node.api.request import send
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, command, subcommands
 from node.cli.terminal.output import note, print_json, say, table
+from node.cli.terminal.session import TerminalSession
 from node.requests.status.checkpoint_lines import verdict_text
 from node.text.formatting import when
 from node.text.i18n import _, translate
@@ -52,7 +52,7 @@ def declare(parser: Parser) -> None:
     sub.add_argument("--key", dest="key_only", action="store_true", help=_("print only the key that verifies the note"))
 
 
-def show(session: Session, *, name: str | None) -> int:
+def show(session: TerminalSession, *, name: str | None) -> int:
     """Run `hamkor checkpoint show`, for every node's last checkpoint or one in full. Return 1 if there is none."""
     if not name:
         return _show_all(session)
@@ -66,7 +66,7 @@ def show(session: Session, *, name: str | None) -> int:
     return 0 if answer is not None else 1
 
 
-def _show_all(session: Session) -> int:
+def _show_all(session: TerminalSession) -> int:
     rows = send(session, CheckpointsRequest())
     if session.json:
         print_json(rows)
@@ -124,7 +124,7 @@ def _say_pairs(pairs: list[tuple[str, str]]) -> None:
         say(label.ljust(width) + text)
 
 
-def export(session: Session, *, name: str | None, output: Path | None, old: int | None, key_only: bool) -> int:
+def export(session: TerminalSession, *, name: str | None, output: Path | None, old: int | None, key_only: bool) -> int:
     """Run `hamkor checkpoint export`, which writes a checkpoint as a signed note. Return 1 if there is none."""
     with session.node() as node:
         answer = send(node, CheckpointRequest(name=name or ""))

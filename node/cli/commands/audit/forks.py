@@ -2,9 +2,9 @@
 
 from node.api.calls.logs import ForksRequest
 from node.api.request import send
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -12,7 +12,7 @@ def declare(parser: Parser) -> None:
     runs(parser, forks, "hamkor forks")
 
 
-def forks(session: Session) -> int:
+def forks(session: TerminalSession) -> int:
     """Run `hamkor forks`. Return 1 if no key is known to have forked."""
     rows = send(session, ForksRequest())
     if session.json:

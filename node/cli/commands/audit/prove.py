@@ -15,7 +15,6 @@ from ledger.search.marked_records import record_marks
 from node.app.core.files import check_own, check_target
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import can_ask
-from node.app.core.session import Session
 from node.app.reading.gaps import add_node_faults
 from node.app.reading.purpose import consult
 from node.app.reading.store import open_reader
@@ -23,6 +22,7 @@ from node.cli.commands.audit.await_proof import WAIT_S, await_proof
 from node.cli.commands.audit.sealed_proof import Shown, confirm_disclosure, shown_by_key
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, runs
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.client.offline import up_to_date
 from node.reports.proof import attested_by, erased_by, render_proof, shortfall, step_name, unattested_lines, who
 from node.system.suggested_commands import suggesting_with
@@ -58,7 +58,14 @@ def declare(parser: Parser) -> None:
 
 
 def prove(
-    session: Session, *, id_: str, output: Path, partial: bool, force: bool, steps: str | None, wait: int | None = None
+    session: TerminalSession,
+    *,
+    id_: str,
+    output: Path,
+    partial: bool,
+    force: bool,
+    steps: str | None,
+    wait: int | None = None,
 ) -> int:
     """Run `hamkor prove`. Return 1 and write nothing if too few agencies attest the record, unless `partial`."""
     check_own(home := session.home)
@@ -152,13 +159,15 @@ def _print_unattested(view: Mapping[str, Any]) -> None:
         say(line)
 
 
-def _render_page(session: Session, view: dict[str, Any], file_name: str) -> str:
+def _render_page(session: TerminalSession, view: dict[str, Any], file_name: str) -> str:
     """Return the proof's page. It is read on other computers, so its commands do not name this node's folder."""
     with open_reader(session.home) as ledger, suggesting_with("hamkor {}".format):
         return render_proof(with_units(view, ledger), file_name, _, language())
 
 
-def _build(session: Session, ledger: Ledger, disclosure: Shown, *, steps: str | None) -> tuple[Proof, Charter, str]:
+def _build(
+    session: TerminalSession, ledger: Ledger, disclosure: Shown, *, steps: str | None
+) -> tuple[Proof, Charter, str]:
     """Return the proof without its page, the charter, and the record's handling mark."""
     search, record = up_to_date(session.home, ledger), disclosure.record
     chosen = _select_steps(steps, {*search.steps_of(record), *disclosure.seals} - {record})

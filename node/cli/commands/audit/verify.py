@@ -8,9 +8,9 @@ from keys.errors import HamkorError, LocalError
 from ledger.proof.summary import proof_view, signed_text
 from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file
 from node.app.core.file_input import handed
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, red, say
+from node.cli.terminal.session import TerminalSession
 from node.reports.custody import (
     CUSTODY_APART_TITLE,
     CUSTODY_LIMIT,
@@ -65,7 +65,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--charter", type=Path, required=True, metavar="FILE")
 
 
-def verify(session: Session, *, file: Path, charter: Path) -> int:
+def verify(session: TerminalSession, *, file: Path, charter: Path) -> int:
     """Run `hamkor verify`. Return 0 if proven, 1 if unproven or refused, and 2 for an unreadable proof or charter."""
     try:
         with file.open("rb") as stream:

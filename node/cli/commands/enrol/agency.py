@@ -2,9 +2,9 @@
 
 from pathlib import Path
 
-from node.app.core.session import Session
 from node.cli.commands.enrol.cards import add_card, add_passphrase_command, new_key
 from node.cli.parsing.arguments import Parser, add_if_missing, add_passphrase, command, subcommands
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -32,7 +32,7 @@ def declare(parser: Parser) -> None:
 
 
 def new_agency(
-    session: Session,
+    session: TerminalSession,
     *,
     name: str,
     title: str,

@@ -8,18 +8,18 @@ from node.app.admin.passphrase import change_passphrase
 from node.app.core.file_input import begins
 from node.app.core.files import card_path, read_card, write_new
 from node.app.core.interaction import can_ask
-from node.app.core.session import Session
 from node.app.enrolment.existing import find_existing_key
 from node.app.enrolment.new_key import create_key, roles_of
 from node.cli.parsing.arguments import Commands, add_passphrase, command
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 from protocol.card import Card, encode_card_file
 from protocol.text_form import to_text
 
 
 def new_key(
-    session: Session,
+    session: TerminalSession,
     path: Path,
     rank: str,
     name: str,
@@ -46,7 +46,15 @@ def new_key(
 
 
 def make_key(
-    session: Session, path: Path, rank: str, name: str, agency: str, unit: str, roles: tuple[str, ...], *, kdf: str
+    session: TerminalSession,
+    path: Path,
+    rank: str,
+    name: str,
+    agency: str,
+    unit: str,
+    roles: tuple[str, ...],
+    *,
+    kdf: str,
 ) -> Card:
     """Create a key file and its card, print where the key is, and return the card."""
     card = create_key(session, path, rank, name, agency, unit, roles, kdf=kdf)
@@ -104,7 +112,7 @@ def add_passphrase_command(named: Commands, example: str, *ranks: str) -> None:
     parser.set_defaults(ranks=ranks)
 
 
-def passphrase(session: Session, *, ranks: tuple[str, ...], kdf: str | None) -> int:
+def passphrase(session: TerminalSession, *, ranks: tuple[str, ...], kdf: str | None) -> int:
     """Run `officer passphrase` or `agency passphrase`."""
     path = session.key[0]
     owner = change_passphrase(session, path, *ranks, kdf=kdf)
@@ -117,7 +125,7 @@ def passphrase(session: Session, *, ranks: tuple[str, ...], kdf: str | None) -> 
     return 0
 
 
-def show_card(session: Session, *, card: Path) -> int:
+def show_card(session: TerminalSession, *, card: Path) -> int:
     """Run `agency card` or `officer card`, which shows a card given its file or key file. A lost card is recreated."""
     path: Path = card
     if begins(path, MAGIC):
@@ -137,7 +145,7 @@ def show_card(session: Session, *, card: Path) -> int:
     return 0
 
 
-def _recreate_card(session: Session, path: Path, roles: tuple[str, ...] = ()) -> None:
+def _recreate_card(session: TerminalSession, path: Path, roles: tuple[str, ...] = ()) -> None:
     """Recreate a card from the key file, which lacks only the requested roles and a node's addresses."""
     owner = read_owner(path)
     what = translatable("{name} ({path}), to recreate its card", name=owner.name, path=path)

@@ -15,10 +15,10 @@ from node.app.admin.certify import (
     sign_certificates,
 )
 from node.app.core.interaction import can_ask, confirmed
-from node.app.core.session import Session
 from node.cli.commands.enrol.namesakes import with_own_names
 from node.cli.parsing.arguments import Parser, add_signing, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.exposure import print_sealed_rows
 from node.cli.views.key_changes import say_left_behind
 from node.client import open_node
@@ -61,7 +61,7 @@ def declare(parser: Parser) -> None:
 
 
 def certify(
-    session: Session,
+    session: TerminalSession,
     *,
     cards: list[Path],
     key: Path,

@@ -9,11 +9,11 @@ from node.app.admin.founding import unlock_founder
 from node.app.core.file_input import begins, handed
 from node.app.core.files import read_cards, rewrite, write_new
 from node.app.core.input_errors import as_usage_error
-from node.app.core.session import Session
 from node.app.enrolment.existing import find_existing_charter, refuse_differences
 from node.cli.commands.enrol.threshold import warn_if_unanimous
 from node.cli.parsing.arguments import Parser, add_clock, add_if_missing, add_signing, command, list_of, subcommands
 from node.cli.terminal.output import note, print_json, say, table
+from node.cli.terminal.session import TerminalSession
 from node.system.clock import wall_ms
 from node.text.clock_warnings import check_founding_date
 from node.text.formatting import when
@@ -83,7 +83,7 @@ def declare(parser: Parser) -> None:
 
 
 def draft(
-    session: Session, *, cards: list[Path], network: str, threshold: int, output: Path, if_missing: bool = False
+    session: TerminalSession, *, cards: list[Path], network: str, threshold: int, output: Path, if_missing: bool = False
 ) -> int:
     """Run `hamkor charter draft`, which writes an unsigned charter from the founders' cards."""
     founders = read_cards(cards)
@@ -99,7 +99,7 @@ def draft(
     return _print_charter(session, signed, created=True)
 
 
-def sign(session: Session, *, charter: Path, key: Path, output: Path | None) -> int:
+def sign(session: TerminalSession, *, charter: Path, key: Path, output: Path | None) -> int:
     """Run `hamkor charter sign`, which adds a signature to the file or to a copy of it."""
     signed = _read_charter(charter)
     owner = session.key_owner(key, "agency")
@@ -117,7 +117,7 @@ def sign(session: Session, *, charter: Path, key: Path, output: Path | None) -> 
     return _print_charter(session, signed)
 
 
-def merge(session: Session, *, charters: list[Path], output: Path, if_missing: bool = False) -> int:
+def merge(session: TerminalSession, *, charters: list[Path], output: Path, if_missing: bool = False) -> int:
     """Run `hamkor charter merge`, which combines the signatures of several copies of one charter."""
     first, *others = [_read_charter(path) for path in charters]
     for other in others:
@@ -140,12 +140,12 @@ def merge(session: Session, *, charters: list[Path], output: Path, if_missing: b
     return _print_charter(session, first, created=True)
 
 
-def show_charter(session: Session, *, charter: Path) -> int:
+def show_charter(session: TerminalSession, *, charter: Path) -> int:
     """Run `hamkor charter show`."""
     return _print_charter(session, _read_charter(charter))
 
 
-def verify(session: Session, *, charter: Path) -> int:
+def verify(session: TerminalSession, *, charter: Path) -> int:
     """Run `hamkor charter verify`. Return 0 if all founders have signed, and 1 if a signature is missing or wrong."""
     signed = _read_charter(charter)
     try:
@@ -164,14 +164,14 @@ def verify(session: Session, *, charter: Path) -> int:
     return 0
 
 
-def _print_existing(session: Session, signed: SignedCharter, path: Path) -> int:
+def _print_existing(session: TerminalSession, signed: SignedCharter, path: Path) -> int:
     if session.json:
         return _print_charter(session, signed, created=False)
     say(_("{path} exists already, as requested").format(path=path))
     return 0
 
 
-def _print_charter(session: Session, signed: SignedCharter, text: str = "", **more_json: bool) -> int:
+def _print_charter(session: TerminalSession, signed: SignedCharter, text: str = "", **more_json: bool) -> int:
     """Print a charter, followed by `text`, its form for sending by mail. Return exit status 0."""
     charter = signed.charter
     if session.json:

@@ -27,7 +27,6 @@ from node.app.admin.founding import FoundingKey, check_root_key, draw_root_key, 
 from node.app.core.file_input import all_handed
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, can_ask
-from node.app.core.session import Session
 from node.app.enrolment.existing import find_existing_home, refuse_differences
 from node.app.enrolment.invitation import invitation_of
 from node.app.enrolment.new_home import (
@@ -59,6 +58,7 @@ from node.cli.commands.enrol.threshold import ask_threshold, warn_if_unanimous
 from node.cli.parsing.arguments import Parser, add_clock, add_if_missing, list_of, runs
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.prompt import needed
+from node.cli.terminal.session import TerminalSession
 from node.client.enrolment import hosting
 from node.daemon.links.enrolment_host import Meeting
 from node.home import Home, open_home
@@ -154,7 +154,7 @@ class FoundingPlan(NodePlan):
 
 
 def found(
-    session: Session, *, code: list[str], mail: bool, join: bool, plan: FoundingPlan, if_missing: bool = False
+    session: TerminalSession, *, code: list[str], mail: bool, join: bool, plan: FoundingPlan, if_missing: bool = False
 ) -> int:
     """Run `hamkor found`. Return 1 if the founders did not all see the same words."""
     if if_missing and (existing := find_existing_home(session, plan, None)):
@@ -218,7 +218,7 @@ class _Founder:
     """One founding agency, with its root key unlocked and the key of its first node made."""
 
     def __init__(
-        self, session: Session, signer: SigningKey, owner: KeyOwner, key_path: Path, *, plan: FoundingPlan
+        self, session: TerminalSession, signer: SigningKey, owner: KeyOwner, key_path: Path, *, plan: FoundingPlan
     ) -> None:
         self._session = session
         self._plan = plan
@@ -383,7 +383,7 @@ class _LiveGuests:
 
 
 @contextmanager
-def _host_meeting(session: Session, *, plan: FoundingPlan) -> Iterator[_LiveGuests]:
+def _host_meeting(session: TerminalSession, *, plan: FoundingPlan) -> Iterator[_LiveGuests]:
     """Listen for the other founders during the block, and print the code that they must type."""
     secret = system_entropy(SECRET_BYTES)
     guests = _LiveGuests(Meeting(secret, float("inf"), seats=plan.guests))
@@ -557,17 +557,17 @@ def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
     ask_names(plan=plan)
 
 
-def _settle_threshold(session: Session, plan: FoundingPlan) -> None:
+def _settle_threshold(session: TerminalSession, plan: FoundingPlan) -> None:
     """Warn the host if all agencies would have to agree. If that is only the default, a person may choose otherwise."""
     count = plan.guests + 1
-    may_choose = plan.guests and not plan.threshold and can_ask() and not (session.yes or session.json)
+    may_choose = plan.guests and not plan.threshold and session.is_answering
     if may_choose and is_unanimous(plan.votes_needed, count):
         plan.threshold = ask_threshold(count)
     else:
         warn_if_unanimous(plan.votes_needed, count)
 
 
-def _check_plan(session: Session, plan: FoundingPlan, *, hosts: bool) -> None:
+def _check_plan(session: TerminalSession, plan: FoundingPlan, *, hosts: bool) -> None:
     """Raise now any error in the plan that would otherwise end the founding after all have signed."""
     for address in (*listen_addresses(plan), *plan.announce):
         host_and_port(address)
@@ -587,7 +587,7 @@ def _check_plan(session: Session, plan: FoundingPlan, *, hosts: bool) -> None:
         )
 
 
-def _open_or_create_root_key(session: Session, *, plan: FoundingPlan) -> tuple[SigningKey, KeyOwner, Path]:
+def _open_or_create_root_key(session: TerminalSession, *, plan: FoundingPlan) -> tuple[SigningKey, KeyOwner, Path]:
     """Unlock the agency's root key, or create it if its file does not exist. Return it with its owner and path."""
     path: Path = plan.key or Path(f"{plan.agency}.key")
     if path.exists():

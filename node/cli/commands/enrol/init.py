@@ -3,7 +3,6 @@
 from pathlib import Path
 
 from node.app.core.file_input import handed
-from node.app.core.session import Session
 from node.app.enrolment.existing import find_existing_home
 from node.app.enrolment.new_home import NodePlan, make_node, refuse_home
 from node.cli.commands.enrol.new_node import (
@@ -17,6 +16,7 @@ from node.cli.commands.enrol.new_node import (
 )
 from node.cli.parsing.arguments import Parser, add_if_missing, runs
 from node.cli.terminal.output import print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 from protocol.charter import decode_charter_file
 
@@ -32,7 +32,7 @@ def declare(parser: Parser) -> None:
     add_if_missing(parser)
 
 
-def init(session: Session, *, charter: Path, plan: NodePlan, if_missing: bool = False) -> int:
+def init(session: TerminalSession, *, charter: Path, plan: NodePlan, if_missing: bool = False) -> int:
     """Run `hamkor init`, which creates a node's home, key and card from a charter."""
     if not if_missing:
         refuse_home(session, plan=plan)

@@ -8,12 +8,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from node.app.core.files import rewrite
-from node.app.core.session import Session
 from node.app.enrolment.invitation import invitation_of
 from node.cli.commands.enrol.invite_code import invite_by_code
 from node.cli.commands.enrol.reachability import warn_if_invitation_is_useless
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.home import Home
 from node.home.addresses import announced, host_and_port
 from node.home.layout import refuse_copy
@@ -35,7 +35,7 @@ def declare(parser: Parser) -> None:
     add_signing(parser)
 
 
-def invite(session: Session, *, output: Path | None, text: bool, key: Path | None) -> int:
+def invite(session: TerminalSession, *, output: Path | None, text: bool, key: Path | None) -> int:
     """Run `hamkor invite`, which makes a file (-o), a text (--text) or a code. Return 1 if nobody used the code."""
     home = session.home
     refuse_copy(home)

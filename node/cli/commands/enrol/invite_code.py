@@ -14,13 +14,13 @@ from node.app.admin.acts import sign_acts, unlock_certifier
 from node.app.admin.certify import draft_certificates, find_needed
 from node.app.core.files import numbered_paths, write_new
 from node.app.core.interaction import agreed, can_ask
-from node.app.core.session import Session
 from node.app.enrolment.invitation import invitation_of, own_addresses, own_hosts
 from node.app.enrolment.new_home import import_invitation
 from node.cli.commands.enrol.cards import card_text
 from node.cli.commands.enrol.namesakes import with_own_names
 from node.cli.commands.enrol.reachability import warn_if_invitation_is_useless
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.bundles import print_admitted
 from node.client import Node, open_node
 from node.client.sealed_access import fetch_people
@@ -33,7 +33,7 @@ from protocol.spoken_words import to_words
 _POLL_S: Final = 0.5
 
 
-def invite_by_code(session: Session, home: Home, *, key: Path | None, for_officer: bool = False) -> int:
+def invite_by_code(session: TerminalSession, home: Home, *, key: Path | None, for_officer: bool = False) -> int:
     """Show a code, and wait for the machine that types it. The key is unlocked before anybody is called."""
     with open_node(home) as node:
         if not node.running:
@@ -62,14 +62,14 @@ def invite_by_code(session: Session, home: Home, *, key: Path | None, for_office
             raise
     card = decode_card_file(delivery["file"])
     is_new_node = not status and card.rank == "node" and certifier is not None and certifier.agency == card.agency
-    if is_new_node and can_ask() and not (session.yes or session.json):
+    if is_new_node and session.is_answering:
         with suppress(EOFError, KeyboardInterrupt):  # the node stays certified
             if agreed(_("Stay on the telephone. Create a second code, for an officer's key?")):
                 invite_by_code(session, home, key=key, for_officer=True)
     return status
 
 
-def _print_code(session: Session, home: Home, meeting: VisitAnswer, *, for_officer: bool) -> None:
+def _print_code(session: TerminalSession, home: Home, meeting: VisitAnswer, *, for_officer: bool) -> None:
     words = to_words(meeting["secret"])
     hosts = list(own_hosts(home))
     if session.json:
@@ -109,7 +109,7 @@ def _wait_for_guest(node: Node, secret: bytes) -> VisitorFile | None:
 
 
 def _decide_on_guest(
-    session: Session,
+    session: TerminalSession,
     home: Home,
     node: Node,
     secret: bytes,
@@ -151,7 +151,7 @@ def _decide_on_guest(
     return 0
 
 
-def _take_certificate(session: Session, home: Home, node: Node, secret: bytes, delivery: VisitorFile) -> int:
+def _take_certificate(session: TerminalSession, home: Home, node: Node, secret: bytes, delivery: VisitorFile) -> int:
     """Import the certificate of a guest that certified itself with its agency's key (`setup --key`)."""
     imported = import_invitation(home, decode_invitation(delivery["file"]))
     send(node, VisitRequest(secret=secret, state="done"))
@@ -164,7 +164,7 @@ def _take_certificate(session: Session, home: Home, node: Node, secret: bytes, d
 
 
 def _save_card_for_agency(
-    session: Session, node: Node, secret: bytes, card_file: bytes, certifier: KeyOwner | None
+    session: TerminalSession, node: Node, secret: bytes, card_file: bytes, certifier: KeyOwner | None
 ) -> int:
     """Save a guest's card in a new file, for its agency to certify elsewhere, and say why it was not certified here."""
     card = decode_card_file(card_file)

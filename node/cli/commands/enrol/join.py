@@ -3,10 +3,10 @@
 from pathlib import Path
 
 from node.app.core.file_input import handed
-from node.app.core.session import Session
 from node.app.enrolment.new_home import take_in
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.bundles import print_admitted
 from node.home.layout import SETTINGS, is_alive
 from node.text.i18n import _
@@ -18,7 +18,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("invitation", type=Path)
 
 
-def join(session: Session, *, invitation: Path) -> int:
+def join(session: TerminalSession, *, invitation: Path) -> int:
     """Run `hamkor join`, which imports an invitation's entries and adds its addresses to the settings."""
     home = session.home
     answer, peers = take_in(home, decode_invitation(handed(invitation, "invitation")))

@@ -6,12 +6,12 @@ from ipaddress import ip_address
 from keys.errors import FormatError, UsageError
 from ledger.authority.evaluate import Authority
 from node.app.core.interaction import agreed, can_ask
-from node.app.core.session import Session
 from node.app.enrolment.new_home import NodePlan, node_named, own_key
 from node.app.forms.unit_match import unit_code
 from node.cli.parsing.arguments import add_passphrase
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.prompt import line, needed
+from node.cli.terminal.session import TerminalSession
 from node.client.enrolment import split_address
 from node.home import Home
 from node.home.addresses import PORT, address_of, host_and_port
@@ -71,7 +71,7 @@ def _to_multiaddr(text: str) -> str:
     return address_of(host, port)
 
 
-def confirm_own_node(session: Session) -> None:
+def confirm_own_node(session: TerminalSession) -> None:
     """Warn an account that creates its own node beside the machine's, since it has probably forgotten sudo.
 
     Raises UsageError if the person does not want that.
@@ -91,7 +91,7 @@ def describe_home(home: Home, *, is_new: bool) -> dict[str, object]:
     return {"home": str(home.path), "key": own_key(home), "card": str(home.card_path), "created": is_new}
 
 
-def report_existing_home(session: Session, home: Home) -> int:
+def report_existing_home(session: TerminalSession, home: Home) -> int:
     """Say that --if-missing has found the node, and return exit status 0."""
     if session.json:
         print_json({**describe_home(home, is_new=False), "network_id": home.charter().network_id.hex()})
@@ -111,7 +111,7 @@ def say_where_it_listens(home: Home, plan: NodePlan) -> None:
         say(text.format(port=PORT, kinds=places, path=home.settings_path))
 
 
-def ask_unattended(session: Session, plan: NodePlan) -> None:
+def ask_unattended(session: TerminalSession, plan: NodePlan) -> None:
     """Ask whether the node must start without anybody typing a passphrase, unless an option has settled that."""
     if plan.no_passphrase or session.passphrase_fd is not None or session.yes or session.json or not can_ask():
         return
@@ -192,7 +192,7 @@ def ask_option(name: str, question: str, *, may_be_empty: bool = False) -> str:
     return line(f"  {question} > ") if may_be_empty else needed(question)
 
 
-def say_how_to_run(session: Session, plan: NodePlan) -> None:
+def say_how_to_run(session: TerminalSession, plan: NodePlan) -> None:
     """Print the commands that start the new node, below a sentence that announces them."""
     needs_passphrase = is_service_home(session.home_path) and not plan.no_passphrase
     for text in (*(passphrase_lines() if needs_passphrase else ()), run_command(session)):
@@ -201,7 +201,7 @@ def say_how_to_run(session: Session, plan: NodePlan) -> None:
         say(_("The first command asks for the node's passphrase, and stores it in systemd."))
 
 
-def run_command(session: Session) -> str:
+def run_command(session: TerminalSession) -> str:
     """Return the command that starts the new node."""
     if is_service_home(session.home_path):
         return systemctl_line("enable --now")

@@ -6,7 +6,6 @@ from pathlib import Path
 from keys.errors import HamkorError, LocalError
 from node.app.core.files import card_path, read_card
 from node.app.core.interaction import agreed
-from node.app.core.session import Session
 from node.app.core.typed_text import text_of
 from node.app.enrolment.new_home import authority_in, import_invitation
 from node.app.enrolment.new_key import new_key_path, node_place, roles_of
@@ -14,6 +13,7 @@ from node.app.enrolment.visit import Visit, inviting_agency, why_not_certified
 from node.cli.commands.enrol.cards import make_key, say_card
 from node.cli.terminal.output import alarm, note, say
 from node.cli.terminal.prompt import line
+from node.cli.terminal.session import TerminalSession
 from node.client.sealed_access import fetch_people
 from node.text.i18n import _, translate
 from protocol.card import decode_card_file
@@ -22,7 +22,7 @@ from protocol.invitation import decode_invitation
 
 
 def ask_for_key(
-    session: Session,
+    session: TerminalSession,
     agency: str,
     unit: str,
     *,
@@ -39,7 +39,7 @@ def ask_for_key(
     return send_card(session, path, in_call=in_call)
 
 
-def waiting_key(session: Session, name: str | None) -> Path | None:
+def waiting_key(session: TerminalSession, name: str | None) -> Path | None:
     """Return an uncertified key of this account, and of this name if one is given, whose card is to be sent now."""
     try:
         with session.node() as node:
@@ -54,7 +54,7 @@ def waiting_key(session: Session, name: str | None) -> Path | None:
     return None
 
 
-def send_card(session: Session, key_path: Path, *, in_call: bool = False) -> int:
+def send_card(session: TerminalSession, key_path: Path, *, in_call: bool = False) -> int:
     """Send a key's card to its agency with a code, or else print it as text. Return 1 if the agency refuses.
 
     `in_call` means that the agency is already on the telephone.
@@ -81,7 +81,7 @@ def send_card(session: Session, key_path: Path, *, in_call: bool = False) -> int
     return int(state == "refused")
 
 
-def _send_card_by_code(session: Session, card_file: bytes) -> str:
+def _send_card_by_code(session: TerminalSession, card_file: bytes) -> str:
     """Ask for a code until one works. Return how the visit ended, or "" if the user has no code."""
     typed = proxy = ""
     with suppress(HamkorError):  # an officer's machine may have no node
@@ -96,7 +96,7 @@ def _send_card_by_code(session: Session, card_file: bytes) -> str:
     return ""
 
 
-def _deliver_card(session: Session, visit: Visit, card_file: bytes) -> str:
+def _deliver_card(session: TerminalSession, visit: Visit, card_file: bytes) -> str:
     """Check that the code is for this network, send the card, and return the state in which the visit ended."""
     offered = visit.ask().file
     if offered is None or not offered.startswith(b"hamkor invitation "):

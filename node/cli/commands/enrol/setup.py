@@ -13,7 +13,6 @@ from ledger.authority.evaluate import Authority
 from node.app.admin.founding import certify_new_node, finish_setup
 from node.app.core.file_input import handed
 from node.app.core.interaction import Likeliest, Unranked, agreed, can_ask, choose
-from node.app.core.session import Session
 from node.app.enrolment.existing import find_existing_home
 from node.app.enrolment.new_home import NodePlan, authority_in, new_home, refuse_home, take_in
 from node.app.enrolment.visit import Visit, inviting_agency, why_not_certified
@@ -35,6 +34,7 @@ from node.cli.commands.enrol.new_node import (
 from node.cli.commands.enrol.officer_key import ask_for_key
 from node.cli.parsing.arguments import Parser, add_clock, add_if_missing, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.home import Home
 from node.home.addresses import address_of
 from node.system.systemd import is_service_home
@@ -61,7 +61,7 @@ def declare(parser: Parser) -> None:
     add_if_missing(parser)
 
 
-def setup(session: Session, *, invitation: list[str], plan: NodePlan, if_missing: bool = False) -> int:
+def setup(session: TerminalSession, *, invitation: list[str], plan: NodePlan, if_missing: bool = False) -> int:
     """Run `hamkor setup`, asking for missing options. Return 1 if it is the wrong network or the host refuses."""
     words: list[str] = invitation
     may_exist = if_missing and Home(session.new_home_path).settings_path.exists()
@@ -90,7 +90,7 @@ def setup(session: Session, *, invitation: list[str], plan: NodePlan, if_missing
     return 0
 
 
-def _set_up_by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
+def _set_up_by_code(session: TerminalSession, visit: Visit, *, plan: NodePlan) -> int:
     """Create the node with the invitation from a host, and wait for the host to certify it. Return the exit status."""
     answer = visit.ask()
     if answer.file is None:
@@ -119,7 +119,7 @@ def _set_up_by_code(session: Session, visit: Visit, *, plan: NodePlan) -> int:
     return int(answer.state == "refused")
 
 
-def _offer_key(session: Session, plan: NodePlan) -> None:
+def _offer_key(session: TerminalSession, plan: NodePlan) -> None:
     """Offer to make an officer's key while the agency is on the telephone, and say how to run the node."""
     is_own = not is_service_home(session.home_path)  # otherwise root is typing, and the key would belong to root
     if not can_ask() or session.yes or session.passphrase_fd is not None or session.key_option or not is_own:
@@ -159,7 +159,7 @@ def announce(own_host: str, *, plan: NodePlan) -> None:
 
 
 def _create_node(
-    session: Session,
+    session: TerminalSession,
     invitation: Invitation,
     also: list[str] | None = None,
     *,
@@ -215,7 +215,7 @@ def _ask_agency(names: list[str], authority: Authority, inviting: str) -> str:
             return agency
 
 
-def _say_what_to_send(session: Session, file: bytes, *, plan: NodePlan) -> None:
+def _say_what_to_send(session: TerminalSession, file: bytes, *, plan: NodePlan) -> None:
     if session.key_option is None:
         say(
             _("The node {name} is created. Now send this text to {agency}, where they run: {command}").format(

@@ -12,10 +12,10 @@ from node.app.admin.desk import plan_desk, sign_desk
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.hits.queries import load_desks
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import hanging_lines, note, print_json, say_lines
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.written import print_delivery
 from node.client.sealed_access import fetch, fetch_people
 from node.text.i18n import _
@@ -45,7 +45,7 @@ def declare(parser: Parser) -> None:
     add_signing(parser)
 
 
-def desk(session: Session, *, phone: str | None, unit: str | None, round_: int | None, key: Path | None) -> int:
+def desk(session: TerminalSession, *, phone: str | None, unit: str | None, round_: int | None, key: Path | None) -> int:
     """List the desks, or set up the agency's. Exits with 1 if no agency has a desk, or the person declines."""
     with session.node() as node:
         sealed = fetch(session.home, node, ())
@@ -79,7 +79,11 @@ def desk(session: Session, *, phone: str | None, unit: str | None, round_: int |
 
 
 def _confirm_desk(
-    session: Session, people: People, new_desk: AgencyDesk, old_desk: AgencyDesk | None, certificate: Certify | None
+    session: TerminalSession,
+    people: People,
+    new_desk: AgencyDesk,
+    old_desk: AgencyDesk | None,
+    certificate: Certify | None,
 ) -> bool:
     """Explain what follows from making this unit the desk, and return whether the person agrees."""
     if old_desk is not None and old_desk.circle == new_desk.circle and certificate is None:
@@ -112,7 +116,7 @@ def _member_names(people: People, agency_desk: AgencyDesk, rank: str) -> list[st
     return sorted({standing.name for standing in standings if standing.rank == rank})
 
 
-def _print_desks(session: Session, people: People, desks: Mapping[str, AgencyDesk]) -> None:
+def _print_desks(session: TerminalSession, people: People, desks: Mapping[str, AgencyDesk]) -> None:
     if session.json:
         rows: list[Value] = [
             {

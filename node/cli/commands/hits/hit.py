@@ -6,13 +6,13 @@ from typing import Final
 
 from keys.errors import IndexBehindError, UsageError
 from ledger.hits.forms import forms_of, list_texts, unique_selectors
-from node.app.core.session import Session
 from node.app.core.typed_text import text_of
 from node.app.hits.ask import ask_agencies, describe_compared, read_typed_target
 from node.app.hits.summaries import is_answered
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
 from node.cli.terminal.output import hanging_lines, print_json, say, say_lines
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.hit_lines import answer_lines, on_record_lines
 from node.text.formatting import abbreviate_list
 from node.text.i18n import _
@@ -64,7 +64,7 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def hit(session: Session, *, options: HitOptions) -> int:
+def hit(session: TerminalSession, *, options: HitOptions) -> int:
     """Ask, and print the answers.
 
     Exits with 0 on a hit, which includes a colleague's target and an alert in force; with 9 while some agency has not

@@ -2,7 +2,6 @@
 
 from node.api.incomplete import Claim
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.hits.decisions import approve, drop_targets, find_approvable, find_kept_targets
 from node.app.hits.keeping import follow_outdated_records
 from node.app.hits.news import mark_seen
@@ -11,6 +10,7 @@ from node.app.hits.summaries import approval_notice, review_notices
 from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.terminal.output import alarm, bold, note, print_json, say, say_lines
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import count_masked, print_cut_notice
 from node.cli.views.hit_lines import target_lines, waiting_lines
 from node.cli.views.written import print_delivery
@@ -37,7 +37,7 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def hits(session: Session, *, words: list[str], agree: bool, drop: bool, limit: int) -> int:
+def hits(session: TerminalSession, *, words: list[str], agree: bool, drop: bool, limit: int) -> int:
     """List, approve or drop targets. Exits with 1 if there is nothing to show, or nothing was signed."""
     with session.node() as node:
         if agree:
@@ -76,7 +76,7 @@ def hits(session: Session, *, words: list[str], agree: bool, drop: bool, limit: 
     return 0 if rows or waiting else 1
 
 
-def _approve_waiting(session: Session, node: Node, words: list[str]) -> int:
+def _approve_waiting(session: TerminalSession, node: Node, words: list[str]) -> int:
     groups = find_approvable(session, node, words)
     if not groups:
         note(_("nothing is waiting for your approval"))
@@ -86,7 +86,7 @@ def _approve_waiting(session: Session, node: Node, words: list[str]) -> int:
     return _print_decision(session, node, approve(session, node, groups), _("approved"))
 
 
-def _drop_kept(session: Session, node: Node, words: list[str]) -> int:
+def _drop_kept(session: TerminalSession, node: Node, words: list[str]) -> int:
     watched_targets = find_kept_targets(session, node, words)
     if not watched_targets.rows:
         note(_("no watched target matches these words"))
@@ -98,7 +98,7 @@ def _drop_kept(session: Session, node: Node, words: list[str]) -> int:
     )
 
 
-def _print_decision(session: Session, node: Node, written: WriteResult, outcome: str) -> int:
+def _print_decision(session: TerminalSession, node: Node, written: WriteResult, outcome: str) -> int:
     """Print what was signed and whether it was sent, and return the exit status."""
     print_notices(written.notices)
     if written.is_declined:

@@ -3,13 +3,13 @@
 from pathlib import Path
 
 from keys.errors import StorageError, UsageError
-from node.app.core.session import Session
 from node.app.reading.bundles import export_bundle
 from node.app.tables.export_formats import FORMATS, format_of
 from node.app.tables.export_table import export_records
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, list_of, runs
 from node.cli.terminal.output import print_json, say
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -48,7 +48,7 @@ def declare(parser: Parser) -> None:
 
 
 def export(
-    session: Session,
+    session: TerminalSession,
     *,
     file: Path,
     words: list[str],
@@ -79,7 +79,13 @@ def export(
 
 
 def export_table(
-    session: Session, *, file: Path, words: list[str], format_: str, released: bool = False, sealed: bool = False
+    session: TerminalSession,
+    *,
+    file: Path,
+    words: list[str],
+    format_: str,
+    released: bool = False,
+    sealed: bool = False,
 ) -> int:
     """Write the records that match a query. Exits with 1 if there are none, and with 6 if the store is damaged."""
     table = export_records(session, file, " ".join(words), format_, sealed=sealed, released=released)

@@ -2,12 +2,12 @@
 
 from pathlib import Path
 
-from node.app.core.session import Session
 from node.app.tables.import_file import import_with_map
 from node.app.tables.importing.options import ImportOptions
-from node.cli.commands.import_export.importing import named_file, print_import
+from node.cli.commands.import_export.importing import named_file, print_import, with_consent
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.parsing.options import add_import_options
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -25,7 +25,8 @@ def declare(parser: Parser) -> None:
     add_import_options(parser)
 
 
-def import_csv(session: Session, *, file: Path, options: ImportOptions) -> int:
+def import_csv(session: TerminalSession, *, file: Path, options: ImportOptions) -> int:
     """Import the rows that were not imported before. Exits with 1 if any row was refused."""
     with named_file(file) as (path, file_name):
-        return print_import(session, import_with_map(session, path, file_name, options), options)
+        result = import_with_map(session, path, file_name, with_consent(session, options))
+        return print_import(session, result, options)

@@ -5,24 +5,26 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 from shlex import join
 
 from keys.errors import LocalError, UsageError
 from keys.translatable import translatable
-from node.app.core.session import Session
 from node.app.tables.column_maps import written_map
 from node.app.tables.import_file import import_records, retract_import
 from node.app.tables.importing.options import ImportOptions, ImportResult, RowWithRecord
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.bundles import print_admitted
+from node.cli.views.outcome_json import print_outcome_json
 from node.home.command_lines import command_for
 from node.text.i18n import _
 from protocol.codec import Value
 
 
-def import_file(session: Session, *, file: Path | None, undo: str | None, options: ImportOptions) -> int:
+def import_file(session: TerminalSession, *, file: Path | None, undo: str | None, options: ImportOptions) -> int:
     if undo is not None:
         return undo_import(session, undo, options=options)
     if file is None:
@@ -33,13 +35,18 @@ def import_file(session: Session, *, file: Path | None, undo: str | None, option
         return import_bundle(session, file=file)
     with named_file(file) as (path, file_name):
         try:
-            result = import_records(session, path, file_name, options)
+            result = import_records(session, path, file_name, with_consent(session, options))
         except LocalError as error:
             raise _explain_stick_file(session, file, error) from None
         return print_import(session, result, options)
 
 
-def _explain_stick_file(session: Session, file: Path, error: LocalError) -> LocalError:
+def with_consent(session: TerminalSession, options: ImportOptions) -> ImportOptions:
+    """Return the options with the second meaning that --yes has for an import: the source is not cut off."""
+    return replace(options, confirms_retractions=session.yes)
+
+
+def _explain_stick_file(session: TerminalSession, file: Path, error: LocalError) -> LocalError:
     """Return `error`, or better advice with the same exit status if `hamkor stick` wrote the file."""
     from node.app.stick.folder import has_our_name  # imported late: only a failed import needs it
 
@@ -50,7 +57,7 @@ def _explain_stick_file(session: Session, file: Path, error: LocalError) -> Loca
     return UsageError(text) if isinstance(error, UsageError) else LocalError(text)
 
 
-def import_bundle(session: Session, *, file: Path) -> int:
+def import_bundle(session: TerminalSession, *, file: Path) -> int:
     from node.app.reading.bundles import admit_bundle  # imported late: it loads what runs a stopped node
 
     answer = admit_bundle(session, file)
@@ -61,11 +68,11 @@ def import_bundle(session: Session, *, file: Path) -> int:
     return 0
 
 
-def undo_import(session: Session, name: str, *, options: ImportOptions) -> int:
+def undo_import(session: TerminalSession, name: str, *, options: ImportOptions) -> int:
     """Retract what the officer's agency imported from the file `name`. Exits with 1 if nothing was retracted."""
     count = len(retract_import(session, name, is_dry_run=options.dry_run))
     if session.json:
-        print_json({"file": name, "retracted": count})
+        print_outcome_json({"file": name, "retracted": count})
     elif options.dry_run:
         say(_("{count} records from {file} would be retracted; nothing was signed").format(count=count, file=name))
     else:
@@ -73,14 +80,14 @@ def undo_import(session: Session, name: str, *, options: ImportOptions) -> int:
     return 0 if count else 1
 
 
-def print_import(session: Session, result: ImportResult, options: ImportOptions) -> int:
+def print_import(session: TerminalSession, result: ImportResult, options: ImportOptions) -> int:
     """Print the outcome of an import. Return 1 if rows were refused or have changed, or the person stopped."""
     if result.declined_map is not None:
         note(_("nothing was written; edit this column map, and give it with --map:"))
         say(written_map(result.declined_map).rstrip())
         return 1
     if session.json:
-        print_json(
+        print_outcome_json(
             {
                 "rows": result.counts.rows,
                 "written": result.written,
@@ -99,7 +106,8 @@ def print_import(session: Session, result: ImportResult, options: ImportOptions)
                 "left_out": [row._asdict() for row in result.left_out],
                 "left_out_counts": dict(result.left_out_counts),
                 "warnings": [warning.text for warning in result.warnings],
-            }
+            },
+            result.notices,
         )
     else:
         print_notices(result.notices)

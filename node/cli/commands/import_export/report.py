@@ -10,11 +10,11 @@ from ledger.search.language.periods import parse_period
 from node.app.analysis.report import gather_report
 from node.app.core.files import check_target, numbered_paths
 from node.app.core.interaction import can_ask
-from node.app.core.session import Session
 from node.app.reading.freshness import warn_if_stale
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say
 from node.cli.terminal.prompt import line
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import count_masked
 from node.reports.paper import no_match_warning, paper_lines, render_paper
 from node.reports.seizures import render_report
@@ -44,7 +44,9 @@ def declare(parser: Parser) -> None:
     add_own_key(parser)
 
 
-def report(session: Session, *, words: list[str], output: Path | None, sealed: bool = False, full: bool = False) -> int:
+def report(
+    session: TerminalSession, *, words: list[str], output: Path | None, sealed: bool = False, full: bool = False
+) -> int:
     """Write the report as one self-contained HTML file, and print a summary of it."""
     is_new, output = output is None, output or _unused_file_name()
     check_target(output)

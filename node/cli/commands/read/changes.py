@@ -4,10 +4,10 @@ import sys
 from pathlib import Path
 
 from node.api.incomplete import FAULTS
-from node.app.core.session import Session
 from node.app.feed.following import read_changes
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import print_json
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import StreamDoubts
 from node.text.i18n import _
 
@@ -23,7 +23,7 @@ def declare(parser: Parser) -> None:
     add_passphrase(parser)
 
 
-def changes(session: Session, *, since: str, type_: str, follow: bool, own: bool) -> int:
+def changes(session: TerminalSession, *, since: str, type_: str, follow: bool, own: bool) -> int:
     """Print one page of JSON on each line."""
     types, doubts = type_.replace(",", " ").split(), StreamDoubts(session.coverage, FAULTS)
     for page in read_changes(session, since, types, follow=follow, with_own=own, before_wait=doubts.print_new):

@@ -3,10 +3,10 @@
 from collections.abc import Sequence
 from pathlib import Path
 
-from node.app.core.session import Session
 from node.app.records.attachments import AttachedFile, failure_notice, fetch_files
 from node.cli.parsing.arguments import Parser, add_id, add_own_key, add_why, runs
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.files.names import safe_name
 from node.text.i18n import _
 
@@ -27,7 +27,7 @@ def declare(parser: Parser) -> None:
     add_own_key(parser)
 
 
-def fetch(session: Session, *, id_: str, output: Path | None, name: str | None, wait: int) -> int:
+def fetch(session: TerminalSession, *, id_: str, output: Path | None, name: str | None, wait: int) -> int:
     """Fetch the files. Exits with 1 if some part did not arrive in time, or with the status of a file's error."""
     fetched = fetch_files(session, id_, folder=output, name=name, wait_s=wait)
     if session.json:

@@ -9,7 +9,6 @@ from itertools import groupby
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.search import SearchMatch
 from node.api.incomplete import STATUS
-from node.app.core.session import Session
 from node.app.core.typed_text import text_of
 from node.app.reading.freshness import warn_if_stale
 from node.app.reading.reader import describe_partial_match, open_reading
@@ -29,6 +28,7 @@ from node.cli.terminal.output import (
 )
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.row_lines import hit_line
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import count_masked, print_cut_notice
 from node.client import Node
 from node.client.searches import find_phrase_query
@@ -66,7 +66,7 @@ def declare(parser: Parser) -> None:
 
 
 def find(
-    session: Session, *, words: list[str], limit: int, format_: str, save: str | None, partly: bool = False
+    session: TerminalSession, *, words: list[str], limit: int, format_: str, save: str | None, partly: bool = False
 ) -> int:
     """Print the records that match. Exit with 1 if none does, and with 9 if not everything could be searched."""
     text = text_of(words, _("Plate, phone or name?"))
@@ -119,7 +119,7 @@ def find(
     return 0 if outcome.matches or (partly and outcome.partial_matches) else 1
 
 
-def _load_linked_alerts(session: Session, node: Node, query: str) -> list[tuple[str, SearchMatch]]:
+def _load_linked_alerts(session: TerminalSession, node: Node, query: str) -> list[tuple[str, SearchMatch]]:
     """Return the alerts on what is linked to the plate, phone or person that a query names, each with a heading."""
     from node.app.analysis.dossier import load_dossier  # imported late: programs need none of it
     from node.app.analysis.linked_alerts import find_linked_alerts
@@ -131,7 +131,7 @@ def _load_linked_alerts(session: Session, node: Node, query: str) -> list[tuple[
     ]
 
 
-def _explain_empty(session: Session, node: Node, query: str, limit: int) -> list[Notice]:
+def _explain_empty(session: TerminalSession, node: Node, query: str, limit: int) -> list[Notice]:
     if " " not in query:
         return []
     from node.app.records.empty_answer import explain_empty_search  # imported late: it loads the search code

@@ -1,10 +1,10 @@
 """`hamkor history`: who changed which field when, and its earlier value."""
 
-from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.records.history import load_history
 from node.cli.parsing.arguments import Parser, add_id, add_own_key, add_why, runs
 from node.cli.terminal.output import hanging_lines, print_json, red, say, say_lines
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import print_not_found
 from node.system.clock import wall_ms
 from node.text.record_state import state_sentences
@@ -17,7 +17,7 @@ def declare(parser: Parser) -> None:
     add_own_key(parser)
 
 
-def history(session: Session, *, id_: str) -> int:
+def history(session: TerminalSession, *, id_: str) -> int:
     """Print who changed which field of a record when. Exit with 1 if the record is not here."""
     with open_reading(session) as node:
         outcome = load_history(session, node, id_)

@@ -8,10 +8,10 @@ from node.api.arguments import LIMIT_MAX
 from node.api.calls.logs import FollowLogRequest, LogRequest, LogRow
 from node.api.incomplete import Claim
 from node.app.auditing.questions import TimeLimits, ask_what_key_did
-from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.entry_page import entry_line
 from node.cli.views.gaps import count_masked, print_cut_notice, print_page_notice
 from node.cli.views.readings import print_readings
@@ -56,7 +56,7 @@ def declare(parser: Parser) -> None:
 
 
 def log(
-    session: Session,
+    session: TerminalSession,
     *,
     key: str | None,
     limit: int,
@@ -102,7 +102,7 @@ def _has_entries(node: Node, key: str | None, cursor: int) -> bool:
     return bool(request.send(node, LogRequest(limit=1, key=key or None, cursor=cursor, plain=True))["entries"])
 
 
-def _print_period(session: Session, key: str, period: TimeLimits, limit: int, cursor: int) -> int:
+def _print_period(session: TerminalSession, key: str, period: TimeLimits, limit: int, cursor: int) -> int:
     """Print what one person wrote and read in a period."""
     answer = ask_what_key_did(session, key, period, limit=limit, cursor=cursor)
     readings = answer["readings"]
@@ -130,7 +130,7 @@ def _read_cursor_or_time(word: str) -> int | str:
         return word
 
 
-def _print_entry(session: Session, entry: LogRow) -> None:
+def _print_entry(session: TerminalSession, entry: LogRow) -> None:
     if session.json:
         print_json(entry)
     else:

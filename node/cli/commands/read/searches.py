@@ -1,10 +1,10 @@
 """`hamkor searches`: list or delete saved searches."""
 
 from node.app.core.officer_files import saved_searches
-from node.app.core.session import Session
 from node.app.records.find import forget_search
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, table
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -13,7 +13,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--forget", metavar="NAME")
 
 
-def searches(session: Session, *, forget: str | None) -> int:
+def searches(session: TerminalSession, *, forget: str | None) -> int:
     """List the saved searches and exit with 1 if there are none; or delete the one named `forget`."""
     if forget:
         forget_search(session.home, forget)

@@ -1,10 +1,10 @@
 """`hamkor show`: show a record's current state, and what happened to it."""
 
-from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.records.show import load_entry
 from node.cli.parsing.arguments import Parser, add_id, add_own_key, add_why, runs
 from node.cli.terminal.output import print_json
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.entry_page import entry_page
 from node.cli.views.gaps import print_not_found
 from node.system.clock import wall_ms
@@ -19,7 +19,7 @@ def declare(parser: Parser) -> None:
     add_own_key(parser)
 
 
-def show(session: Session, *, id_: str, all_: bool = False) -> int:
+def show(session: TerminalSession, *, id_: str, all_: bool = False) -> int:
     """Print a record or any other entry. Exit with 1 if it is not here."""
     with open_reading(session) as node:
         outcome = load_entry(session, node, id_)

@@ -3,13 +3,13 @@
 from decimal import Decimal
 
 from node.api.calls.seizures import StatsRow
-from node.app.core.session import Session
 from node.app.reading.gaps import nothing_notice
 from node.app.reading.reader import open_reading
 from node.app.records.stats import count_seizures
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, list_of, runs
 from node.cli.terminal.output import print_json, table
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.labels import code_text, unit_text
@@ -30,7 +30,7 @@ def declare(parser: Parser) -> None:
     add_own_key(parser)
 
 
-def stats(session: Session, *, words: list[str], by: str) -> int:
+def stats(session: TerminalSession, *, words: list[str], by: str) -> int:
     """Print a table of seizures by substance, region, month, agency or unit. Exit with 1 if there are none."""
     with open_reading(session) as node:
         outcome = count_seizures(session, node, " ".join(words), by=by)

@@ -3,9 +3,9 @@
 from collections.abc import Iterator, Mapping
 from typing import Any, cast
 
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say, table
+from node.cli.terminal.session import TerminalSession
 from node.text.field_lines import lines_of
 from node.text.i18n import _
 from protocol.codec import Value
@@ -17,7 +17,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("type", nargs="?")
 
 
-def types(session: Session, *, type_: str | None) -> int:
+def types(session: TerminalSession, *, type_: str | None) -> int:
     """List the types of records, or describe one in full."""
     if type_ is None:
         schemas = {name: type_schema(name) for name in type_names()}

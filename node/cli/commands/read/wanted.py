@@ -8,10 +8,10 @@ from pathlib import Path
 
 from node.api.calls.changes import Wanted, WantedTarget
 from node.api.incomplete import FAULTS, REASONS
-from node.app.core.session import Session
 from node.app.feed.following import read_wanted
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import bold, hanging_lines, note, print_json, say, say_lines
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import StreamDoubts
 from node.system.clock import wall_ms
 from node.text.formatting import when
@@ -27,7 +27,7 @@ def declare(parser: Parser) -> None:
     add_passphrase(parser)
 
 
-def wanted(session: Session, *, follow: bool) -> int:
+def wanted(session: TerminalSession, *, follow: bool) -> int:
     """Print the list. Exit with 1 if it is empty."""
     is_empty, doubts = True, StreamDoubts(session.coverage, FAULTS if session.json else REASONS)
     for listed in read_wanted(session, follow=follow, before_wait=doubts.print_new):

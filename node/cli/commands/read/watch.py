@@ -14,7 +14,6 @@ from node.api.calls.teamwork import OperationRow
 from node.api.incomplete import REASONS, Claim, Coverage
 from node.api.request import follow, send
 from node.app.core.interaction import can_ask
-from node.app.core.session import Session
 from node.app.reading.freshness import check_freshness
 from node.app.reading.reader import open_reading
 from node.app.records.find import read_search
@@ -22,6 +21,7 @@ from node.app.teamwork.inbox import InboxRow, OfficerInbox, inbox_row, load_inbo
 from node.cli.parsing.arguments import Parser, add_why, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say_lines, screen_height
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.change_lines import change_lines
 from node.cli.views.gaps import StreamDoubts, doubt_lines
 from node.cli.views.news_lines import describe_unopened, news_line, news_lines, pressing_sections, print_sections
@@ -40,7 +40,7 @@ def declare(parser: Parser) -> None:
     add_why(parser)
 
 
-def watch(session: Session, *, words: list[str]) -> int:
+def watch(session: TerminalSession, *, words: list[str]) -> int:
     """Print new matches as they arrive, and later changes to them, until interrupted."""
     if not words and not session.json:
         return _watch_inbox(session)
@@ -70,7 +70,7 @@ def _print_doubts(coverage: Coverage, warning: IndexLagItem) -> None:
     print_notices(doubt_lines(coverage))
 
 
-def _watch_inbox(session: Session) -> int:
+def _watch_inbox(session: TerminalSession) -> int:
     """Print what concerns the officer as it arrives, and ring the bell.
 
     It is not marked as read: nobody may be looking.
@@ -141,7 +141,7 @@ def _drop_printed(inbox: OfficerInbox, printed_ids: set[str]) -> OfficerInbox:
     )
 
 
-def _print_match(session: Session, node: Node, match: SearchMatch) -> None:
+def _print_match(session: TerminalSession, node: Node, match: SearchMatch) -> None:
     """Print a new record, or the matching steps that were added to a record, as `news` does."""
     row = inbox_row(match)
     if match["matched"] and not match.get("masked"):

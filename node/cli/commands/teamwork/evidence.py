@@ -8,7 +8,6 @@ from node.api.calls.teamwork import CustodyAnswer, CustodyMove, CustodyRequest, 
 from node.api.row_duties import holder, pending_gives
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.teamwork.exhibits import (
     begin_calling_off,
     begin_taking,
@@ -35,6 +34,7 @@ from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_sign
 from node.cli.terminal.output import note, say_lines, say_row, terminal_width
 from node.cli.terminal.prompt import needed
 from node.cli.terminal.row_lines import warning_lines
+from node.cli.terminal.session import TerminalSession
 from node.system.clock import wall_ms
 from node.text.formatting import fit, masked_text, when, who_of
 from node.text.i18n import _
@@ -120,7 +120,7 @@ def _add_key(parser: argparse.ArgumentParser) -> None:
     add_signing(parser)
 
 
-def evidence_menu(session: Session) -> int | WriteResult:
+def evidence_menu(session: TerminalSession) -> int | WriteResult:
     """Ask what the officer wants to do. This is `evidence` alone at a terminal."""
     options = (_("register an exhibit"), _("hand over an exhibit"), _("accept an exhibit"), _("show the list"))
     calling_off = (_("withdraw a handover"), _("decline an exhibit"))
@@ -140,7 +140,7 @@ def evidence_menu(session: Session) -> int | WriteResult:
 
 
 def evidence_give(
-    session: Session,
+    session: TerminalSession,
     *,
     id_: str | None,
     to: str | None,
@@ -160,7 +160,7 @@ def evidence_give(
 
 
 def evidence_take(
-    session: Session,
+    session: TerminalSession,
     *,
     id_: str | None,
     remark: str | None,
@@ -178,22 +178,22 @@ def evidence_take(
     return take_exhibit(session, handover, ask_condition(seal, mass), option_fields(fields, remark=remark))
 
 
-def evidence_withdraw(session: Session, *, id_: str | None, reason: str | None) -> WriteResult:
+def evidence_withdraw(session: TerminalSession, *, id_: str | None, reason: str | None) -> WriteResult:
     return _call_off(session, id_, "recall", reason)
 
 
-def evidence_decline(session: Session, *, id_: str | None, reason: str | None) -> WriteResult:
+def evidence_decline(session: TerminalSession, *, id_: str | None, reason: str | None) -> WriteResult:
     return _call_off(session, id_, "reject", reason)
 
 
-def _call_off(session: Session, id_: str | None, step: str, reason: str | None) -> WriteResult:
+def _call_off(session: TerminalSession, id_: str | None, step: str, reason: str | None) -> WriteResult:
     handover = begin_calling_off(session, id_ or choose_handover(session, step), step)
     if handover is not None and reason is None:
         reason = needed(_("Why?"))
     return call_off_handover(session, handover, reason or "")
 
 
-def evidence_list(session: Session, *, all_: bool = False) -> int:
+def evidence_list(session: TerminalSession, *, all_: bool = False) -> int:
     """List the exhibits with all their handovers. Exit with 1 if there is none."""
     if not is_shortened(session, all_=all_):
         return print_board(session, CustodyRequest(), _print_exhibits)

@@ -10,7 +10,6 @@ from node.api.request import send
 from node.api.row_duties import pending_gives
 from node.app.core.interaction import Unranked, agreed, can_ask, choose
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.forms.defaults import other_units
 from node.app.forms.questions import Answers, parse_grams
 from node.app.teamwork.exhibits import ExhibitCondition, can_give, list_exhibits, list_gives_to_call_off, takeable_gives
@@ -18,6 +17,7 @@ from node.app.writing.target import Target, target_of
 from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.prompt import line, needed
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import print_cut_notice
 from node.cli.views.written import print_ids
 from node.system.clock import wall_ms
@@ -31,7 +31,7 @@ _TRAILING_ID: Final = re.compile(r"(.+) ([0-9a-fA-F]{4,64})")
 NO_DEFAULTS: Final = ExhibitCondition("", "")
 
 
-def register_exhibit(session: Session, seizure: Target | None = None) -> int | WriteResult:
+def register_exhibit(session: TerminalSession, seizure: Target | None = None) -> int | WriteResult:
     """Fill in the form of a new exhibit."""
     from node.cli.commands.write.form import write_form  # imported late: a handover needs no form
 
@@ -42,7 +42,7 @@ def register_exhibit(session: Session, seizure: Target | None = None) -> int | W
 
 
 def split_trailing_id(
-    session: Session, id_: str | None, seal: str | None, mass: str | None
+    session: TerminalSession, id_: str | None, seal: str | None, mass: str | None
 ) -> tuple[str | None, str | None, str | None]:
     """Return (id, seal, mass), taking a missing id from the end of an option if a record has that id.
 
@@ -55,7 +55,7 @@ def split_trailing_id(
     return id_, seal, mass
 
 
-def choose_exhibit(session: Session, id_: str | None, *, giving: bool) -> str:
+def choose_exhibit(session: TerminalSession, id_: str | None, *, giving: bool) -> str:
     """Return the id of the exhibit that is meant. With no id, or that of a seizure, offer a menu. Raises UsageError."""
     seizure = target_of(session, id_) if id_ is not None and can_ask() else None
     if id_ is not None and (seizure is None or seizure.type != "seizure"):
@@ -87,7 +87,7 @@ def choose_exhibit(session: Session, id_: str | None, *, giving: bool) -> str:
     return registered.ids[0].hex()
 
 
-def choose_handover(session: Session, step: str) -> str:
+def choose_handover(session: TerminalSession, step: str) -> str:
     """Offer the handovers that the officer may withdraw or decline, and return the id of one. Raises UsageError."""
     handovers = [(row, give) for row in list_exhibits(session) for give in list_gives_to_call_off(row, step)]
     if not handovers:
@@ -102,7 +102,7 @@ def choose_handover(session: Session, step: str) -> str:
     return listed.rows[index][1]["id"]
 
 
-def ask_receiver(session: Session) -> str:
+def ask_receiver(session: TerminalSession) -> str:
     """Ask who gets an exhibit: a unit of the network, or anybody by name."""
     units = other_units(session)
     index = choose(_("To whom?"), Unranked([*(title for _unit, title in units), _("somebody else")]))

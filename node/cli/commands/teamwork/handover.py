@@ -16,7 +16,6 @@ from node.api.row_duties import pending_gives, units_owing
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.kept_entries import send_kept_entries
 from node.app.core.officer_files import officer_of
-from node.app.core.session import Session
 from node.app.reading.freshness import check_freshness
 from node.app.reading.reader import open_reading
 from node.app.teamwork.handover import ShiftSummary, load_shift_summary, standing_alerts
@@ -25,6 +24,7 @@ from node.app.teamwork.waiting import ScreenLimits
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say, say_lines, screen_height
 from node.cli.terminal.prompter import print_notices
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import count_masked
 from node.cli.views.news_lines import (
     exhibit_lines,
@@ -52,7 +52,7 @@ def declare(parser: Parser) -> None:
     add_passphrase(parser)
 
 
-def handover(session: Session, *, since: str) -> int:
+def handover(session: TerminalSession, *, since: str) -> int:
     """Print one page for the next shift, and offer to lock the officer's key."""
     with open_reading(session) as node:
         check_freshness(session, node)

@@ -2,10 +2,10 @@
 
 from keys.errors import UsageError
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.teamwork.rfi import reply_to
 from node.cli.commands.teamwork.boards import choose_id, joined_words, waiting_rows
 from node.cli.parsing.arguments import Parser, add_id_or_choice, add_key, add_text, runs
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -20,7 +20,7 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def reply(session: Session, *, id_: str | None, answer: list[str], sealed: bool = False) -> WriteResult:
+def reply(session: TerminalSession, *, id_: str | None, answer: list[str], sealed: bool = False) -> WriteResult:
     """Answer a question. Without an id, offer those that wait for the officer's unit."""
     if id_ is None:
         if_none = UsageError("no question is waiting for your unit; to add to an earlier answer: hamkor reply ID")

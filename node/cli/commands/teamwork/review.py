@@ -6,11 +6,11 @@ from node.api.calls.upkeep import ReviewRequest, ReviewRow
 from node.api.incomplete import Claim
 from node.api.request import as_value, send
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.teamwork.reviews import keep_records, load_due_records, set_review_term
 from node.cli.parsing.arguments import Parser, add_key, add_own_key, add_why, command, list_of, runs
 from node.cli.terminal.output import format_type, note, print_json, table
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import count_masked, print_cut_notice
 from node.text.cut_list import cut_by_option
 from node.text.formatting import masked_text, when, who_of
@@ -81,7 +81,7 @@ def declare(parser: Parser) -> None:
     add_key(sub)
 
 
-def due(session: Session, *, all_: bool, limit: int) -> int:
+def due(session: TerminalSession, *, all_: bool, limit: int) -> int:
     """List the records that are due for review. Exit with 1 if there is none."""
     rows_max = max(limit, list_limits.REVIEW_JSON_ROWS if session.json else 1)
     with open_reading(session) as node:
@@ -109,11 +109,11 @@ def _table_cells(row: ReviewRow) -> tuple[str, ...]:
     return row["short"], due_since, format_type(row), who_of(row), summary
 
 
-def keep(session: Session, *, until: str | None, ids: list[str], reason: str) -> WriteResult:
+def keep(session: TerminalSession, *, until: str | None, ids: list[str], reason: str) -> WriteResult:
     return keep_records(session, ids, reason, until=until)
 
 
-def erase(session: Session, *, ids: list[str], reason: str) -> int:
+def erase(session: TerminalSession, *, ids: list[str], reason: str) -> int:
     """Erase records as `hamkor erase` does, on the ground that their time is over."""
     from node.cli.commands.access import erasing  # imported late: most reviewed records are kept
 
@@ -121,7 +121,7 @@ def erase(session: Session, *, ids: list[str], reason: str) -> int:
 
 
 def terms(
-    session: Session, *, type_: str | None, months: int | None, closed_days: int | None, reason: str | None
+    session: TerminalSession, *, type_: str | None, months: int | None, closed_days: int | None, reason: str | None
 ) -> int | WriteResult:
     """Show the review term of each type. With a type and --months, set it for the officer's agency."""
     if type_ is None and months is None:
@@ -131,7 +131,7 @@ def terms(
     return set_review_term(session, type_, months=months, closed_days=closed_days, reason=reason)
 
 
-def _print_terms(session: Session) -> int:
+def _print_terms(session: TerminalSession) -> int:
     answer = send(session, ReviewRequest())
     if session.json:
         print_json(as_value({"months": answer["months"], "said": answer["said"]}))

@@ -15,10 +15,10 @@ from node.app.admin.council import (
     sign_vote,
 )
 from node.app.core.interaction import confirmed, notify
-from node.app.core.session import Session
 from node.cli.commands.enrol.threshold import warn_if_unanimous
 from node.cli.parsing.arguments import Parser, add_agency_key, command, group, subcommands
 from node.cli.terminal.output import note, print_json, red, say, table
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.key_changes import describe_cutoff, say_effects
 from node.text.formatting import when
 from node.text.i18n import _, translate
@@ -105,7 +105,7 @@ def declare(parser: Parser) -> None:
 # -- reading ------------------------------------------------------------------------------------------
 
 
-def list_(session: Session, *, ids: bool) -> int:
+def list_(session: TerminalSession, *, ids: bool) -> int:
     """List the proposals, and the acts that have no effect. Exits with 1 if nothing was ever proposed."""
     council = load_council(session)
     rows, ineffective = council.proposals, council.without_effect
@@ -164,7 +164,7 @@ def _describe_missing_votes(row: ProposalRow) -> str:
     return _("{count} more of {names}").format(count=row["more"], names=", ".join(row["missing"]) or "-")
 
 
-def show(session: Session, *, id_: str) -> int:
+def show(session: TerminalSession, *, id_: str) -> int:
     """Print a proposal, and what would change if it passed. Exits with 1 if there is no such proposal."""
     if (found := load_proposal(session, id_)) is None:
         note(_("this node knows no such proposal; see: hamkor council list"))
@@ -194,7 +194,7 @@ def show(session: Session, *, id_: str) -> int:
 # -- writing ------------------------------------------------------------------------------------------
 
 
-def propose(session: Session, *, key: Path, options: ChangeOptions) -> int:
+def propose(session: TerminalSession, *, key: Path, options: ChangeOptions) -> int:
     """Sign a proposal, unless it could not pass. Exits with 1 if the person declines."""
     return _vote(session, key, plan_proposal(session, key, options), _("{agency} proposes: {what}"))
 
@@ -219,12 +219,12 @@ def _print_effects(change: Change) -> None:
         say(f"  {cutoff.key.hex()[:12]}: {describe_cutoff(cutoff.id)}")
 
 
-def approve(session: Session, *, id_: str, key: Path) -> int:
+def approve(session: TerminalSession, *, id_: str, key: Path) -> int:
     """Sign the agency's vote for a proposal, unless it would not count. Exits with 1 if the person declines."""
     return _vote(session, key, plan_approval(session, key, id_), _("{agency} approves: {what}"))
 
 
-def _vote(session: Session, key: Path, plan: VotePlan, heading: str) -> int:
+def _vote(session: TerminalSession, key: Path, plan: VotePlan, heading: str) -> int:
     """Show what a vote would change, ask, sign it, and print the outcome. Return the exit status."""
     what, effects, votes_needed = change_sentence(plan.change), plan.effects, plan.votes_needed
     _warn_if_all_must_agree(plan.change, plan.after)

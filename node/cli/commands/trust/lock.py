@@ -1,9 +1,9 @@
 """`hamkor lock`: lock your key before the shift ends."""
 
 from keys.unlocked_key import find_unlocked_key
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -12,7 +12,7 @@ def declare(parser: Parser) -> None:
     runs(parser, lock, "hamkor lock")
 
 
-def lock(session: Session) -> int:
+def lock(session: TerminalSession) -> int:
     """Make the keeper forget the unlocked key. Exits with 1 if no key was unlocked."""
     key = find_unlocked_key()
     if key is not None:

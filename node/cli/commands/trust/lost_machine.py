@@ -8,9 +8,9 @@ from keys.errors import UsageError
 from ledger.authority.evaluate import Standing
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.cli.commands.enrol.invite_code import invite_by_code
 from node.cli.terminal.output import alarm, note, say
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.written import print_delivery
 from node.system.suggested_commands import for_this_node
 from node.text.i18n import _
@@ -21,7 +21,7 @@ def keys_text(keys: Sequence[Standing]) -> str:
     return ", ".join(f"{key.name} ({_(key.rank)}, {key.agency})" for key in keys)
 
 
-def confirm_revocations(session: Session, names: str) -> bool:
+def confirm_revocations(session: TerminalSession, names: str) -> bool:
     """Ask once whether all these keys are to be revoked. Raises UsageError if nobody can be asked."""
     if not session.yes and not can_ask():
         raise UsageError("nothing was signed: to revoke these keys without confirmation, add --yes")
@@ -39,7 +39,7 @@ def warn_of_unrevoked_keys(others: Sequence[Standing]) -> None:
         alarm(text.format(name=standing.name, agency=standing.agency, command=command))
 
 
-def replace_machine(session: Session, key: Path, closed: Sequence[Standing], revocations: WriteResult) -> None:
+def replace_machine(session: TerminalSession, key: Path, closed: Sequence[Standing], revocations: WriteResult) -> None:
     """Say how the officers get new keys and whether the revocations were sent, and offer to invite a new machine."""
     for standing in closed:
         if standing.rank == "officer":

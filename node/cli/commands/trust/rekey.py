@@ -6,9 +6,9 @@ from pathlib import Path
 from keys.errors import UsageError
 from keys.keyfile import read_owner
 from node.app.admin.rekey import RekeyResult, hand_over_keys, replace_key_file, replace_node_key
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_passphrase, runs
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.system.suggested_commands import for_this_node
 from node.text.i18n import _
 
@@ -32,7 +32,13 @@ def declare(parser: Parser) -> None:
 
 
 def rekey(
-    session: Session, *, key: Path | None, output: Path | None, hand_to: Path | None, no_passphrase: bool, kdf: str
+    session: TerminalSession,
+    *,
+    key: Path | None,
+    output: Path | None,
+    hand_to: Path | None,
+    no_passphrase: bool,
+    kdf: str,
 ) -> int:
     """Replace this node's key or the one given with --key, or with --hand-to pass an old key's access to a new one."""
     if hand_to is not None:
@@ -52,7 +58,7 @@ def rekey(
     return 0
 
 
-def _print_next_steps(session: Session, result: RekeyResult) -> None:
+def _print_next_steps(session: TerminalSession, result: RekeyResult) -> None:
     """Print where the new key is, and the commands that make it replace the old one."""
     card, path = result.card, result.key_file
     if session.json:
@@ -73,7 +79,7 @@ def _print_next_steps(session: Session, result: RekeyResult) -> None:
         say(for_this_node("  hamkor rekey ") + shlex.join(["--key", str(session.key_option), "--hand-to", str(path)]))
 
 
-def take_over(session: Session, old_path: Path, path: Path) -> int:
+def take_over(session: TerminalSession, old_path: Path, path: Path) -> int:
     """Give the new, certified key every secret that the old key opens, by sealing them to it."""
     ids, owner = hand_over_keys(session, old_path, path), read_owner(path)
     if session.json:

@@ -7,9 +7,9 @@ from node.app.admin.acts import sign_acts
 from node.app.admin.revocation import plan_revocation
 from node.app.core.interaction import confirmed, notify
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_agency_key, runs
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.key_changes import describe_cutoff, say_effects, say_left_behind
 from node.cli.views.written import print_delivery
 from node.system.suggested_commands import for_this_node
@@ -31,7 +31,7 @@ def declare(parser: Parser) -> None:
     add_agency_key(parser, _("the agency's root key, or an admin's"))
 
 
-def revoke(session: Session, *, name: str, last: str | None, all_: bool, reason: str, key: Path) -> int:
+def revoke(session: TerminalSession, *, name: str, last: str | None, all_: bool, reason: str, key: Path) -> int:
     """Print what would become void, ask, and sign. A revocation that would change nothing is refused."""
     plan = plan_revocation(session, key, name, reason, last=last, all_=all_)
     subject = plan.subject

@@ -15,11 +15,11 @@ from node.app.admin.acts import NoEffectError, sign_acts
 from node.app.admin.loss import ChangedRecordRow, LossReport, find_lost_keys, load_authority, plan_loss, report_loss
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.sealing.exposure import ExposedRecord, exposed_records
 from node.cli.commands.trust.lost_machine import confirm_revocations, keys_text, replace_machine, warn_of_unrevoked_keys
 from node.cli.parsing.arguments import Parser, add_signing, add_why, runs
 from node.cli.terminal.output import alarm, note, print_json, say, say_lines, say_row, table
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.entry_page import entry_line
 from node.cli.views.exposure import print_exposed_records
 from node.cli.views.gaps import count_masked
@@ -56,7 +56,7 @@ def declare(parser: Parser) -> None:
 
 
 def stolen(
-    session: Session,
+    session: TerminalSession,
     *,
     name: str | None,
     since: str | None,
@@ -126,7 +126,7 @@ def _is_brief(subject: Standing) -> bool:
 
 
 def _revoke_keys(
-    session: Session,
+    session: TerminalSession,
     key: Path,
     keys: Sequence[Standing],
     exposed: list[ExposedRecord],

@@ -4,9 +4,9 @@ from pathlib import Path
 
 from node.app.admin.units import plan_team, sign_team
 from node.app.core.interaction import can_ask, confirmed
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_agency_key, runs
 from node.cli.terminal.output import alarm, note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 from node.text.labels import type_label
 
@@ -19,7 +19,7 @@ def declare(parser: Parser) -> None:
     add_agency_key(parser, _("the agency's root key, or an admin's"))
 
 
-def team(session: Session, *, unit: str, agency: list[str], key: Path) -> int:
+def team(session: TerminalSession, *, unit: str, agency: list[str], key: Path) -> int:
     """Sign the list of a team's agencies. If that would undo answers, show them first, and ask a person."""
     plan = plan_team(session, key, unit, agency)
     if plan.present is not None and plan.is_needed:

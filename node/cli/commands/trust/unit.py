@@ -3,9 +3,9 @@
 from pathlib import Path
 
 from node.app.admin.units import name_unit, plan_unit
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_signing, runs
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 from protocol.acts import Unit
 
@@ -26,7 +26,7 @@ def declare(parser: Parser) -> None:
     add_signing(parser)
 
 
-def unit(session: Session, *, unit: str, title: str | None, region: list[str], key: Path) -> int:
+def unit(session: TerminalSession, *, unit: str, title: str | None, region: list[str], key: Path) -> int:
     """Give a unit its title and regions. What is not given stays, and nothing is signed unless something changes."""
     act, present = plan_unit(session, key, unit, title, [] if region == ["none"] else region or None)
     if present is not None and act != present:

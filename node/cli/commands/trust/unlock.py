@@ -13,9 +13,9 @@ from keys.swap import is_swapped
 from keys.translatable import translatable
 from keys.unlocked_key import find_unlocked_key
 from node.app.core.officer_keys import SHIFT_S, other_officer
-from node.app.core.session import Session
 from node.cli.parsing.arguments import Parser, add_passphrase, runs
 from node.cli.terminal.output import note, print_json, say
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.unlocked_key import opened_rows, opened_view
 from node.system.subprocesses import python
 from node.text.i18n import _
@@ -34,7 +34,7 @@ def declare(parser: Parser) -> None:
     add_passphrase(parser)
 
 
-def unlock(session: Session, *, duration: str | None) -> int:
+def unlock(session: TerminalSession, *, duration: str | None) -> int:
     """Ask for the passphrase, and start a process of this account that keeps the key until the time is over."""
     for_s = _seconds(duration)
     path = (session.own_key() or session.key[0]).resolve()
@@ -75,7 +75,7 @@ def _seconds(duration: str | None) -> int:
     return seconds
 
 
-def _refuse_shared_account(session: Session, path: Path, owner: KeyOwner) -> None:
+def _refuse_shared_account(session: TerminalSession, path: Path, owner: KeyOwner) -> None:
     """Raise KeyFileError if another officer uses this account, because they could write and read in this one's name."""
     if (other := other_officer(session, path, owner)) is not None:
         raise KeyFileError(

@@ -11,7 +11,6 @@ from keys.translatable import translatable
 from node.app.core.interaction import can_ask
 from node.app.core.plain_text_rules import Readers, refuse_editor
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.forms.fields import parse_fields
 from node.app.forms.normalize import fill_record
 from node.app.writing.path import write_changes, write_record
@@ -21,6 +20,7 @@ from node.cli.parsing.arguments import Parser, add_fields_from, add_why, list_of
 from node.cli.parsing.field_input import given_fields
 from node.cli.parsing.options import add_hit, add_readers
 from node.cli.terminal.editor import Typed, edited_fields, editor_hints, typed
+from node.cli.terminal.session import TerminalSession
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from protocol.codec import Value
@@ -55,7 +55,7 @@ def declare(parser: Parser) -> None:
 
 
 def add(
-    session: Session,
+    session: TerminalSession,
     *,
     type_: str | None,
     fields: list[str],
@@ -94,7 +94,7 @@ def add(
     )
 
 
-def _lacks_fields(session: Session, type_name: str, words: list[str]) -> bool:
+def _lacks_fields(session: TerminalSession, type_name: str, words: list[str]) -> bool:
     """Return whether the command line leaves out a required field that the program cannot fill in."""
     present_names = {*parse_fields(words), *fill_record(type_name, {}, session.officer, 0)}
     return not present_names.issuperset(type_schema(type_name)["required"])
@@ -108,7 +108,7 @@ def _is_table(*, fields: list[str], file: str | None) -> bool:
     return file is not None and Path(file).suffix.lower() in _TABLE_SUFFIXES
 
 
-def _add_table(session: Session, *, type_: str, readers: Readers = None, file: str | None) -> int:
+def _add_table(session: TerminalSession, *, type_: str, readers: Readers = None, file: str | None) -> int:
     """Run `add TYPE --file TABLE` as `import TABLE --type TYPE`."""
     from node.app.tables.importing.options import ImportOptions
     from node.cli.commands.import_export.importing import import_file  # few files are tables

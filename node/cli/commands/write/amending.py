@@ -6,7 +6,6 @@ from hashlib import sha256
 from keys.errors import UsageError
 from node.app.core.plain_text_rules import refuse_editor
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.forms.fields import amended_fields
 from node.app.merging.list_edits import assigned_names
 from node.app.records.correct import read_form_correction
@@ -15,12 +14,13 @@ from node.app.writing.read import read_correction
 from node.app.writing.target import CORRECTING_STEPS, shown_target, target_of
 from node.cli.terminal.editor import edited_fields, editor_hints, typed
 from node.cli.terminal.output import note
+from node.cli.terminal.session import TerminalSession
 from node.text.changes import dropped
 from node.text.i18n import _
 from protocol.schema import type_names
 
 
-def amend(session: Session, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> WriteResult:
+def amend(session: TerminalSession, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> WriteResult:
     """Change a record's fields. From an officer of another agency, the change is a proposal."""
     target = shown_target(session, id_=id_) if edit else target_of(session, id_, content=True, steps=CORRECTING_STEPS)
     if edit:

@@ -5,9 +5,9 @@ from contextlib import suppress
 from pathlib import Path
 
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.records.attachments import attach_file, transfer_notices
 from node.cli.parsing.arguments import Parser, add_id, add_key, runs
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -19,7 +19,7 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def attach(session: Session, *, id_: str, file: Path, name: str | None) -> WriteResult:
+def attach(session: TerminalSession, *, id_: str, file: Path, name: str | None) -> WriteResult:
     """Store the file at this node, and name it in a step on the record."""
     written = attach_file(session, id_, file, name or file.name)
     if sys.stderr.isatty():

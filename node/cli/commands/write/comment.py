@@ -2,11 +2,11 @@
 
 from node.app.core.plain_text_rules import refuse_editor
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.records import steps
 from node.cli.parsing.arguments import Parser, add_id, add_key, list_of, runs
 from node.cli.parsing.options import add_readers
 from node.cli.terminal.editor import edited_fields, typed
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -21,7 +21,7 @@ def declare(parser: Parser) -> None:
 
 
 def comment(
-    session: Session, *, id_: str, text: list[str], edit: bool, readers: list[str] | None = None
+    session: TerminalSession, *, id_: str, text: list[str], edit: bool, readers: list[str] | None = None
 ) -> WriteResult:
     """Add a comment from the command line, a prompt or an editor."""
     if not edit:

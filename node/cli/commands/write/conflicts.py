@@ -8,12 +8,12 @@ from node.api.calls.upkeep import ConflictRow, ConflictsRequest
 from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.merging.conflict_choices import worded_conflicts
 from node.app.reading.reader import open_reading
 from node.app.records.proposals import settle
 from node.cli.parsing.arguments import Parser, add_key, add_why, runs
 from node.cli.terminal.output import format_field_name, format_field_value, format_type, note, print_json, say, say_row
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.entry_page import print_competing_value
 from node.cli.views.gaps import count_masked
 from node.text.changes import proposal_lines
@@ -32,7 +32,7 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def conflicts(session: Session, *, id_: str | None, take: list[str] | None) -> int | WriteResult:
+def conflicts(session: TerminalSession, *, id_: str | None, take: list[str] | None) -> int | WriteResult:
     """List conflicts and proposals, or settle one with --take. Exits with 1 if there are none."""
     if take:
         if id_ is None:

@@ -12,7 +12,6 @@ from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_of
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.core.typed_text import keep_unsigned, kept_until_signed, unsigned
 from node.app.forms.fields import amended_fields, check_quotes
 from node.app.forms.normalize import fit
@@ -26,6 +25,7 @@ from node.app.writing.target import Target, shown_target
 from node.cli.commands.write.amending import amend
 from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.terminal.output import alarm, note
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.questionnaire import review
 from node.client.unsent_texts import BASED_ON
 from node.system.clock import wall_ms
@@ -54,7 +54,7 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def fix(session: Session, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> WriteResult:
+def fix(session: TerminalSession, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> WriteResult:
     """Correct a record like `amend`, but also with `suspects+=NAME` and `suspects-=NAME`.
 
     Without fields, show a form.
@@ -72,7 +72,7 @@ def fix(session: Session, *, id_: str, fields: list[str], unset: list[str] | Non
     return write_changes(session, [read_correction(session, target, changed, assigned=assigned)])
 
 
-def _fix_by_questions(session: Session, target: Target) -> WriteResult:
+def _fix_by_questions(session: TerminalSession, target: Target) -> WriteResult:
     """Ask for the changes, or offer those that were not signed the last time, and sign them."""
     record_id = target.record.hex()
     session.memory.has_secret_names = Protector(session).is_hidden_record(target)
@@ -86,7 +86,9 @@ def _fix_by_questions(session: Session, target: Target) -> WriteResult:
         return write_changes(session, [read_form_correction(session, target, changed)])
 
 
-def _kept_until_signed(session: Session, target: Target, changed: dict[str, Value]) -> AbstractContextManager[None]:
+def _kept_until_signed(
+    session: TerminalSession, target: Target, changed: dict[str, Value]
+) -> AbstractContextManager[None]:
     """Save a correction until it is signed, together with the values that it replaces."""
     slots = [FIELD + name for name in changed]
     based_on: Value = {
@@ -98,7 +100,7 @@ def _kept_until_signed(session: Session, target: Target, changed: dict[str, Valu
     return kept_until_signed(session, target.record.hex(), content, secret=target.is_secret or not changed)
 
 
-def _load_unsent(session: Session, target: Target) -> tuple[dict[str, Value], Target]:
+def _load_unsent(session: TerminalSession, target: Target) -> tuple[dict[str, Value], Target]:
     """Return the correction that was not signed the last time, and the record as its author saw it then.
 
     Signed on that basis, it merges with what colleagues have written since, instead of replacing it.
@@ -115,14 +117,14 @@ def _load_unsent(session: Session, target: Target) -> tuple[dict[str, Value], Ta
             return changed, target
 
 
-def _confirm_unsent(session: Session, target: Target, changed: Mapping[str, Value]) -> bool:
+def _confirm_unsent(session: TerminalSession, target: Target, changed: Mapping[str, Value]) -> bool:
     """Show a correction that was not signed the last time, and return whether the officer wants to send it now."""
     show_difference(session, target, changed)
     warn_of_plain_step(session, target)
     return agreed(_("This correction was not sent. Send it now?")) and _is_accepted(session, target, changed)
 
 
-def _is_accepted(session: Session, target: Target, changed: Mapping[str, Value]) -> bool:
+def _is_accepted(session: TerminalSession, target: Target, changed: Mapping[str, Value]) -> bool:
     """Check a form's correction while the officer can still change it, and say what is wrong."""
     try:
         preview(session, [read_correction(session, target, changed)])
@@ -201,7 +203,7 @@ def _is_list(type_name: str, name: str) -> bool:
     return bool(resolve(properties.get(name, {})).get("type") == "array")
 
 
-def _ask_changes(session: Session, target: Target) -> dict[str, Value]:
+def _ask_changes(session: TerminalSession, target: Target) -> dict[str, Value]:
     """Let the user edit the current answers, and return the changed fields."""
     type_name, current_fields = target.type, target.values
     questions = [question for question in questions_of(type_name, wall_ms()) if question.name != "photos"]

@@ -10,7 +10,6 @@ from keys.errors import HamkorError, KeyFileError, UsageError, is_kept
 from node.app.core.interaction import Unranked, agreed, can_ask, choose
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.forms.fields import parse_fields
 from node.app.forms.normalize import fill_record
 from node.app.forms.questions import Answers, Question, photo_of, questions_of, summarize_answers
@@ -31,6 +30,7 @@ from node.app.writing.read import check_named_fields, read_record
 from node.cli.parsing.arguments import Parser, add_key, list_of
 from node.cli.parsing.options import add_hit, add_readers
 from node.cli.terminal.output import alarm, note, terminal_width
+from node.cli.terminal.session import TerminalSession
 from node.cli.views.form_summary import show_summary
 from node.cli.views.questionnaire import fill_in, review
 from node.cli.views.written import print_written
@@ -69,7 +69,7 @@ def add_form_arguments(parser: Parser) -> None:
     add_key(parser)
 
 
-def _resume_draft(session: Session, questions: Sequence[Question], *, type_: str) -> Answers | None:
+def _resume_draft(session: TerminalSession, questions: Sequence[Question], *, type_: str) -> Answers | None:
     """Offer the unsent drafts of this type, the latest first. Return the one that the officer continues, or None."""
     for answers in list_drafts(session, type_):
         _print_wrapped(
@@ -95,7 +95,7 @@ def choose_type(type_name: str | None, fields: list[str]) -> tuple[str, list[str
 
 
 def new(
-    session: Session, *, fields: list[str], photo: list[Path], type_: str | None, readers: Readers = None
+    session: TerminalSession, *, fields: list[str], photo: list[Path], type_: str | None, readers: Readers = None
 ) -> int | WriteResult:
     """Write a record through its form, for `new` and `seizure`. If the command line is complete, nothing is asked."""
     owner, now_ms = session.officer, wall_ms()
@@ -112,7 +112,7 @@ def new(
     return write_form(session, answers, readers=readers)
 
 
-def write_form(session: Session, answers: Answers, *, readers: Readers = None) -> int | WriteResult:
+def write_form(session: TerminalSession, answers: Answers, *, readers: Readers = None) -> int | WriteResult:
     """Ask for the missing answers, show the summary, and sign. If nothing is answered yet, offer to continue a draft.
 
     Returns the written record, or an exit status: 130 if the officer stops, or that of a file that was not attached.
@@ -157,7 +157,9 @@ def write_form(session: Session, answers: Answers, *, readers: Readers = None) -
         return 130
 
 
-def _review_until_valid(session: Session, questions: Sequence[Question], answers: Answers, readers: Readers) -> None:
+def _review_until_valid(
+    session: TerminalSession, questions: Sequence[Question], answers: Answers, readers: Readers
+) -> None:
     """Show the summary with the record's readers, until the officer wants to sign answers that fit together."""
 
     def show_readers() -> None:
@@ -184,13 +186,13 @@ def _print_wrapped(text: str) -> None:
         note(part)
 
 
-def _resume_command(session: Session, answers: Answers) -> str:
+def _resume_command(session: TerminalSession, answers: Answers) -> str:
     """Return the command that continues a form, without "hamkor"."""
     return "seizure" if session.command == "seizure" else f"new {answers.type}"
 
 
 def _submit_with_retries(
-    session: Session, questions: Sequence[Question], answers: Answers, readers: Readers
+    session: TerminalSession, questions: Sequence[Question], answers: Answers, readers: Readers
 ) -> SubmittedRecord:
     """Submit the form, and offer to try again if the key does not open. After other errors, say how to continue."""
     while True:
@@ -211,7 +213,7 @@ def _to_form_files(paths: Sequence[Path]) -> list[FormFile]:
     return [FormFile(path, path.name) for path in paths]
 
 
-def _to_outcome(session: Session, submitted: SubmittedRecord) -> int | WriteResult:
+def _to_outcome(session: TerminalSession, submitted: SubmittedRecord) -> int | WriteResult:
     """Return the written record. If a file was not attached, print the record and return that error's exit status."""
     if not submitted.attach_errors:
         return submitted.written

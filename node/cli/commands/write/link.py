@@ -1,9 +1,9 @@
 """`hamkor link`: say how a record relates to another."""
 
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.records.links import write_link
 from node.cli.parsing.arguments import Parser, add_id, add_key, runs
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -18,6 +18,6 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def link(session: Session, *, id_: str, to: str, relation: str, remove: bool) -> WriteResult:
+def link(session: TerminalSession, *, id_: str, to: str, relation: str, remove: bool) -> WriteResult:
     """Link a record to another, or remove that link."""
     return write_link(session, id_, to, relation, remove=remove)

@@ -3,11 +3,11 @@
 from keys.errors import UsageError
 from node.app.core.interaction import can_ask
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.records import links
 from node.app.writing.duplicates import report_text, show_pair
 from node.cli.parsing.arguments import Parser, add_key, runs
 from node.cli.terminal.output import note, print_json
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -26,7 +26,9 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def same(session: Session, *, id_: str | None, other: str | None, remove: bool, no: bool = False) -> int | WriteResult:
+def same(
+    session: TerminalSession, *, id_: str | None, other: str | None, remove: bool, no: bool = False
+) -> int | WriteResult:
     """Answer for the two seizures that are named, or go through all open pairs. Exits with 1 if there are none."""
     if id_ and other:
         return links.declare_same_seizure(session, id_=id_, other=other, remove=remove, no=no)

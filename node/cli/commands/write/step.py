@@ -1,13 +1,13 @@
 """`hamkor step`: add to a record: any step that its type has."""
 
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.records.steps import check_has_no_command
 from node.app.writing.path import write_changes
 from node.app.writing.read import read_steps
 from node.app.writing.target import target_of
 from node.cli.parsing.arguments import Parser, add_fields_from, add_id, list_of, runs
 from node.cli.parsing.field_input import given_fields
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -19,7 +19,7 @@ def declare(parser: Parser) -> None:
     add_fields_from(parser)
 
 
-def step(session: Session, *, id_: str, step: str, fields: list[str], file: str | None) -> WriteResult:
+def step(session: TerminalSession, *, id_: str, step: str, fields: list[str], file: str | None) -> WriteResult:
     """Write any step that the record's type has, or many from a file."""
     target = target_of(session, id_)
     check_has_no_command(step)

@@ -2,9 +2,9 @@
 
 from keys.errors import UsageError
 from node.app.core.results import WriteResult
-from node.app.core.session import Session
 from node.app.records.steps import change_tags
 from node.cli.parsing.arguments import Parser, add_id, add_key, list_of, runs
+from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
 
@@ -16,7 +16,7 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def tag(session: Session, *, id_: str, tags: list[str], remove: list[str] | None) -> WriteResult:
+def tag(session: TerminalSession, *, id_: str, tags: list[str], remove: list[str] | None) -> WriteResult:
     """Add or remove a record's tags."""
     if not tags and not remove:
         raise UsageError("no tags; give words to add, or --remove WORD")

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from node.app.core.session import Session
 from node.app.feed.following import read_changes
+from node.cli.terminal.session import TerminalSession
 from tests.histories.shifts import running, unlocked
 from tests.support.sealed_town import town
 
@@ -94,7 +94,7 @@ def test_following_gives_new_own_records_and_goes_on_after_an_erasure(town, monk
     monkeypatch.setattr("keys.locked_memory.close_to_others", lambda: "")  # it would hold for all other tests
     first = write(town, f"add case title=Termiz {OWN}")
     with running("mia-hq"), unlocked("Karimov"):
-        pages = read_changes(Session(home_option=Path("mia-hq")), "", [], follow=True, with_own=True)
+        pages = read_changes(TerminalSession(home_option=Path("mia-hq")), "", [], follow=True, with_own=True)
         assert [row["id"] for row in next(pages)["rows"]] == [first]
         second = write(town, f"add case title=Boysun {OWN}")
         assert [row["id"] for row in next(pages)["rows"]] == [second]

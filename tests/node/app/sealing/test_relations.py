@@ -7,9 +7,9 @@ import pytest
 
 from ledger.search.query import parse_query
 from node.app.cases.membership import add_to_case
-from node.app.core.session import Session
 from node.app.reading.case_links import load_cases_of
 from node.app.reading.reader import open_reading
+from node.cli.terminal.session import TerminalSession
 from node.client import open_node
 from node.home import open_home
 from tests.histories.shifts import running, unlocked
@@ -71,8 +71,8 @@ def test_record_is_known_to_be_in_a_protected_case(town: Town) -> None:
     cases = {write(town, f"add case title=Termiz {readers}") for readers in ("", FOR_NODE, FOR_KARIMOV)}
     with unlocked("Karimov"):
         for case in cases:
-            add_to_case(Session(home_option=Path("mia-hq")), seizure, case)
-        with open_reading(session := Session(home_option=Path("mia-hq"))) as node:
+            add_to_case(TerminalSession(home_option=Path("mia-hq")), seizure, case)
+        with open_reading(session := TerminalSession(home_option=Path("mia-hq"))) as node:
             matches = node.ask("find", words="01A777BC", links=True)["hits"]
             assert {row["id"] for row in load_cases_of(session, node, matches)} == cases
 

@@ -1,0 +1,51 @@
+"""Keeps track of what a command has signed, so that a failure can say whether to repeat the command."""
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Final
+
+from protocol.ids import EntryId
+
+if TYPE_CHECKING:
+    from protocol.frame import Draft
+
+_IDS_KEPT_MAX: Final = 1000  # an import may sign a million
+
+
+class SignedEntries:
+    """The entries that a command was asked for, and that are in the log or will enter it with the key's next write.
+
+    What merely goes with them is left out, because repeating the command does not double it: keys for readers, the
+    log of a reading, and steps that prepare the one that was asked for.
+    """
+
+    def __init__(self) -> None:
+        self.ids: list[EntryId] = []  # the first ones
+        self.count = 0
+        self.before_first: Callable[[EntryId], None] | None = None  # if it raises, that entry is discarded
+        self._is_incidental = False
+
+    def announce(self, drafts: "Sequence[Draft]", ids: Sequence[EntryId]) -> None:
+        """Take note of entries that are signed in memory only. Nobody else can have seen them yet."""
+        if self.before_first is not None and not self.count and (wanted_ids := self._select(drafts, ids)):
+            self.before_first(wanted_ids[0])
+
+    def add(self, drafts: "Sequence[Draft]", ids: Sequence[EntryId]) -> None:
+        """Take note of entries that are durable."""
+        wanted_ids = self._select(drafts, ids)
+        self.count += len(wanted_ids)
+        self.ids += wanted_ids[: _IDS_KEPT_MAX - len(self.ids)]
+
+    @contextmanager
+    def leaving_out(self) -> Iterator[None]:
+        """Return a block whose entries merely go with those that were asked for."""
+        was_incidental, self._is_incidental = self._is_incidental, True
+        try:
+            yield
+        finally:
+            self._is_incidental = was_incidental
+
+    def _select(self, drafts: "Sequence[Draft]", ids: Sequence[EntryId]) -> list[EntryId]:
+        if self._is_incidental:
+            return []
+        return [entry_id for (kind, _body, _refs), entry_id in zip(drafts, ids, strict=True) if kind != "keys"]
