@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Final
 
 from keys.entropy import Entropy, system_entropy
 from keys.errors import KeyFileError, MarkError, PassphraseError
-from keys.files import create_file, has_modes, replace_file
+from keys.files import create_file, discard_durably, has_modes, replace_file
 from keys.passphrases import normalize_passphrase, passphrase_spellings
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 
@@ -88,7 +88,7 @@ def create_key_file(
     except FileExistsError:
         raise KeyFileError("{path} exists already; a key file is never overwritten", path=path) from None
     except OSError as error:
-        mark_path(path).unlink(missing_ok=True)  # without its key it would only be in the way of the next try
+        discard_durably(mark_path(path))  # without its key it would only be in the way of the next try
         raise KeyFileError("{path} cannot be written: {strerror}", path=path, strerror=error) from None
 
 

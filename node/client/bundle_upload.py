@@ -5,10 +5,10 @@ import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from shutil import copyfileobj, rmtree
+from shutil import copyfileobj
 
 from keys.errors import LocalError
-from keys.files import owned_folder, written_file
+from keys.files import delete_durably, discard_durably, owned_folder, written_file
 from node.home import Home
 from node.home.layout import is_closed
 from node.system.accounts import is_machine_home
@@ -30,14 +30,14 @@ def readable_by_node(home: Home, bundle: Path) -> Iterator[Path]:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield _copy_into(bundle, home.incoming_path.absolute())
     finally:
-        rmtree(home.incoming_path, ignore_errors=True)
+        discard_durably(home.incoming_path)
         os.close(lock)
 
 
 def _copy_into(bundle: Path, folder: Path) -> Path:
     """Copy the bundle into `folder`, which is emptied first, and return the path of the copy."""
     try:
-        rmtree(folder, ignore_errors=True)
+        delete_durably(folder)
         owned_folder(folder)
         with bundle.open("rb") as source, written_file(folder / bundle.name, fresh=True) as copy:
             copyfileobj(source, copy)

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import UsageError
-from keys.files import replace_file
+from keys.files import delete_durably, replace_file
 from node.api.request import send
 from node.client.connection import Node
 
@@ -29,8 +29,7 @@ def forget_unsent(node: Node, key_path: Path) -> None:
             drafts.setdefault((match[1], match[2]), []).append(path)
     for (stem, prefix), paths in drafts.items():
         if _is_any_erased(node, _ID.findall(_read(key_path.with_name(f"{stem}.ids"))) or [prefix]):
-            for path in paths:
-                path.unlink(missing_ok=True)
+            delete_durably(*paths)
     _forget_answers(node, key_path.with_name(f"{key_path.name}.unsigned"))
 
 
@@ -50,7 +49,7 @@ def _forget_answers(node: Node, path: Path) -> None:
         if not _is_any_erased(node, ids):
             kept[name] = answers
     if not kept:
-        path.unlink(missing_ok=True)
+        delete_durably(path)
     elif kept != saved:
         replace_file(path, json.dumps(kept, ensure_ascii=False, indent=1).encode())
 

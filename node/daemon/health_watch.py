@@ -25,6 +25,7 @@ async def watch_health(driver: Driver) -> None:
     saved_s, arrival = trio.current_time(), driver.ledger.arrival()
     hellos: object = None
     while True:
+        await driver.rescue.save_if_needed()
         if (quota := driver.ledger.room) is not None:
             if quota.held:
                 with suppress(HamkorError):  # `status` reports a commit that fails
@@ -45,7 +46,7 @@ def own_troubles(driver: Driver) -> frozenset[str]:
     home, ledger = driver.home, driver.ledger
     parts = {
         "disk": driver.engine.failure or why_unwritable(home.path),
-        "store": ledger.awaited or ledger.damage,
+        "store": ledger.awaited or ledger.damage or driver.rescue.describe(),
         "index": driver.indexing.trouble(),
         "signing": not ledger.awaited and (driver.own.failure or why_cannot_sign(home, ledger, driver.signer.public)),
         "clock": is_clock_wrong(own_clock(driver)),

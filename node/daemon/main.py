@@ -25,7 +25,6 @@ from collections.abc import Awaitable, Callable
 from contextlib import closing
 from functools import partial
 from random import Random
-from shutil import rmtree
 from threading import Timer
 from typing import Final
 
@@ -33,6 +32,7 @@ import trio
 
 from keys.entropy import Entropy, system_entropy
 from keys.errors import HomeError, HomeInUseError, StoreDamagedError
+from keys.files import discard_durably
 from keys.signing import SigningKey
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import Projection
@@ -91,7 +91,7 @@ async def run(
                 "the store in {path} and its charter belong to different networks; restore the correct one",
                 path=home.path,
             )
-        rmtree(home.incoming_path, ignore_errors=True)  # left by a command that was killed
+        discard_durably(home.incoming_path)  # left by a command that was killed
         projection = Projection(home.search_path)
         ledger.room = open_quota(home, storage, projection, signer.public)
         driver = Driver(home, ledger, projection, signer, Random(entropy(16)), clock_is_right=clock_is_right)

@@ -19,8 +19,15 @@ from random import Random
 from shutil import disk_usage
 from typing import Final
 
-from keys.errors import FormatError, LocalError
-from keys.files import is_abandoned_temporary, owned_folder, replace_file, replace_files, written_file
+from keys.errors import FormatError, LocalError, StorageError
+from keys.files import (
+    delete_durably,
+    list_abandoned_temporaries,
+    owned_folder,
+    replace_file,
+    replace_files,
+    written_file,
+)
 from keys.signing import PublicKey
 from protocol.entry import EntryId
 from protocol.limits import CHUNK_BYTES_MAX, FILE_BYTES_MAX
@@ -146,8 +153,7 @@ class FileStore:
 
     def unpin(self, list_hash: bytes) -> None:
         """Remove a file's pin, because the sealed step that attached it was erased."""
-        with suppress(FileNotFoundError):  # it was attached at another node
-            (self._folder / _PINNED / list_hash.hex()).rmdir()
+        self._delete([self._folder / _PINNED / list_hash.hex()])
 
     def is_pinned(self, list_hash: bytes) -> bool:
         """Return whether this sealed file was attached here, and so is protected from `drop`."""
@@ -180,10 +186,8 @@ class FileStore:
     def forget_steps(self, files: Iterable[bytes]) -> None:
         """Delete the recorded steps of these files."""
         steps = self.steps()
-        for list_hash in files:
-            for step in steps.get(list_hash, ()):
-                with suppress(FileNotFoundError):
-                    (self._folder / _STEPS / f"{list_hash.hex()}-{step.hex()}").rmdir()
+        names = (f"{list_hash.hex()}-{step.hex()}" for list_hash in files for step in steps.get(list_hash, ()))
+        self._delete(self._folder / _STEPS / name for name in names)
 
     def missing(self, list_hash: bytes) -> list[bytes]:
         """Return the hashes of a file's missing chunks, or of the list if that is missing. Raises FormatError."""
@@ -193,21 +197,29 @@ class FileStore:
         return [chunk_hash for chunk_hash in dict.fromkeys(_split_hashes(listed)) if not self.has(chunk_hash)]
 
     def drop(self, gone: Iterable[bytes], kept: Iterable[bytes]) -> None:
-        """Delete the files in `gone`, except the chunks that they share with files in `kept` or with pinned files."""
-        protected = {*kept, *self.pinned()}
-        chunks = {chunk_hash for listed in gone for chunk_hash in (listed, *self.listed_chunks(listed))}
-        for chunk_hash in chunks.difference(protected, *map(self.listed_chunks, protected)):
-            self.path(chunk_hash).unlink(missing_ok=True)
-            self._holder_path(chunk_hash).unlink(missing_ok=True)
+        """Delete the files in `gone`, except the chunks that they share with files in `kept` or with pinned files.
+
+        The deletions are durable when this returns. Raises StorageError.
+        """
+        protected, lists = {*kept, *self.pinned()}, set(gone)
+        chunks = lists.union(*map(self.listed_chunks, lists))
+        unshared = chunks.difference(protected, *map(self.listed_chunks, protected))
+        # The lists go last: after an interruption, only they tell the next attempt which chunks are left.
+        self._delete(map(self.path, unshared - lists))
+        self._delete(map(self._holder_path, unshared))
+        self._delete(map(self.path, unshared & lists))
         if chunks:
             self.sweep()
 
     def sweep(self) -> None:
         """Delete the partial chunks that a killed process left. This lists all chunks, at 1 us each."""
-        for folder in self._folder.glob("??"):
-            with suppress(OSError):  # the next sweep tries again
-                for name in filter(is_abandoned_temporary, os.listdir(folder)):  # noqa: PTH208  a Path costs more than the list
-                    (folder / name).unlink()
+        self._delete(path for folder in self._folder.glob("??") for path in list_abandoned_temporaries(folder))
+
+    def _delete(self, paths: Iterable[Path]) -> None:
+        try:
+            delete_durably(*paths)
+        except OSError as error:
+            raise StorageError("{path} cannot be written: {strerror}", path=self._folder, strerror=error) from None
 
     def chunk_sizes(self, list_hash: bytes) -> dict[bytes, int]:
         """Return the sizes of a file's list and of each chunk, by hash. The result is empty if any is missing."""

@@ -8,11 +8,12 @@ know how far its log went.
 from contextlib import closing
 from pathlib import Path
 
-from keys.files import create_file
+from keys.files import create_file, delete_durably
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger, create, load
 from ledger.entries.recount import remeasure_logs
 from ledger.storage import Storage
+from ledger.storage.lmdb_store import Displacement, LmdbStorage, displaced_error
 from node.home.last_seen import load_heard
 from node.home.layout import Home
 
@@ -21,6 +22,17 @@ def is_gone(home: Home) -> bool:
     """Return whether the home's store file is missing or empty."""
     file = home.store_path / "data.mdb"
     return not file.is_file() or not file.stat().st_size
+
+
+def find_displacement(ledger: Ledger) -> Displacement:
+    """Return whether the file of a ledger's store was "removed" or "overwritten" since it was opened, or else ""."""
+    return ledger.storage.displacement() if isinstance(ledger.storage, LmdbStorage) else ""
+
+
+def check_store_in_place(ledger: Ledger) -> None:
+    """Raise StorageError if the store would refuse every write, because its file was removed or overwritten."""
+    if isinstance(ledger.storage, LmdbStorage) and ledger.storage.displacement():
+        raise displaced_error(ledger.storage.path)
 
 
 def is_awaited(home: Home) -> bool:
@@ -65,7 +77,7 @@ def forget_index(home: Home) -> None:
 
 def complete(home: Home) -> None:
     """Mark the refilled store as complete. Raises OSError."""
-    _marker_path(home).unlink(missing_ok=True)
+    delete_durably(_marker_path(home))
 
 
 def known_before(home: Home, given: frozenset[PublicKey]) -> frozenset[PublicKey]:

@@ -8,7 +8,7 @@ from shutil import disk_usage
 from typing import Final, NamedTuple
 
 from keys.errors import StorageError
-from keys.files import replace_file
+from keys.files import delete_durably, replace_file
 from keys.signing import PublicKey
 from ledger.entries.disk_quota import (
     INDEX_BYTES_PER_BYTE,
@@ -142,7 +142,7 @@ def save_held(home: Home, quota: DiskQuota) -> None:
         if held:
             replace_file(path, (json.dumps([[run.key.hex(), *run[1:]] for run in held.values()]) + "\n").encode())
         else:
-            path.unlink(missing_ok=True)
+            delete_durably(path)
     except OSError as error:
         log.warning("not kept which logs are held back", extra={"error": str(error)})
 

@@ -22,13 +22,13 @@ from ledger.entries.capped_logs import find_capped_logs
 from ledger.entries.ledger import create
 from ledger.proof.verdict import verify_file
 from ledger.records.document import fold
-from node.app.reading.store import write_bundle
 from node.cli.commands.import_export.export import export
 from node.cli.terminal.session import TerminalSession
 from node.client.enrolment import hosting, visit
 from node.engine import events
 from node.engine.engine import Engine
 from node.engine.peer import Peer
+from node.home.bundle_export import write_bundle
 from protocol.bundle import BundleWriter, read_bundle
 from protocol.checkpoint import Attested, CheckpointChain, draft
 from protocol.codec import encode

@@ -12,12 +12,13 @@ import pytest
 from keys.errors import UsageError
 from keys.signing import PublicKey, SigningKey
 from ledger.compartments.shared_node import find_hidden_spaces
-from node.app.reading.store import open_reader, write_bundle
+from node.app.reading.store import open_reader
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import write_sealed
 from node.client import open_node
 from node.client.sealed_access import fetch
 from node.home import Home
+from node.home.bundle_export import write_bundle
 from protocol.body import encode_record
 from tests.conformance.bundles import Case, entries_in, first_by_default, name_of, valid
 from tests.support.vector_homes import files_of, new_home, officer_at, take_in

@@ -11,6 +11,7 @@ from threading import Event, Thread
 from typing import Final
 
 from keys.errors import StorageError
+from keys.files import delete_durably
 from ledger.search.sqlite import erasure
 from ledger.search.sqlite.connections import Connection, IndexFile
 
@@ -85,6 +86,5 @@ class IndexWipe:
 
 def delete_database(path: Path) -> None:
     """Delete a file of SQLite with its side files, as far as that is possible."""
-    for ending in ("", "-journal", "-wal", "-shm"):
-        with suppress(OSError):  # whoever next replaces the index tries again, and reports the cause
-            Path(f"{path}{ending}").unlink(missing_ok=True)
+    with suppress(OSError):  # whoever next replaces the index tries again, and reports the cause
+        delete_durably(*(Path(f"{path}{ending}") for ending in ("", "-journal", "-wal", "-shm")))

@@ -1,13 +1,14 @@
 """Copies a home as it is now, without its key. Its node may be running."""
 
+import re
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from shutil import rmtree
 from typing import Final, cast
 
 from keys.errors import LocalError
-from keys.files import owned_folder, replace_file, sync_disk, sync_folder
-from ledger.entries.eraser import scan_attachments
+from keys.files import discard_durably, list_abandoned_temporaries, replace_file, sync_disk
+from ledger.entries.eraser import files_to_go, scan_attachments
 from ledger.entries.ledger import Ledger
 from ledger.search.operations import step_operations
 from ledger.search.sqlite.import_notes import NOTES_FILE, are_notes_damaged
@@ -18,12 +19,15 @@ from node.app.reading.settled_store import settled_view
 from node.app.reading.store import open_reader
 from node.files.store import FileStore
 from node.home import Home
-from node.home.copies import damaged_chunks, save_files, save_settings
+from node.home.copies import damaged_chunks, origin_of, read_origin, save_files, save_settings
+from node.home.layout import UNFINISHED
+from node.home.unfinished import filling, remove_partial_copy
 from protocol.body import parse_step
 from protocol.codec import unpack_row
 from protocol.entry import EntryId
 
 _ID_BYTES: Final = 32
+_BACKUP_NAME: Final = re.compile(r"hamkor-\d{4}-\d\d-\d\d-\d{6}(-\d+)?")
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,21 +64,37 @@ class CopyResult:
 def make_copy(session: Session, folder: Path) -> CopyResult:
     """Copy the home into a new folder, which is removed again if that fails. A copy with damage is kept."""
     home = session.home
+    with suppress(OSError):  # then it exists, which is reported next
+        if (folder / UNFINISHED).exists():
+            remove_partial_copy(folder)
     if folder.exists():
         raise LocalError("{path} exists already; nothing was changed", path=folder)
     with open_reader(home) as ledger:
         logs = {head.key: 0 for head in ledger.heads}
     log_marked_export(session, logs)
     try:
-        is_complete = _copy_home(home, folder)
+        with filling(Home(folder)):
+            is_complete = _copy_home(home, folder)
     except OSError as error:
-        rmtree(folder, ignore_errors=True)
         raise LocalError("{path} cannot be written: {strerror}", path=folder, strerror=error) from None
-    except BaseException:
-        rmtree(folder, ignore_errors=True)
-        raise
     with open_reader(Home(folder)) as ledger:
         return CopyResult(folder, ledger.entries, ledger.root(), is_complete, *inspect_home(Home(folder), ledger))
+
+
+def remove_partial_backups(home: Home, folder: Path) -> list[Path]:
+    """Delete what interrupted backups have left in `folder`, and the home's abandoned temporary files.
+
+    Return the folders that cannot be deleted.
+    """
+    discard_durably(*list_abandoned_temporaries(home.path))
+    remaining = []
+    for dated in folder.glob("hamkor-*"):
+        if _BACKUP_NAME.fullmatch(dated.name) and read_origin(Home(dated)) in (None, origin_of(home)):
+            try:
+                remove_partial_copy(dated)
+            except OSError:
+                remaining.append(dated)
+    return remaining
 
 
 def inspect_home(home: Home, ledger: Ledger) -> tuple[CopyDamage, UnfetchedFiles]:
@@ -119,16 +139,16 @@ def _find_withdrawn_files(ledger: Ledger) -> set[str]:
 
 def _copy_home(home: Home, folder: Path) -> bool:
     """Copy the store, the attached files and the settings. Return whether the copy has every attested entry."""
-    owned_folder(folder)
     storage = home.open_store(readonly=True)
     try:
         with settled_view(home, storage) as (view, settled):
             storage.copy_to(folder / "store", view)
+            erased_files, attached_files = files_to_go(view)  # the home has them until it is next wiped
     finally:
         storage.close()
     save_files(home, Home(folder))
+    FileStore(Home(folder).files_path).drop(erased_files, attached_files)
     sync_disk(folder)  # before the settings, which make it a home
     replace_file(folder / "charter", home.charter_file())
     save_settings(home, Home(folder))
-    sync_folder(folder.parent)
     return settled

@@ -17,9 +17,10 @@ from node.app.core.files import card_path, check_folder_of, write_key
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.app.enrolment.new_home import own_key, take_in
-from node.app.reading.store import open_reader, write_bundle
+from node.app.reading.store import open_reader
 from node.client.writing import lock_key_file
 from node.home import Home
+from node.home.bundle_export import write_bundle
 from node.system.clock import wall_ms
 from node.text.clock_warnings import check_founding_date
 from protocol.card import Card, encode_card_file

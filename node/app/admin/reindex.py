@@ -4,7 +4,7 @@ import time
 from typing import Final
 
 from keys.errors import IndexBehindError, LocalError
-from keys.files import owned_file
+from keys.files import delete_durably, owned_file
 from keys.translatable import deserialize_message
 from ledger.search.sqlite.projection import Projection
 from node.api.calls.operating import ReindexRequest
@@ -62,5 +62,5 @@ def _reindex_stopped(home: Home) -> tuple[int, dict[str, int]]:
         entries = ledger.arrival()
         while projection.catch_up(ledger):
             bar.count(projection.cursor(), entries)
-    marker.unlink(missing_ok=True)
+    delete_durably(marker)
     return entries, projection.counts()

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from keys.entropy import system_entropy
 from keys.errors import BusyError, HamkorError, KeyFileError, LocalError, MarkError
-from keys.files import sync_folder
+from keys.files import delete_durably, sync_folder
 from keys.keyfile import COSTS, load_key_file, read_cost, read_owner
 from keys.mark import Mark, mark_path
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
@@ -90,8 +90,7 @@ def replace_node_key(session: Session, *, no_passphrase: bool, kdf: str) -> Reke
     cost = NO_PASSPHRASE_COST if not passphrase else COSTS[kdf]
     card = replace(_update_card(home, old_card), key=signer.public, addresses=dialable(home.settings, signer.public))
     new_key, new_card = home.path / "node.key.new", home.path / "node.card.new"
-    for leftover in (new_key, mark_path(new_key), new_card):  # from an interrupted attempt; nobody knows that key
-        leftover.unlink(missing_ok=True)
+    delete_durably(new_key, mark_path(new_key), new_card)  # from an interrupted attempt; nobody knows that key
     # Whatever can fail comes before the old key is retired.
     write_key(new_key, signer, passphrase, card, new_card, cost)
     _archive_old_key(home, old_card.key)

@@ -7,36 +7,32 @@ The settings are written last, since they make a folder a home. Until then a mar
 delete what the first one left.
 """
 
-import os
 import re
-from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing
 from dataclasses import dataclass, replace
 from itertools import count
 from pathlib import Path
 from shlex import join
-from typing import Final
 
 from keys.errors import HomeError, LocalError, StorageError
-from keys.files import owned_folder, replace_file
+from keys.files import discard_durably, owned_folder
 from ledger.authority.evaluate import Authority, Standing
 from ledger.entries.ledger import create
 from ledger.search.sqlite.import_notes import NOTES_FILE
 from node.app.admin.copy import UnfetchedFiles, inspect_home
 from node.app.core.session import Session
 from node.app.enrolment.existing import find_existing_home
-from node.app.enrolment.new_home import NewNodeKey, NodePlan, create_node_key, home_parts, remove_parts
+from node.app.enrolment.new_home import NewNodeKey, NodePlan, create_node_key
 from node.app.reading.store import open_reader, write_bundle_file
 from node.home import Home, open_home
 from node.home.bundle_import import commit_bundle
 from node.home.command_lines import command_for
-from node.home.copies import CARRIED_FILES, ORIGIN, newest_backup, read_origin, restore_files, settings_for_this_machine
+from node.home.copies import newest_backup, read_origin, restore_files, settings_for_this_machine
 from node.home.layout import SETTINGS, create_home, is_copy, write_settings
 from node.home.settings import Settings
+from node.home.unfinished import filling, list_parts
 from node.system.accounts import group_of
 from node.text.i18n import _
-
-_UNFINISHED: Final = "restoring"
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,38 +136,19 @@ def _adopt_copy(home: Home, key: NewNodeKey) -> None:
 
 def _fill_home(source: Home, home: Home, key: NewNodeKey) -> tuple[int, list[str]]:
     """Create a home with the copy's entries and files, and with the new key. Return what `_import_entries` does."""
-    with _unfinished(home):
-        entries, warnings = _import_entries(source, home)
-        restore_files(source, home)
-        key.save(home)
-        create_home(home.path, source.charter_file(), home.settings)
-    return entries, warnings
-
-
-@contextmanager
-def _unfinished(home: Home) -> Iterator[None]:
-    """Mark a folder as being restored into during the block, and remove what the block wrote if it fails."""
-    marker, is_new = home.path / _UNFINISHED, not home.path.exists()
-    parts = [part for part in home_parts(home) if part != home.path]
-    parts += [home.files_path, home.incoming_path, *(home.path / name for name in (*CARRIED_FILES, ORIGIN))]
-    if marker.exists():
-        remove_parts(parts)
-    if leftover := next(filter(os.path.lexists, parts), None):
-        raise HomeError("{path} exists already; nothing was changed", path=leftover)
     try:
-        owned_folder(home.path)
-        if not group_of(home.path):
-            home.path.chmod(0o700)
-        replace_file(marker, b"")
-        yield
-        marker.unlink()
-    except BaseException as error:
-        remove_parts([*parts, marker])
-        if is_new and home.path.is_dir() and not any(home.path.iterdir()):
-            home.path.rmdir()
-        if isinstance(error, OSError):
-            raise LocalError("{path} cannot be written: {strerror}", path=home.path, strerror=error) from None
-        raise
+        with filling(home) as new_parts:
+            if taken := next((part for part in list_parts(home) if part not in new_parts), None):
+                raise HomeError("{path} exists already; nothing was changed", path=taken)
+            if not group_of(home.path):
+                home.path.chmod(0o700)
+            entries, warnings = _import_entries(source, home)
+            restore_files(source, home)
+            key.save(home)
+            create_home(home.path, source.charter_file(), home.settings)
+    except OSError as error:
+        raise LocalError("{path} cannot be written: {strerror}", path=home.path, strerror=error) from None
+    return entries, warnings
 
 
 def _import_entries(source: Home, home: Home) -> tuple[int, list[str]]:
@@ -185,7 +162,7 @@ def _import_entries(source: Home, home: Home) -> tuple[int, list[str]]:
         ledger = create(storage, source.charter_file())
         ledger.apply(commit_bundle(ledger, str(bundle)))
         entries, is_complete = ledger.entries, ledger.root() == root and not damage
-    remove_parts([home.incoming_path])
+    discard_durably(home.incoming_path)
     if is_complete:
         return entries, []
     text = _("only {entries} of the copy's {expected} entries are intact; the rest can come from other nodes or copies")

@@ -6,7 +6,7 @@ from itertools import count
 from pathlib import Path
 
 from keys.errors import HomeError, KeyFileError, LocalError
-from keys.files import create_file, replace_file
+from keys.files import create_file, discard_durably, replace_file
 from keys.keyfile import KdfCost, KeyOwner, create_key_file
 from keys.mark import mark_path
 from keys.signing import SigningKey
@@ -52,8 +52,7 @@ def write_key(path: Path, key: SigningKey, secret: bytes, card: Card, card_file:
     try:
         write_new(card_file, content)
     except BaseException:
-        for created in (path, mark_path(path)):  # it has signed nothing but its card
-            created.unlink(missing_ok=True)
+        discard_durably(path, mark_path(path))  # it has signed nothing but its card
         raise
 
 

@@ -17,6 +17,7 @@ from node.app.enrolment.new_home import NodePlan, check_new_node
 from node.home import Home, open_home
 from node.home.health import has_passphrase
 from node.home.layout import SETTINGS
+from node.home.unfinished import is_unfinished
 from node.system.proxy import parse_proxy
 from protocol.card import Card
 from protocol.charter import Charter, SignedCharter, decode_charter_file
@@ -71,7 +72,7 @@ def find_existing_home(session: Session, plan: NodePlan, network_id: bytes | Non
     """Return the home that the plan describes. Settings that the plan leaves open may have been edited."""
     path = session.new_home_path
     check_new_node(plan)
-    if not (path / SETTINGS).exists():
+    if not (path / SETTINGS).exists() or is_unfinished(Home(path)):
         return None
     home = open_home(path)
     if not (home.key_path.exists() and home.card_path.exists()):

@@ -4,9 +4,10 @@ import io
 from collections.abc import Iterator
 
 from node.app.core.files import read_card
-from node.app.reading.store import open_reader, write_bundle
+from node.app.reading.store import open_reader
 from node.home import Home
 from node.home.addresses import announced, as_typed, host_and_port, peer_id, reachable_at, whole_address
+from node.home.bundle_export import write_bundle
 from node.system.interfaces import machine_hosts
 from protocol.invitation import Invitation
 from protocol.limits import INVITATION_ADDRESSES_MAX

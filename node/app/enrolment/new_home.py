@@ -1,12 +1,10 @@
 """Creates a new node's home and imports its invitation."""
 
-import os
 import tempfile
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from shutil import rmtree
 from typing import Final
 
 from keys.entropy import system_entropy
@@ -27,6 +25,7 @@ from node.home.bundle_import import commit_bundle
 from node.home.layout import SETTINGS, create_home, write_settings
 from node.home.lost_store import renew
 from node.home.settings import FETCH_ALL_KIB, Settings
+from node.home.unfinished import filling, is_unfinished, remove_new_parts
 from node.system.interfaces import machine_hosts
 from node.system.proxy import parse_proxy
 from protocol.card import Card, encode_card_file
@@ -68,7 +67,7 @@ class NewNodeKey:
 def refuse_home(session: Session, *, plan: NodePlan) -> None:
     """Raise HomeError if the new home already exists, and otherwise do what `check_new_node` does."""
     path = session.new_home_path
-    if (path / SETTINGS).exists():
+    if (path / SETTINGS).exists() and not is_unfinished(Home(path)):
         raise HomeError("{path} is already a hamkor node folder; nothing was changed", path=path)
     check_new_node(plan)
 
@@ -121,17 +120,18 @@ def new_home(
     settings = planned_settings(plan)
     key = key or create_node_key(session, plan, settings)
     refuse_home(session, plan=plan)  # another command may have made it while this one asked
-    new_parts = [part for part in home_parts(Home(path)) if not os.path.lexists(part)]
+    home = Home(path, settings)
     try:
-        home = create_home(path, charter_file, settings)
-        key.save(home)
-        _create_store(home, charter_file)
+        with filling(home) as new_parts:
+            key.save(home)
+            _create_store(home, charter_file)
+            home = create_home(path, charter_file, settings)  # last, since the settings make it a node's folder
+    except OSError as error:
+        raise HomeError("the node folder {path} cannot be created: {strerror}", path=path, strerror=error) from None
+    try:
         yield home
     except BaseException:
-        remove_parts(part for part in new_parts if part != path)
-        if path in new_parts:
-            with suppress(OSError):  # it was never created, or holds other files
-                path.rmdir()
+        remove_new_parts(home, new_parts)
         raise
 
 
@@ -163,23 +163,6 @@ def create_node_key(session: Session, plan: NodePlan, settings: Settings) -> New
         return NewNodeKey(signer, card, b"", NO_PASSPHRASE_COST)
     passphrase = session.passphrase(translatable("node {name}", name=plan.name), new=True, is_optional=True)
     return NewNodeKey(signer, card, passphrase, COSTS[plan.kdf])
-
-
-def remove_parts(parts: Iterable[Path]) -> None:
-    """Delete the files and folders of a home that could not be finished, as far as that is possible."""
-    for part in parts:
-        with suppress(OSError):  # it was never created
-            if part.is_dir():
-                rmtree(part)
-            else:
-                part.unlink()
-
-
-def home_parts(home: Home) -> list[Path]:
-    """Return the paths of a new home in the order of removal. The settings go first, since they make it a home."""
-    index = [Path(f"{home.search_path}{end}") for end in ("", "-wal", "-shm")]
-    key = [home.key_path, home.mark_path, home.card_path]
-    return [home.settings_path, *key, *index, home.store_path, home.charter_path, home.path]
 
 
 def _create_store(home: Home, charter_file: bytes) -> None:

@@ -1,6 +1,6 @@
 """Reads a home's ledger, even while its node runs, and writes parts of it as bundles."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -12,11 +12,9 @@ from node.app.core.files import check_own, check_target
 from node.app.reading.settled_store import settled_view
 from node.client.offline import check_network
 from node.home import Home
+from node.home.bundle_export import write_bundle
 from node.text.i18n import _, translate
 from node.text.notices import Notice
-from protocol.bundle import BundleWriter
-from protocol.frame import encode_frame
-from protocol.message import Frame
 
 
 @contextmanager
@@ -40,35 +38,6 @@ def damage_notices(damage: str, file: Path | None) -> list[Notice]:
     """Warn that a file is incomplete if it was written from a damaged store. `damage` is `Ledger.damage`."""
     text = _("{file} contains only what could be read: {why}")
     return [Notice(text.format(file=file, why=translate(damage)))] if damage else []
-
-
-def write_bundle(
-    ledger: Ledger, put: Callable[[bytes], object], logs: Mapping[PublicKey, int], *, whole: bool = False
-) -> int:
-    """Pass a bundle to `put`, piece by piece, and return the number of its entries.
-
-    `logs` has the first seq to write for each log. The logs of keys that certify come first, and fork proofs last. For
-    `whole`, see `Ledger.run`. Memory: one frame.
-    """
-    writer = BundleWriter(put, ledger.network_id)
-
-    def certifiers_first(key: PublicKey) -> tuple[int, PublicKey]:
-        standing = ledger.authority.of(key)
-        return {"agency": 0, "admin": 1}.get(standing.rank, 2) if standing else 3, key
-
-    count = frame_number = 0
-    for key in sorted(logs, key=certifiers_first):
-        first = logs[key]
-        while run := ledger.run(key, first, ledger.heads.get(key).size, whole=whole):
-            writer.add(Frame(frame_number, encode_frame([run], compress=False)))
-            count += len(run.rows)
-            frame_number += 1
-            first = run.end
-    for key, _seq, proof in ledger.forks():
-        if key in logs:
-            writer.add(proof)
-    writer.close()
-    return count
 
 
 def write_bundle_file(ledger: Ledger, path: Path, logs: Mapping[PublicKey, int], *, whole: bool = False) -> int:

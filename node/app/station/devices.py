@@ -12,7 +12,7 @@ from typing import Final
 
 from keys.entropy import system_entropy
 from keys.errors import LocalError, UsageError
-from keys.files import replace_file, sync_folder
+from keys.files import delete_durably, replace_file
 from keys.keyfile import COSTS, read_cost
 from keys.translatable import translatable
 from node.app.core.session import Session
@@ -65,7 +65,7 @@ def offer_pairing(session: Session, name: str, key_path: Path) -> PairingResult:
             raise UsageError("a device called {name} is paired already", hint=advice, name=name)
         for path, waiting in list_devices("code").items():
             if waiting.name == name:
-                path.unlink()
+                delete_durably(path)
         _write(_path_of(code, "code"), device)
     device.log("code made")
     return PairingResult(device, address.rpartition(":")[0], f"https://{address}/pair/{to_words(code)}")
@@ -92,7 +92,7 @@ def redeem_code(words: str, home: str, ip_address: str, language_code: str | Non
         device = read_device(path)
         if device is None or device.home != home or _has_expired(device):
             return None
-        path.unlink()  # first, so that no crash leaves a code that works twice
+        delete_durably(path)  # first, so that no crash leaves a code that works twice
         _write(device_path(cookie), replace(device, time_ms=machine_ms(), language=language_code or device.language))
     device.log("paired", address=ip_address)
     return cookie
@@ -102,7 +102,7 @@ def delete_expired_codes() -> None:
     """Delete the codes that nobody has used in time."""
     for path, device in list_devices("code").items():
         if _has_expired(device):
-            path.unlink(missing_ok=True)
+            delete_durably(path)
 
 
 def unpair_by_name(name: str) -> PairedDevice:
@@ -112,7 +112,7 @@ def unpair_by_name(name: str) -> PairedDevice:
             path: device for path, device in (list_devices("code") | list_devices()).items() if device.name == name
         }
         for path in files:
-            _delete(path)
+            delete_durably(path)
     if not files:
         raise UsageError("no device is called {name}", hint=translatable("see: hamkor page --devices"), name=name)
     _path, device = files.popitem()
@@ -124,7 +124,7 @@ def unpair_file(path: Path, why: str) -> None:
     """Remove the device that has this file, if there is one. `why` is for the log."""
     with changing_folder():
         device = read_device(path)
-        _delete(path)
+        delete_durably(path)
     if device is not None:
         device.log("unpaired", why=why)
 
@@ -166,8 +166,3 @@ def _path_of(secret: bytes, suffix: str) -> Path:
 
 def _write(path: Path, device: PairedDevice) -> None:
     replace_file(path, json.dumps(asdict(device)).encode())
-
-
-def _delete(path: Path) -> None:
-    path.unlink(missing_ok=True)
-    sync_folder(path.parent)

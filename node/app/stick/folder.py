@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import BinaryIO, Final
 
 from keys.entropy import system_entropy
-from keys.files import sync_folder
+from keys.files import delete_durably, sync_folder
 from protocol.stick import EPHEMERAL_BYTES, UNFINISHED, padded_file_size
 
 _NAME: Final = re.compile(r"[0-9a-f]{16}\.bin", re.IGNORECASE)
@@ -83,5 +83,4 @@ def discard(path: Path) -> None:
         file.write(UNFINISHED)
         file.flush()
         os.fsync(file.fileno())
-    path.unlink(missing_ok=True)
-    sync_folder(path.parent)
+    delete_durably(path)

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import FormatError, HamkorError, LocalError, RemoteError, StorageError
-from keys.files import owned_file
+from keys.files import delete_durably, owned_file
 from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
 from node.api.calls.imports import ImportRequest
@@ -77,7 +77,7 @@ def import_entries(
         except (StorageError, OSError):  # the disk is full: this node's entries can still go on the stick
             intake.left_out.add("room")
         finally:
-            home.intake_path.unlink(missing_ok=True)
+            delete_durably(home.intake_path)
         if "gap" not in intake.left_out or intake.entries == before:
             return
 

@@ -8,10 +8,9 @@ import sys
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from keys.errors import LocalError, UsageError, is_kept
-from keys.files import replace_file
+from keys.files import delete_durably, replace_file, secret_folder
 from keys.translatable import translatable
 from node.app.core.officer_files import own_file, write_own
 from node.app.forms.fields import parse_json
@@ -54,8 +53,7 @@ class Typed:
     def forget(self) -> None:
         """Delete the text, once it is written or abandoned."""
         self.before = ""
-        self.path.unlink(missing_ok=True)
-        self.path.with_suffix(".ids").unlink(missing_ok=True)
+        delete_durably(self.path, self.path.with_suffix(".ids"))
 
 
 @contextmanager
@@ -68,8 +66,8 @@ def typed(
     whose values it holds (`node/client/unsent_texts.py`).
     """
     if target is not None and target.is_secret:
-        with TemporaryDirectory(prefix="hamkor-") as folder:
-            yield Typed(Path(folder) / "fields.json")
+        with secret_folder() as folder:
+            yield Typed(folder / "fields.json")
         return
     text = Typed(own_file(session, f"{about}.json" if target is None else f"{target.record.hex()[:10]}-{about}.json"))
     if target is not None:
@@ -93,8 +91,8 @@ def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | 
     Invalid JSON reopens the editor with the mistake named, until it is valid or left unchanged.
     """
     if typed is None:
-        with TemporaryDirectory(prefix="hamkor-") as folder:
-            return edited_fields(fields, about, Typed(Path(folder) / "fields.json"))
+        with secret_folder() as folder:
+            return edited_fields(fields, about, Typed(folder / "fields.json"))
     lines = [json.dumps(fields, ensure_ascii=False, indent=2), "", *(f"# {line}" for line in about)]
     before = "\n".join(lines) + "\n"
     if unsent_text := typed.before:

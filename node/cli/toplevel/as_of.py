@@ -11,11 +11,10 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import replace
 from pathlib import Path
-from shutil import rmtree
 from typing import Final
 
 from keys.errors import LocalError, UsageError
-from keys.files import owned_folder
+from keys.files import delete_durably, owned_folder
 from ledger.authority.evaluate import Standing
 from ledger.entries.as_of import Lacking, checkpoint_at, lacking, replay
 from ledger.entries.checkpoint_store import Stated, latest, survey
@@ -201,19 +200,19 @@ def _get_or_build_copy(home: Home, ledger: Ledger, stated: Stated) -> Path | Non
     try:
         with _lock_folder(home.pasts_path):
             if path.exists() and not _has_current_erasures(path, ledger):
-                rmtree(path)
+                delete_durably(path)
             if not path.exists():
                 for leftover in home.pasts_path.glob(".*.part"):  # of a run that was interrupted
-                    rmtree(leftover)
+                    delete_durably(leftover)
                 part = path.with_name(f".{path.name}.part")
                 if not _build_copy(part, ledger, stated):
-                    rmtree(part)
+                    delete_durably(part)
                     return None
                 part.rename(path)
             os.utime(path)
             copies = [folder for folder in home.pasts_path.iterdir() if not folder.name.startswith(".")]
             for old in sorted(copies, key=lambda folder: folder.stat().st_mtime_ns)[:-_COPIES_MAX]:
-                rmtree(old)
+                delete_durably(old)
     except OSError as error:
         raise LocalError(
             "{folder} cannot be used: {why}; it is safe to delete it", folder=home.pasts_path, why=error.strerror

@@ -47,6 +47,7 @@ def running_status(
         "failure": str(driver.engine.failure or driver.ledger.damage) or None,
         "failed_services": [cast("SentenceParts", serialize_message(reason)) for reason in service_failures],
         "unwell": [
+            *_failed_part("store", driver.rescue.describe()),
             *failed_parts(sources, driver.home, index_trouble, driver.own.failure, driver.dialler.wrong),
             *_failed_part("peers", _why_proxy_fails(driver)),
             *_failed_part("settings", why_settings_are_invalid(driver.home)),

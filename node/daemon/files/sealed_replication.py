@@ -82,10 +82,14 @@ class SealedReplicator:
                     last_state = state
             await changed.wait()
 
-    async def _refresh(self) -> None:
-        """Delete the erased files, reload the recorded steps, and request what is missing."""
+    async def delete_erased(self) -> None:
+        """Delete the files whose recorded steps are all erased. Raises StorageError."""
         if erased := await trio.to_thread.run_sync(erased_files, self._store, self._ledger):
             await trio.to_thread.run_sync(self._drop, erased)
+
+    async def _refresh(self) -> None:
+        """Delete the erased files, reload the recorded steps, and request what is missing."""
+        await self.delete_erased()
         self._steps = await trio.to_thread.run_sync(self._store.steps)
         self.copies.only_here.intersection_update(self._steps)
         self.copies.add(await trio.to_thread.run_sync(self._without_holder, list(self._steps)))

@@ -17,6 +17,7 @@ from typing import Final, Protocol
 import trio
 
 from keys.errors import IndexDamagedError, LocalError, UsageError
+from keys.files import delete_durably
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import Projection
@@ -208,8 +209,7 @@ class FileTraffic:
                     for chunk_hash in chunks:
                         self.exchange.not_saved(chunk_hash, trio.current_time())
                 if dropped != self._dropped:  # they may belong to a deleted file; if not, they are requested again
-                    for chunk_hash in chunks:
-                        self._store.path(chunk_hash).unlink(missing_ok=True)
+                    delete_durably(*map(self._store.path, chunks))
                 if not self.exchange.is_saturated:
                     self._changed.ring()
             await self._idle_savers.park()

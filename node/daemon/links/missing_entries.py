@@ -4,7 +4,7 @@ import json
 from collections.abc import Sequence
 from typing import Final
 
-from keys.files import replace_file
+from keys.files import delete_durably, replace_file
 from keys.signing import PublicKey
 from node.engine.backlog import PeerHolding
 from node.home.layout import Home
@@ -24,7 +24,7 @@ def load_holdings(home: Home) -> list[PeerHolding]:
 def save_holdings(home: Home, holdings: Sequence[PeerHolding]) -> None:
     """Save the holdings, or remove the file if there are none. Raises OSError."""
     if not holdings:
-        (home.path / _FILE_NAME).unlink(missing_ok=True)
+        delete_durably(home.path / _FILE_NAME)
         return
     rows = [[source.hex(), None if log is None else log.hex(), size] for source, log, size in holdings]
     replace_file(home.path / _FILE_NAME, (json.dumps(rows) + "\n").encode())

@@ -13,6 +13,7 @@ from ledger.entries.ledger import Ledger
 from ledger.entries.versions import find_nodes_lacking_any
 from node.api.calls.writing import PrepareAnswer, PrepareRequest, StoredRequest
 from node.api.submit import log_is_full
+from node.home.lost_store import check_store_in_place
 from node.requests.views.rows import doubt_row
 from node.requests.views.sources import Sources
 from node.system.clock import wall_ms
@@ -42,6 +43,7 @@ def prepare(sources: Sources, request: PrepareRequest) -> PrepareAnswer:
         )
     if log is not None and log.size >= ROOT_ENTRIES_MAX and ledger.authority.speaks(key):
         raise log_is_full(key)
+    check_store_in_place(ledger)
     if ledger.room is not None and not ledger.room.has_room_to_write(ledger.authority, key, log.number if log else -1):
         raise StorageError(
             "the node's disk has no space left, so this cannot be signed or stored until some is freed",

@@ -18,7 +18,7 @@ from ledger.audit.state import Options
 from ledger.compartments.encryption import prepare
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import compartment
-from node.app.reading.store import write_bundle
+from node.home.bundle_export import write_bundle
 from protocol.acts import Certify, Rekey, Remove
 from protocol.body import encode_record
 from protocol.compartment import Addition, Definition, Grantee, Removal, definition, encode_readers

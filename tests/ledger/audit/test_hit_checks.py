@@ -17,8 +17,8 @@ from ledger.hits.clerk import DeskWorker
 from ledger.hits.desks import build_desk
 from ledger.hits.forms import read_selector
 from ledger.hits.papers import Circles, HitMessage, HitMessages
-from node.app.reading.store import write_bundle
 from node.cli import main
+from node.home.bundle_export import write_bundle
 from protocol.acts import Certify
 from protocol.compartment import Grantee, definition
 from protocol.desk import DeskBody, encode_desk

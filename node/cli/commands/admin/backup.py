@@ -5,10 +5,10 @@ from pathlib import Path
 from shlex import join
 
 from keys.errors import LocalError
-from node.app.admin.copy import make_copy
+from node.app.admin.copy import make_copy, remove_partial_backups
 from node.app.core.files import numbered_paths
 from node.cli.parsing.arguments import Parser, add_why, runs
-from node.cli.terminal.output import say
+from node.cli.terminal.output import note, say
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.bundles import print_copy
 from node.home.command_lines import command_for
@@ -29,6 +29,8 @@ def backup(session: TerminalSession, *, folder: Path) -> int:
     """Put a dated copy of the home into `folder`, and print the command that restores it. Damage gives 1."""
     if (folder / SETTINGS).exists():  # `restore` and `audit` would take the folder itself, and not the newest copy
         raise LocalError("{path} is a node folder or a copy of one; give another folder for backups", path=folder)
+    for partial in remove_partial_backups(session.home, folder):
+        note(_("{path} is an unfinished backup, and cannot be deleted").format(path=partial))
     moment = datetime.fromtimestamp(machine_ms() // 1000, UTC).astimezone()
     dated = next(path for path in numbered_paths(folder / f"hamkor-{moment:%Y-%m-%d-%H%M%S}") if not path.exists())
     status = print_copy(session, make_copy(session, dated))

@@ -227,7 +227,7 @@ def test_restore_that_fails_or_is_killed_can_be_repeated(shell: Shell, monkeypat
         patch.setattr(restore, "create_home", full_disk)
         assert "No space left" in shell.here("--home", "new", "restore", "copy", "--no-passphrase")[2]
     assert not (shell.folder / "new").exists()
-    assert "not a node folder" in shell.here("--home", "killed", "status")[2]
+    assert "was interrupted" in shell.here("--home", "killed", "status")[2]
     shell.ok("--home", "killed", "restore", "copy", "--no-passphrase")
     assert "Boysun" in shell.ok("--home", "killed", "find", "boysun")
 
