@@ -1,4 +1,4 @@
-"""Selects the records that match a query as they stand now: not by an earlier value, nor by a mix of two names."""
+"""Judges whether a record has the name in a query now, only in an earlier value, or only as a mix of two names."""
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
@@ -9,10 +9,9 @@ from ledger.records.document import Document
 from ledger.search.index import Hit, Index
 from ledger.search.one_name import NameCheck
 from ledger.search.operations import step_operations
-from ledger.search.query import Query, wanted_authors
+from ledger.search.query import Query
 from protocol.codec import Value
 from protocol.entry import EntryId
-from protocol.limits import SEQ_MAX
 
 DocumentReader = Callable[[Iterable[bytes]], Iterable[Document]]
 
@@ -35,24 +34,6 @@ class NameVerdict(NamedTuple):
 
 PRESENT: Final = NameVerdict("present")
 MIXED: Final = NameVerdict("mixed")
-
-
-def select_records(ledger: Ledger, index: Index, query: Query | None, now_ms: int) -> list[EntryId]:
-    """Return the ids of the records that match, newest first; without a query, of all records."""
-    if query is None:
-        return index.newest_ids(SEQ_MAX)
-    authors = wanted_authors(query, ledger.authority)
-    query = replace(query, earlier=False)
-    ids = [hit.id for hit in index.find(query, SEQ_MAX, now_ms=now_ms, authors=authors)]
-    verdicts = judge_names(ledger, index, query, ids)
-    return [record for record in ids if record not in verdicts]
-
-
-def select_seizures(ledger: Ledger, index: Index, query: Query, now_ms: int) -> list[EntryId]:
-    """Return the ids of the seizures that statistics take for a query, including second reports of one seizure."""
-    authors = wanted_authors(query, ledger.authority)
-    query = without_mixed_names(ledger, index, query, now_ms, authors)
-    return index.counted(query, now_ms=now_ms, authors=authors, marked_only=False)
 
 
 def without_mixed_names(

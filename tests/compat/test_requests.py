@@ -216,5 +216,8 @@ def test_client_and_daemon_of_different_releases_understand_each_other(release, 
                 return old == new
 
             until(both_get_the_same, 60, "the same answers")
+            if daemon_is_released:  # it does not know the request by which today's export selects
+                (table,) = type_commands(ROOT, homes, "export table.jsonl type:seizure")
+                assert table["records"] == 1
         finally:
             daemon.terminate()

@@ -208,6 +208,9 @@ def check_find(outputs):
     plain = {row["id"] for row in outputs.ask("plain_records")["rows"]}
     assert not plain & {row["id"] for row in sealed}
     assert plain >= {record.id for record in view.present if not record.is_sealed}
+    selected = outputs.ask("select")
+    assert {record.hex() for record in selected["sealed_ids"]} == {row["id"] for row in sealed}
+    assert {record.hex() for record in selected["plain_ids"]} >= plain
 
 
 def _is_cancelled(hit):
@@ -419,7 +422,7 @@ def check_watch(outputs):
 CHECKS = {
     **dict.fromkeys(["show", "history", "record", "erasure"], check_show),
     **dict.fromkeys(["states", "plain_states", "marks"], check_states),
-    **dict.fromkeys(["find", "sealed_records", "plain_records"], check_find),
+    **dict.fromkeys(["find", "select", "sealed_records", "plain_records"], check_find),
     "match_table": check_match_table,
     "stats": check_stats,
     **dict.fromkeys(["same", "seizure_facts", "seizure_briefs", "seizure_questions"], check_seizure_comparisons),

@@ -243,6 +243,9 @@ class SearchSuite:
         assert [one.record for one in index.due(LATER_MS, "mia")] == [office.first]
         assert index.count_due(LATER_MS, closed=True) > 0
         assert index.find(parse_query("sariosiyo", 0), 9, now_ms=LATER_MS) == [], "nobody looked at it for long"
+        assert office.first in index.closed(parse_query("type:seizure nosuchword", 0), now_ms=LATER_MS)
+        assert index.closed(parse_query("type:seizure region:UZ-QR", 0), now_ms=LATER_MS) == []
+        assert index.closed(parse_query("type:seizure", 0), now_ms=START_WALL_MS) == []
         office.add(office.mia, "retention", record_type="seizure", review_months=1, closed_days=9)
         office.follow(index)
         assert index.terms().said == {("mia", "seizure"): Term(1, 9)}

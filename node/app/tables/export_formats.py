@@ -51,6 +51,7 @@ class ExportFormat(NamedTuple):
 
     write: Callable[[Rows, IO[bytes], ExportOptions], WrittenTable]
     counts_seizures: bool = False  # it takes the seizures that `stats` counts, not the records that `find` lists
+    lists_masked: bool = True  # a marked record without a purpose gets a row without content
 
 
 def format_of(file: Path) -> str:
@@ -167,7 +168,7 @@ def _to_json(document: Mapping[str, Any]) -> str:
 FORMATS: Final = {
     "csv": ExportFormat(_write_csv),
     "jsonl": ExportFormat(_write_jsonl),
-    "geojson": ExportFormat(_write_geojson),
+    "geojson": ExportFormat(_write_geojson, lists_masked=False),
     "xlsx": ExportFormat(partial(_write_sheet, write_xlsx)),
     "excel": ExportFormat(partial(_write_sheet, write_excel)),
     "i2": ExportFormat(_write_i2),

@@ -1,7 +1,6 @@
 """Reads the records of an export, and turns the current state of each into the row that every format starts from."""
 
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Container, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Final, NotRequired, TypedDict, cast
 
 from ledger.entries.ledger import Ledger
@@ -10,17 +9,9 @@ from ledger.records.seized_items import has_stale_mass, without_calculated_mass
 from ledger.records.state import RecordState
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
-from node.api.arguments import LIMIT_MAX
 from node.api.calls.rows import Author, Fields, FieldVersion, LinkRow, RelatedAlert, SealedAccess
-from node.api.calls.states import SealedRecordsAnswer, SealedRecordsRequest, StateRow, StatesRequest
-from node.api.errors import UnknownRequestError
 from node.api.masking import hide
-from node.api.request import Purpose, send
 from node.api.row_state import update_state
-from node.app.core.session import Session
-from node.app.reading.reader import open_reading
-from node.app.tables.limits import batches
-from node.client import Node
 from node.requests.views.rows import conflict_rows, link_rows, plain_fields, writer_row
 from node.requests.views.states import state_row
 
@@ -49,43 +40,6 @@ class ExportedState(TypedDict):
     counted_as: NotRequired[str]
     sealed: NotRequired[bool | SealedAccess | None]
     masked: NotRequired[bool]
-
-
-@dataclass(frozen=True, slots=True)
-class SealedPart:
-    """What the sealed entries add to an export."""
-
-    listing: SealedRecordsAnswer  # the sealed records that match
-    rows: Sequence[StateRow] = ()  # their states, if they are exported
-    later_alerts: Mapping[str, list[RelatedAlert]] = field(default_factory=dict)  # of plain alerts, sealed ones too
-    is_counted: bool = True  # False if the running node is too old to list them
-
-
-def count_sealed(session: Session, words: str, *, counted: bool) -> SealedPart:
-    """List the sealed records that an export leaves out. It never asks for a passphrase and reads no marked record."""
-    session.memory.asks_to_open = False
-    with open_reading(session) as node:
-        try:
-            return SealedPart(send(node, SealedRecordsRequest(words=words, counted=counted)))
-        except UnknownRequestError:  # the node has not been restarted since the upgrade that added this request
-            return SealedPart({"rows": [], "marked_left_out": 0}, is_counted=False)
-
-
-def read_sealed(session: Session, words: str, plain_alerts: Sequence[bytes], *, counted: bool) -> SealedPart:
-    """Read the matching records that the node or the officer's key decrypts. The node logs marked readings."""
-    with open_reading(session) as node:
-        listing = send(node, SealedRecordsRequest(words=words, counted=counted, **session.purpose()))
-        ids = [bytes.fromhex(row["id"]) for row in listing["rows"]]
-        rows = list(fetch_states(node, ids, session.purpose()))
-        later_alerts = {row["id"]: row.get("followed_by", []) for row in fetch_states(node, plain_alerts, {})}
-    return SealedPart(listing, rows, later_alerts)
-
-
-def fetch_states(
-    node: Node, records: Iterable[bytes], purpose: Purpose, request: type[StatesRequest] = StatesRequest
-) -> Iterator[StateRow]:
-    for batch in batches(records, LIMIT_MAX):
-        yield from send(node, request(records=batch, **purpose))["rows"]
 
 
 def read_plain(

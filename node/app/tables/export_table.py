@@ -1,8 +1,8 @@
 """Exports the current state of records to a file. `export_formats.py` lists the formats."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 from itertools import chain
 from pathlib import Path
 
@@ -10,8 +10,6 @@ from keys.errors import LocalError
 from keys.files import written_file
 from ledger.search.query import parse_query
 from node.api.arguments import MATCHES_MAX
-from node.api.calls.states import StateRow
-from node.api.incomplete import Claim
 from node.app.core.files import check_target
 from node.app.core.interaction import count_on, progress
 from node.app.core.session import Session
@@ -19,11 +17,18 @@ from node.app.reading.reader import open_reading
 from node.app.reading.store import damage_notices
 from node.app.records.empty_answer import explain_empty_figures, explain_empty_search
 from node.app.records.find import read_search
-from node.app.tables.export_formats import FORMATS, ExportOptions, WrittenTable
-from node.app.tables.export_rows import ExportedState, SealedPart, count_sealed, export_row, read_sealed
-from node.app.tables.export_sources import NodeExport, StoreExport
+from node.app.records.selection import (
+    SealedOmissions,
+    count_sealed_omissions,
+    fetch_states,
+    keep_listed,
+    select_by_id,
+    select_records,
+)
+from node.app.tables.export_formats import FORMATS, ExportOptions
+from node.app.tables.export_rows import ExportedState, export_row
+from node.app.tables.export_sources import open_source
 from node.app.tables.write_workbook import Rows
-from node.home.layout import is_closed
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -33,13 +38,14 @@ from protocol.entry import EntryId
 
 @dataclass(frozen=True, slots=True)
 class TableExport:
-    """What went into an exported file."""
+    """What went into an exported file. The session's coverage counts the marked and the unreviewed records."""
 
     records: int
     without_position: int  # records that a map leaves out
-    sealed_left_out: int  # matching sealed records that could be read here, but were not asked for
+    sealed_omissions: SealedOmissions  # what could be read here, but was not asked for
+    alike: int  # seizures in the file that statistics do not count, because only a similar spelling matches
     notices: tuple[Notice, ...]  # about records that were left out on purpose
-    warnings: tuple[Notice, ...]  # the file is incomplete: there are too many records, or the store is damaged
+    warnings: tuple[Notice, ...]  # the file is incomplete: the store is damaged
     is_store_damaged: bool
 
 
@@ -53,64 +59,61 @@ def export_records(
     released: bool = False,
     only: Sequence[EntryId] | None = None,
 ) -> TableExport:
-    """Write the current state of the records that match a query, or of all records if it is empty.
+    """Write the current state of the records that a query selects, or of all records if it is empty.
 
     `format_` is a key of `FORMATS`. `sealed` includes the sealed records that can be read here. `released` leaves out
     the columns that versions 0.1 and 0.2 cannot import. Marked records have no content unless a purpose is given. With
     one, the node first logs the reading. `only` names unsealed records to export in place of those that match.
     """
     check_target(file)
-    export_format, now_ms, has_purpose = FORMATS[format_], wall_ms(), bool(session.purpose())
-    counted = export_format.counts_seizures
-    words = query_text
-    if words:
-        with open_reading(session) as node:
-            words = read_search(session, node, words, for_figures=counted, with_phrases=True, may_have_handles=True)
-    query = replace(parse_query(words, now_ms), marked=has_purpose)
-    source = NodeExport(session, sealed) if is_closed(session.home) else StoreExport(session, now_ms, sealed)
-    selection = source.select(words, query, counted=counted) if only is None else source.take(only)
-    if not selection.has_sealed_entries:
-        sealed_part = SealedPart({"rows": [], "marked_left_out": 0})
-    elif sealed:
-        sealed_part = read_sealed(session, words, selection.alerts, counted=counted)
-    else:
-        sealed_part = count_sealed(session, words, counted=counted)
-    gone_counts = Counter[str]()
-    exercise = session.home.charter().exercise or ""
-    with source.reading(selection, sealed_part) as read_states:
+    export_format, source = FORMATS[format_], open_source(session)
+    counted, omissions = export_format.counts_seizures, SealedOmissions()
+    with open_reading(session) as node:
+        words = read_search(session, node, query_text, for_figures=counted, with_phrases=True, may_have_handles=True)
+        if only is not None:
+            selection = select_by_id(session, node, only)
+        else:
+            selection = select_records(session, node, words, counted=counted, plain=not sealed)
+            if not sealed:
+                omissions = count_sealed_omissions(session, node, words, counted=counted)
+        sealed_states = [*fetch_states(node, selection.sealed, session.purpose())]
+    counts, exercise = Counter[str](), session.home.charter().exercise or ""
 
-        def read_rows(records: Iterable[bytes], more: Iterable[StateRow], *, are_selected: bool) -> Rows:
-            gone = gone_counts if are_selected else Counter[str]()
-            listed = _drop_gone(chain(read_states(records, are_selected), more), gone, keeps_unreviewed=counted)
-            return (export_row(state, exercise) for state in listed)
+    def make_rows(states: Iterable[ExportedState], state_counts: Counter[str]) -> Rows:
+        return (export_row(state, exercise) for state in keep_listed(states, selection, state_counts, counted=counted))
 
+    with source.reading(selection) as read_states:
         options = ExportOptions(
             folder=file.resolve().parent,
             is_workbook=file.suffix.lower() == ".xlsx",
             with_state=not released,
-            substances=query.substances,
-            look_up=lambda ids: read_rows(map(bytes.fromhex, ids), (), are_selected=False),
+            substances=parse_query(words, wall_ms()).substances,
+            look_up=lambda ids: make_rows(read_states(map(bytes.fromhex, ids), False), Counter()),  # noqa: FBT003
         )
-        mode = 0o600 if selection.marked or sealed_part.rows else 0o666
+        mode = 0o600 if selection.marked or sealed_states else 0o666
         try:
             with written_file(file, mode=mode) as stream, progress(_("records")) as bar:
-                records = count_on(bar, selection.records, len(selection.records))
-                table = export_format.write(read_rows(records, sealed_part.rows, are_selected=True), stream, options)
+                plain_states = read_states(count_on(bar, selection.plain, len(selection.plain)), True)  # noqa: FBT003
+                table = export_format.write(make_rows(chain(plain_states, sealed_states), counts), stream, options)
         except OSError as error:
             raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
-    sealed_left_out = 0 if sealed else len(sealed_part.listing["rows"])
-    marked_left_out = 0 if has_purpose else selection.marked_searched
-    marked_left_out += sealed_part.listing["marked_left_out"] if sealed else 0
-    session.coverage.marked, session.coverage.unreviewed = marked_left_out, gone_counts["unreviewed"]
-    session.coverage.claims(Claim.ALL)
-    notices = _describe_omissions(table, sealed_part, sealed_left_out)
+    session.coverage.unreviewed += counts["unreviewed"]
+    if export_format.lists_masked:
+        session.coverage.masked = counts["masked"]
+    notices = [*table.notices, *_describe_differences(omissions, counts["alike"], has_sealed=bool(sealed_states))]
     if words != query_text or (words and not table.records):
-        notices = (query_notice(words, now_ms), *notices)
-    if words and not (selection.records or sealed_part.listing["rows"]):
-        notices += tuple(_explain_empty(session, words, counted=counted, sealed=sealed))
-    warnings = damage_notices(source.damage, file)
-    counts = (table.records, table.without_position, sealed_left_out)
-    return TableExport(*counts, notices, tuple(warnings), is_store_damaged=bool(source.damage))
+        notices.insert(0, query_notice(words, wall_ms()))
+    if words and not (selection.plain or selection.sealed or omissions.sealed or omissions.plain):
+        notices += _explain_empty(session, words, counted=counted, sealed=sealed)
+    return TableExport(
+        records=table.records,
+        without_position=table.without_position,
+        sealed_omissions=omissions,
+        alike=counts["alike"],
+        notices=tuple(notices),
+        warnings=tuple(damage_notices(source.damage, file)),
+        is_store_damaged=bool(source.damage),
+    )
 
 
 def _explain_empty(session: Session, words: str, *, counted: bool, sealed: bool) -> list[Notice]:
@@ -120,29 +123,21 @@ def _explain_empty(session: Session, words: str, *, counted: bool, sealed: bool)
         return explain_empty_search(session, node, words, limit=MATCHES_MAX, earlier=False, plain=not sealed)
 
 
-def _drop_gone(
-    states: Iterable[ExportedState], gone: Counter[str], *, keeps_unreviewed: bool
-) -> Iterator[ExportedState]:
-    """Yield the records that are not gone, and count the others by their cause.
-
-    A record that is closed to searches still counts in statistics (SPEC.md 10.3), hence `keeps_unreviewed`.
-    """
-    for state in states:
-        if state["state"] != "gone" or (keeps_unreviewed and state["cause"] == "unreviewed"):
-            yield state
-        else:
-            gone[state["cause"]] += 1
-
-
-def _describe_omissions(table: WrittenTable, sealed_part: SealedPart, sealed_count: int) -> tuple[Notice, ...]:
-    """Say which records are not in the file, and that it holds sealed ones if it does."""
-    notices = [*table.notices]
-    if sealed_count:
+def _describe_differences(omissions: SealedOmissions, alike_count: int, *, has_sealed: bool) -> list[Notice]:
+    """Say why the file does not add up to the statistics, and that it holds sealed records if it does."""
+    notices = []
+    if alike_count:
+        text = _("seizures that match only by a similar spelling, and are not in the statistics: {count}")
+        notices.append(Notice(text.format(count=alike_count)))
+    if omissions.sealed:
         text = _("sealed records left out: {count}")
-        notices.append(Notice(text.format(count=sealed_count), _("--sealed includes them")))
-    if not sealed_part.is_counted:
+        notices.append(Notice(text.format(count=omissions.sealed), _("--sealed includes them")))
+    if omissions.plain:
+        text = _("records left out because only a sealed report or comment matches: {count}")
+        notices.append(Notice(text.format(count=omissions.plain), _("--sealed includes them")))
+    if not (omissions.is_complete or omissions.sealed):
         notices.append(Notice(_("Sealed records are not included.")))
-    if sealed_part.rows:
+    if has_sealed:
         text = _("The file is not encrypted. Give it only to those who may read every sealed record in it.")
         notices.append(Notice(text))
-    return tuple(notices)
+    return notices

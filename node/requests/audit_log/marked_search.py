@@ -179,10 +179,10 @@ class Searched:
         query = self._for_seizures(query, authors)
         return search.heaviest(query, most, now_ms=now_ms, authors=authors, hidden=self._find_hidden_seizures(query)[2])
 
-    def select_seizures(self, query: Query, authors: Authors) -> set[bytes]:
+    def select_seizures(self, query: Query, authors: Authors) -> list[EntryId]:
         """Return the ids of the seizures that a query for statistics selects, including second reports."""
         query = self._for_seizures(query, authors)
-        return {*self._search.counted(query, now_ms=self._now_ms(), authors=authors, marked_only=False)}
+        return self._search.counted(query, now_ms=self._now_ms(), authors=authors, marked_only=False)
 
     def counted_facts(self, query: Query, authors: Authors, spans_ms: Iterable[tuple[int, int]]) -> list[SeizureFacts]:
         """Return the facts of the seizures that `stats` counts within these spans of time."""

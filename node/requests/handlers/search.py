@@ -294,7 +294,7 @@ def _add_remarks(sources: Sources, row: SearchMatch, step_ids: Iterable[EntryId]
 def stats(sources: Sources, request: StatsRequest) -> StatsAnswer:
     query, authors = _parse_words(sources, request)
     figures = sources.searched.stats(query, request.by, authors, twins=request.twins, also_by=request.also_by)
-    closed = sources.reviews.closed(("seizure",)) if query.exact else 0  # only words are not searched in them
+    closed = sources.reviews.closed_to_figures(query)
     return cast("StatsAnswer", {**figures, "closed": closed, "not_heard": sources.absent()})
 
 

@@ -49,9 +49,9 @@ def add_matches(sources: Sources, request: SameRequest, rows: Sequence[SameSeizu
     query, authors = _parse_words(sources, request)
     if request.words:
         selection = replace(query, since_ms=None, until_ms=None, substances=())
-        matching = sources.searched.select_seizures(query, authors)
+        matching = set(sources.searched.select_seizures(query, authors))
         is_selective = selection.asks_content or authors is not None
-        speaking = sources.searched.select_seizures(selection, authors) if is_selective else None
+        speaking = set(sources.searched.select_seizures(selection, authors)) if is_selective else None
         for row in rows:
             row["matches"], row["speaks"] = row["record"] in matching, speaking is None or row["record"] in speaking
     by_id = {row["record"]: row for row in rows}

@@ -162,6 +162,7 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "match_table": [{"words": words, "order": order} for words in (WORD, "since:2000") for order in ORDERS],
         "states": [{"records": ids}], "sealed_records": [{}, {"words": WORD}],
         "plain_states": [{"records": ids}], "plain_records": [{}, {"words": WORD}],
+        "select": [{}, {"words": WORD}, {"words": WORD, "counted": True}, {"words": WORD, "only_added": True}],
         "news": [{"after": -1}, {"since": "30d"}], "changes": [{}], "wanted": [{}],
     }  # fmt: skip
 
@@ -198,6 +199,8 @@ def test_no_guess_about_a_marked_record_is_answered(marked: Marked, true: str, f
             marked.office.run(0, "export", tmp_path / "table", "--format", form, *words.split(" "))
             tables.append((tmp_path / "table").read_text())
         assert tables[0] == tables[1]
+    selected = [marked.ask("select", words=words) for words in (true, false)]
+    assert selected[0] == selected[1]
 
 
 # -- commands -----------------------------------------------------------------------------------------

@@ -22,8 +22,8 @@ from ledger.records.document import RETRACTED
 from ledger.records.imported import row_content
 from node.app.core.interaction import can_ask, progress
 from node.app.core.session import Session
+from node.app.records.selection import fetch_states
 from node.app.tables.column_maps import FieldSource
-from node.app.tables.export_rows import fetch_states
 from node.app.tables.importing.changed_rows import (
     Correction,
     Lookalikes,

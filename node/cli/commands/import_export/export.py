@@ -90,8 +90,18 @@ def export_table(
     """Write the records that match a query. Exits with 1 if there are none, and with 6 if the store is damaged."""
     table = export_records(session, file, " ".join(words), format_, sealed=sealed, released=released)
     if session.json:
-        left_out = {"left_out": table.without_position, "sealed_left_out": table.sealed_left_out}
-        print_json({"file": str(file), "records": table.records, **left_out})
+        print_json(
+            {
+                "file": str(file),
+                "records": table.records,
+                "left_out": table.without_position,
+                "sealed_left_out": table.sealed_omissions.sealed,
+                "plain_left_out": table.sealed_omissions.plain,
+                "is_sealed_counted": table.sealed_omissions.is_complete,
+                "unreviewed_left_out": session.coverage.unreviewed,
+                "alike": table.alike,
+            }
+        )
     else:
         say(_("{file}: {count} records").format(file=file, count=table.records))
         print_notices(table.notices)

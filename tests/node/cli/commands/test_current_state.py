@@ -187,7 +187,7 @@ def test_account_of_the_group_exports_what_the_nodes_own_account_does(
         office.settled()
         return office.ok(0, "consultations", marked).count("case 7")
 
-    monkeypatch.setattr("node.app.tables.export_rows.LIMIT_MAX", 2)
+    monkeypatch.setattr("node.app.records.selection.LIMIT_MAX", 2)
     expected, readings = export_all(), count_readings()
     assert (retracted in str(expected["jsonl",]), "Marked Man" in str(expected["jsonl",])) == (True, False)
     monkeypatch.setattr("os.access", lambda *_, **__: False)  # as an account of the group finds the home
