@@ -23,6 +23,7 @@ from ledger.storage import TABLES
 from ledger.storage.lmdb_store import open_lmdb
 from node.cli import main
 from node.cli.commands.audit.worker_processes import on_all_cores
+from node.home.derived import scratch_folder
 from protocol.acts import Certify, encode_act
 from protocol.codec import encode
 from protocol.frame import sign_run
@@ -342,3 +343,14 @@ def test_killed_audit_leaves_no_process_and_no_file(folder: Path, moment: str) -
     (scratch,) = temporary.glob("hamkor/*/scratch")
     until(lambda: not any(scratch.iterdir()), 30, "the audit's own index is deleted")
     assert [path for path in temporary.rglob("*") if path.is_file()] == []
+
+
+def test_any_command_deletes_what_a_power_cut_left_of_an_audit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    with scratch_folder(bytes(32)) as in_use:
+        (in_use / "search.db").write_text("another audit is still running")
+        abandoned = in_use.with_name("0123456789abcdef")
+        abandoned.mkdir()
+        (abandoned / "search.db").write_text("the informant's name")
+        assert main(["types"]) == 0
+        assert [path for path in tmp_path.rglob("*") if path.is_file()] == [in_use / "search.db"]
