@@ -1,8 +1,7 @@
 """Finds the agencies' desks (SPEC.md 20.1), and counts their questions as far as is possible without a key.
 
 An entry that a desk's node seals for two or more other desks is a question. One that it seals for a single other desk
-is an answer, or a question for a desk that is new or is the only other one. Cost: the logs of root keys and admins are
-read once more.
+is an answer, or a question for a desk that is new or is the only other one.
 """
 
 from collections import Counter
@@ -16,7 +15,6 @@ from ledger.audit.facts import SealingEntry
 from ledger.audit.log import Logs
 from ledger.audit.readership import Readership
 from ledger.audit.sealed_inventory import SealedInventory
-from ledger.audit.source_contract import Source
 from protocol.compartment import Grantee, Space
 from protocol.desk import parse_desk
 from protocol.entry import read_row
@@ -34,17 +32,17 @@ class AuditedDesk(NamedTuple):
     nodes: frozenset[PublicKey]
 
 
-def read_desks(people: Readership, logs: Logs, source: Source) -> dict[str, AuditedDesk]:
+def read_desks(people: Readership, logs: Logs) -> dict[str, AuditedDesk]:
     """Return the desk of each council member that has named one, by agency code."""
     standing, members = people.judgement.standing, people.judgement.members
     writers = sorted(
         key for key, key_standing in standing.items() if key_standing.rank in ("agency", "admin") and key in logs.logs
     )
     declarations: list[tuple[int, bytes, str, str]] = []
-    for key, seq, prev, entry_id, row in source.rows(writers):
+    for key, seq, prev, entry_id, row in logs.read_kept_rows(writers):
         code, log = standing[key].agency, logs.logs[key]
         by_member = code in members and people.agencies[key] == people.roots[members[code]]
-        if row[1:6] == b"\xa4desk" and by_member and seq < log.size and entry_id not in log.asides:
+        if row[1:6] == b"\xa4desk" and by_member and seq < log.size:
             with suppress(FormatError):  # a malformed entry has no effect
                 desk = parse_desk(read_row(row, key, seq, prev).plain or b"")
                 owners = [

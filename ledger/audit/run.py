@@ -51,14 +51,13 @@ checked again (`since`, `resumed`), entries that a reader sealed so that outside
 a coordinator acts for another agency or unit (`stand-in`).
 
 Checks 1 to 11 run on all cores, one stretch (consecutive rows of one log) at a time (`stretch.py`), and `log.py` joins
-the results in order. A faulty stretch is read again row by row. Neither the number of cores nor an interruption changes
+the results in order. A faulty stretch is checked row by row. Neither the number of cores nor an interruption changes
 the report.
 
 That is the one pass over the source. What is needed of it afterwards waits in scratch space (`scratch.py`): the ids,
-the checkpoints, the absent bodies and the orders to erase. Some logs are read again, at 7 us per entry, because their
-content can be judged only once authority is known: those that are forked or do not count entirely, those with sealed
-entries, and those of certifiers, coordinators and people with several certificates. All logs are searched for an id
-only if a coordinator has ended an alert or given an exhibit for others, or if an erased record became void.
+the checkpoints, the absent bodies, the orders to erase, and each row without its text (`kept_rows.py`). The checks that
+depend on authority go through those rows, at 7 us per entry. Only `--since` reads the source more often: it must find
+its checkpoint to know which signatures to skip, and if the older entries have changed it has skipped too many.
 
 Memory: about 2 KB per log, 1 KB per act and per such step of a coordinator, the stretches in progress, the inventory of
 compartments, and 500 bytes per entry on another branch (at most 100,000 of them for a bundle). A journal adds 100 bytes
@@ -81,7 +80,7 @@ AS_USUAL: Final = Options()
 def audit_bundle(stream: BinaryIO, charter: Charter, options: Options = AS_USUAL) -> Report:
     """Audit a bundle as a complete ledger, so that entries missing at the start of a log are a gap.
 
-    `stream` is a file at its first byte. Some checks read it again, so it must be seekable.
+    `stream` is a file at its first byte. It must be seekable, for the progress and for `options.since`.
     Raises UsageError if it is not or lacks the checkpoint `options.since`, OSError if the disk fails, and LocalError
     if the temporary file cannot be written.
     """

@@ -20,8 +20,6 @@ from ledger.audit.facts import SEALING, SealingEntry
 from ledger.audit.finding import Findings, Owners
 from ledger.audit.log import Logs
 from ledger.audit.readership import Changed, Readership, readers_ever, readers_now
-from ledger.audit.source_contract import Source
-from protocol.body import parse_step
 from protocol.compartment import Change, Definition, Grantee, Space, circle_space, parse_readers
 from protocol.entry import EntryId, NetworkId, read_row
 from protocol.grant import GRANT, Grant, parse_grant
@@ -121,42 +119,28 @@ class SealedInventory:
         return frozenset[PublicKey]().union(*(keys.people.keys() for keys in bodies if keys.key in wanted))
 
 
-def hidden_rows(logs: Logs, source: Source, named: dict[PublicKey, set[EntryId]]) -> Iterator[SealingEntry]:
+def read_sealing_entries(logs: Logs, named: dict[PublicKey, set[EntryId]]) -> Iterator[SealingEntry]:
     """Yield the entries of the kinds in SEALING, from the branch of each log that counts.
 
     While it runs, it adds to `named` the ids of the acts that each author has named so far.
     """
     keys = [key for key in sorted(logs.logs) if logs.logs[key].has_sealing]
-    next_seqs: dict[PublicKey, int] = {}
-    for key, seq, prev, entry_id, row in source.rows(keys) if keys else ():
-        log = logs.logs[key]
-        if seq < next_seqs.get(key, 0) or entry_id in log.asides or (log.branch and seq >= log.branch[0].seq):
-            continue
-        next_seqs[key] = seq + 1
-        try:
-            fact = read_row(row, key, seq, prev)
-            acts = parse_step(fact.body or b"").acts if fact.kind == "step" and fact.space is None else ()
-        except FormatError:
-            continue  # reported elsewhere, or a step that cannot be read
-        named.setdefault(key, set()).update(acts)
+    for key, seq, prev, entry_id, row in logs.read_kept_rows(keys):
+        fact = read_row(row, key, seq, prev)._replace(id=entry_id)
         if fact.kind in SEALING:
-            named[key].update(fact.refs)
-            yield SealingEntry(key, seq, fact, counts=seq < log.size)
-    for key in keys:
-        for aside in logs.logs[key].branch:
-            if isinstance(aside.said, SealingEntry):
-                yield SealingEntry(key, aside.seq, aside.said.fact, counts=aside.seq < logs.logs[key].size)
+            named.setdefault(key, set()).update(fact.refs)
+            yield SealingEntry(key, seq, fact, counts=seq < logs.logs[key].size)
+        elif fact.kind == "step" and (step := logs.step_gists.find(entry_id)) is not None:
+            named.setdefault(key, set()).update(step.acts)
 
 
-def read_sealing(
-    network_id: NetworkId, people: Readership, logs: Logs, source: Source, findings: Findings
-) -> SealedInventory:
+def take_inventory(network_id: NetworkId, people: Readership, logs: Logs, findings: Findings) -> SealedInventory:
     """Read the source's entries about sealing and return the inventory of compartments. Malformed ones are noted."""
     named: dict[PublicKey, set[EntryId]] = {}
     definitions, stated = dict[Space, Definition](), dict[Space, SealingEntry]()
     changes, keys_entries = defaultdict[Space, list[Changed]](list), defaultdict[Space, list[ParsedKeysEntry]](list)
     used, grants = defaultdict[Space, Used](Used), list[tuple[SealingEntry, Grant]]()
-    for row in hidden_rows(logs, source, named):
+    for row in read_sealing_entries(logs, named):
         fact, space = row.fact, Space(row.fact.space or b"")
         if fact.body is None:
             continue  # noted as erased

@@ -4,20 +4,17 @@ A node warns only those concerned, and only while such a step is in effect. An a
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator
-from contextlib import suppress
 from typing import NamedTuple
 
-from keys.errors import FormatError
 from keys.signing import PublicKey
 from keys.translatable import translatable
 from ledger.audit.authority import HeldAct, parse_held_act
 from ledger.audit.finding import Findings, short
 from ledger.audit.log import Logs
 from ledger.audit.readership import Readership
-from ledger.audit.source_contract import Source
 from ledger.audit.superseded import AuditedCareers, AuditedCertificate, counting_entries
 from protocol.acts import Certify, Propose, Remove, Revoke
-from protocol.body import Step, parse_step, time_ref, written_ms
+from protocol.body import Step, time_ref, written_ms
 from protocol.entry import EntryId, Facts
 
 
@@ -30,16 +27,16 @@ class _Signed(NamedTuple):
     named_acts: frozenset[EntryId]
 
 
-def note_stand_ins(people: Readership, logs: Logs, source: Source, findings: Findings) -> None:
+def note_stand_ins(people: Readership, logs: Logs, findings: Findings) -> None:
     """Add the notes `stand-in`. This reads the coordinators' logs, and looks for the records of their steps."""
     certificates = (act for act in map(parse_held_act, logs.all_acts()) if isinstance(act, Certify))
     coordinators = {act.subject for act in certificates if "coordinator" in act.roles}
     if not coordinators:
         return
-    careers = AuditedCareers(people, people.judgement.standing, logs, source)
-    claims = list(_find_claims(_read_logs(careers, logs, source, coordinators)))
+    careers = AuditedCareers(people, people.judgement.standing, logs)
+    claims = list(_find_claims(logs, _read_logs(careers, logs, coordinators)))
     wanted = {_predecessor_id(step) for _signed, step in claims}
-    stored = source.rows(sorted(careers.by_key.keys() & logs.logs.keys())) if claims else ()
+    stored = logs.read_kept_rows(careers.by_key) if claims else ()
     authors = {entry_id.hex(): key for key, _seq, _prev, entry_id, _row in stored if entry_id.hex() in wanted}
     foreign_authors = {  # nearly all ends are on the writer's own agency's alerts, and their logs need not be parsed
         author
@@ -47,7 +44,7 @@ def note_stand_ins(people: Readership, logs: Logs, source: Source, findings: Fin
         if (author := authors.get(_predecessor_id(step))) is not None
         and (step.step == "give" or people.judgement.standing[author].agency != signed.certificate.act.agency)
     }
-    rows = _read_logs(careers, logs, source, foreign_authors)
+    rows = _read_logs(careers, logs, foreign_authors)
     predecessors = {row.fact.id.hex(): row.certificate for row in rows if row.fact.id.hex() in wanted}
     for signed, step in claims:
         predecessor, writer = predecessors.get(_predecessor_id(step)), signed.certificate.act
@@ -62,10 +59,10 @@ def note_stand_ins(people: Readership, logs: Logs, source: Source, findings: Fin
         findings.note("stand-in", writer.subject, signed.seq, signed.fact.id, observed, means)
 
 
-def _read_logs(careers: AuditedCareers, logs: Logs, source: Source, keys: Collection[PublicKey]) -> Iterator[_Signed]:
+def _read_logs(careers: AuditedCareers, logs: Logs, keys: Collection[PublicKey]) -> Iterator[_Signed]:
     """Yield the records and steps of those of the keys that have certificates."""
     named: dict[PublicKey, tuple[frozenset[EntryId], int]] = {}  # with the place of the best certificate among them
-    for key, seq, fact in counting_entries(logs, source, careers.by_key.keys() & keys):
+    for key, seq, fact in counting_entries(logs, careers.by_key.keys() & keys):
         act_ids, place = named.get(key, (frozenset(), -1))
         if new_ids := [ref for ref in fact.refs if ref in careers.acts and ref not in act_ids]:
             place = max(place, *(careers.best_shown(key, ref) for ref in new_ids))
@@ -75,16 +72,14 @@ def _read_logs(careers: AuditedCareers, logs: Logs, source: Source, keys: Collec
             yield _Signed(seq, fact, careers.by_key[key][place if place >= 0 else careers.first[key]], act_ids)
 
 
-def _find_claims(rows: Iterable[_Signed]) -> Iterator[tuple[_Signed, Step]]:
+def _find_claims(logs: Logs, rows: Iterable[_Signed]) -> Iterator[tuple[_Signed, Step]]:
     """Yield the coordinators' steps that end an alert, or that give an exhibit for a unit."""
     for row in rows:
-        body, writer = row.fact.plain or b"", row.certificate.act
-        is_coordinator = writer.rank == "officer" and "coordinator" in writer.roles
-        if is_coordinator and row.fact.kind == "step" and (b"for_unit" in body or b"cause" in body):
-            with suppress(FormatError):  # a malformed step has no effect
-                step = parse_step(body)
-                if {"end": "cause", "give": "for_unit"}.get(step.step) in step.fields:
-                    yield row, step
+        writer = row.certificate.act
+        if writer.rank == "officer" and "coordinator" in writer.roles and row.fact.kind == "step":
+            step = logs.step_gists.find(row.fact.id)
+            if step is not None and {"end": "cause", "give": "for_unit"}.get(step.step) in step.fields:
+                yield row, step
 
 
 def _predecessor_id(step: Step) -> str:

@@ -4,8 +4,8 @@
     checked = checker.check(Stretch(key, seq, prev, rows))      # None if anything is wrong
     for task, result in spread(checker, tasks): ...             # in order; `one_by_one`, or on all cores
 
-For a sound stretch only a summary is returned: the ids, the first and last dates, and the few entries that the audit
-itself must read. For a faulty stretch the result is None, and `log.py` reads it again row by row to name the faults.
+For a sound stretch only a summary is returned: the ids, the first and last dates, the rows to keep, and the few entries
+that the audit itself must read. For a faulty one the result is None, and `log.py` goes through it to name the faults.
 
 Signatures that were verified before are skipped: in stretches whose digest is in `known` (recorded by an interrupted
 audit), and below the sizes in `sizes` (covered by an earlier audit, with `--since`). Everything else is still checked,
@@ -23,6 +23,7 @@ from keys.errors import FormatError
 from keys.signing import SIGNATURE_BYTES, PublicKey, all_hold
 from keys.translatable import translatable
 from ledger.audit.facts import SEALING
+from ledger.audit.kept_rows import make_gist, make_kept_row
 from ledger.storage.layout import INDEXED_KINDS
 from protocol.acts import is_unknown_act
 from protocol.body import TIME_NAME, time_of
@@ -50,7 +51,7 @@ class Stretch:
 
 
 class Special(NamedTuple):
-    """An entry that the audit must look at itself: it is indexed or an erasure, lacks its body, or states its time."""
+    """An entry that the audit must look at itself: an indexed one, an erasure, a hole, or one with a time or gist."""
 
     seq: int
     fact: Facts  # in a stretch's summary, only the kinds in _READ_LATER keep their body
@@ -58,6 +59,7 @@ class Special(NamedTuple):
     note: bool | None  # whether a checkpoint's note is validly signed; None if it was not checked
     malformed: str  # why the body is invalid for its kind, or ""; checkpoints are parsed elsewhere
     early_ms: int = 0  # how much earlier than its header's time the body says that it was written
+    gist: bytes = b""  # see `make_gist`
 
 
 class Checked(NamedTuple):
@@ -70,6 +72,7 @@ class Checked(NamedTuple):
     special: tuple[Special, ...]
     digest: bytes  # covers the whole stretch, signatures included
     sealing: bool = False  # whether it has an entry of a kind in SEALING
+    kept_rows: Sequence[bytes] = ()  # one for each id
 
 
 class CheckedRun(NamedTuple):
@@ -121,7 +124,9 @@ class Checker:
                 return None
             special_entries = [self._verify_note(key, special_entry) for special_entry in special_entries]
         stripped = tuple(_strip_body(special_entry) for special_entry in special_entries)
-        return Checked(ids, parsed.first_ms, parsed.last_ms, signatures, stripped, digest, parsed.sealing)
+        return Checked(
+            ids, parsed.first_ms, parsed.last_ms, signatures, stripped, digest, parsed.sealing, parsed.kept_rows
+        )
 
     def _verify_note(self, key: PublicKey, special_entry: Special) -> Special:
         """Return a checkpoint entry with the result of verifying its note, and any other entry unchanged."""
@@ -136,6 +141,7 @@ class _ParsedStretch(NamedTuple):
     ids: list[EntryId]
     signed: list[bytes]  # for each entry, its signature followed by the bytes that it signs
     special: list[Special]
+    kept_rows: list[bytes]
     first_ms: int
     last_ms: int
     sealing: bool = False
@@ -150,7 +156,7 @@ def _parse_stretch(network_id: NetworkId, stretch: Stretch) -> _ParsedStretch | 
     key, seq, prev = stretch.key, stretch.seq, stretch.prev
     if (prev is None) != (seq == 0) or seq > SEQ_MAX - len(stretch.rows):
         return None
-    parsed = _ParsedStretch([], [], [], 0, 0)
+    parsed = _ParsedStretch([], [], [], [], 0, 0)
     ids, signed, signed_prefix = parsed.ids, parsed.signed, CONTEXT + network_id
     first_ms, last_ms = -1, 0
     has_id_prefix = stretch.number is not None
@@ -172,13 +178,16 @@ def _parse_stretch(network_id: NetworkId, stretch: Stretch) -> _ParsedStretch | 
                 and TIME_NAME not in body
                 and pack(fields) == row
             ):
-                header = pack([VERSION, key, seq, prev, refs, kind, space, len(body), sha256(body).digest(), time_ms])
+                withheld_body = len(body), sha256(body).digest()
+                header = pack([VERSION, key, seq, prev, refs, kind, space, *withheld_body, time_ms])
+                parsed.kept_rows.append(pack([kind, time_ms, refs, space, withheld_body, signature]))
                 entry_id = EntryId(sha256(b"\x00" + header + signature).digest())
             else:
                 fact = read_row(row, key, seq, prev)
                 entry_id, time_ms, signature, header = fact.id, fact.time_ms, fact.signature, fact.header
                 sealing = sealing or fact.kind in SEALING
-                if fact.body is None or fact.kind in _SPECIAL_KINDS or TIME_NAME in fact.body:
+                parsed.kept_rows.append(make_kept_row(fact))
+                if fact.body is None or fact.kind in _SPECIAL_KINDS or TIME_NAME in fact.body or make_gist(fact):
                     parsed.special.append(special(seq, fact))
             if time_ms < last_ms or (has_id_prefix and stored_row[:32] != entry_id):
                 return None
@@ -194,7 +203,9 @@ def _parse_stretch(network_id: NetworkId, stretch: Stretch) -> _ParsedStretch | 
 
 def special(seq: int, fact: Facts) -> Special:
     """Return what the audit must know about an entry beyond its id. A checkpoint's note is not verified here."""
-    return Special(seq, fact, fact.body is None, None, why_malformed(fact), fact.time_ms - time_of(fact))
+    return Special(
+        seq, fact, fact.body is None, None, why_malformed(fact), fact.time_ms - time_of(fact), make_gist(fact)
+    )
 
 
 def why_malformed(fact: Facts) -> str:

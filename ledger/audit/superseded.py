@@ -9,14 +9,12 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from keys.errors import FormatError
 from keys.signing import PublicKey, verify
 from keys.translatable import translatable
 from ledger.audit.authority import HeldAct, parse_held_act
 from ledger.audit.finding import Findings, short
 from ledger.audit.log import Logs
 from ledger.audit.readership import Readership
-from ledger.audit.source_contract import Source
 from protocol.acts import Certify
 from protocol.card import consent_bytes
 from protocol.entry import EntryId, Facts, read_row
@@ -42,9 +40,9 @@ class AuditedPosting:
     late: int = 0  # how many are dated after a certificate that supersedes this one
 
 
-def note_superseded(people: Readership, logs: Logs, source: Source, findings: Findings) -> None:
+def note_superseded(people: Readership, logs: Logs, findings: Findings) -> None:
     """Add a note `superseded` for each run of entries under a certificate that is not their author's present one."""
-    for posting in read_postings(people, logs, source):
+    for posting in read_postings(people, logs):
         if not posting.is_present:
             observed = translatable(
                 "{count} entries from here on were written under the superseded certificate {act}; {late}",
@@ -56,19 +54,17 @@ def note_superseded(people: Readership, logs: Logs, source: Source, findings: Fi
             findings.note("superseded", posting.key, posting.first_seq, posting.first_id, observed, means)
 
 
-def read_postings(people: Readership, logs: Logs, source: Source) -> list[AuditedPosting]:
-    """Return the runs of entries of all keys with several certificates. This reads their logs and the certifiers'."""
+def read_postings(people: Readership, logs: Logs) -> list[AuditedPosting]:
+    """Return the runs of entries of all keys with several certificates."""
     subjects = Counter(act.subject for act in map(parse_held_act, logs.all_acts()) if isinstance(act, Certify))
     keys = {key for key, count in subjects.items() if count > 1 and key in people.judgement.standing}
     if not keys:
         return []
-    careers = AuditedCareers(people, keys, logs, source)
+    careers = AuditedCareers(people, keys, logs)
     postings: list[AuditedPosting] = []
     latest: dict[PublicKey, AuditedPosting] = {}
     known: dict[PublicKey, int] = {}  # the place in its career of the best certificate that each key has shown
-    for key, seq, fact in counting_entries(
-        logs, source, [key for key, career in careers.by_key.items() if len(career) > 1]
-    ):
+    for key, seq, fact in counting_entries(logs, [key for key, career in careers.by_key.items() if len(career) > 1]):
         career = careers.by_key[key]
         known[key] = max([known.get(key, -1), *(careers.best_shown(key, ref) for ref in fact.refs)])
         place = known[key] if known[key] >= 0 else careers.first[key]
@@ -84,7 +80,7 @@ def read_postings(people: Readership, logs: Logs, source: Source) -> list[Audite
 class AuditedCareers:
     """The certificates that count for `keys`, each key's in ascending precedence, and the certifiers' acts."""
 
-    def __init__(self, people: Readership, keys: Collection[PublicKey], logs: Logs, source: Source) -> None:
+    def __init__(self, people: Readership, keys: Collection[PublicKey], logs: Logs) -> None:
         self._judgement = judgement = people.judgement
         self._agencies = people.agencies
         self.acts: dict[EntryId, HeldAct] = {}
@@ -92,7 +88,7 @@ class AuditedCareers:
         self._corrections: list[tuple[PublicKey, Sequence[EntryId]]] = []
         found: dict[PublicKey, list[AuditedCertificate]] = {}
         certifiers = [key for key, standing in judgement.standing.items() if standing.rank in ("agency", "admin")]
-        for signer, seq, fact in counting_entries(logs, source, certifiers):
+        for signer, seq, fact in counting_entries(logs, certifiers):
             if fact.kind == "correction":
                 self._corrections.append((signer, fact.refs))
             elif fact.kind == "act":
@@ -157,18 +153,8 @@ def _precedes(act: HeldAct, other: HeldAct) -> bool:
     return act.key == other.key and act.seq <= other.seq
 
 
-def counting_entries(logs: Logs, source: Source, keys: Collection[PublicKey]) -> Iterator[tuple[PublicKey, int, Facts]]:
-    """Yield the entries that count of these logs, each log in order."""
-    wanted = sorted(key for key in keys if key in logs.logs and logs.logs[key].size)
-    next_seqs = dict.fromkeys(wanted, 0)
-    for key, seq, prev, entry_id, row in source.rows(wanted) if wanted else ():
-        log = logs.logs[key]
-        if seq != next_seqs[key] or seq >= log.size:
-            continue
-        is_on_branch = bool(log.branch) and seq >= log.branch[0].seq
-        if entry_id == log.branch[seq - log.branch[0].seq].id if is_on_branch else entry_id not in log.asides:
-            next_seqs[key] += 1
-            try:
-                yield key, seq, read_row(row, key, seq, prev)
-            except FormatError:
-                continue  # reported as a fault already
+def counting_entries(logs: Logs, keys: Collection[PublicKey]) -> Iterator[tuple[PublicKey, int, Facts]]:
+    """Yield the entries that count of these logs, each log in order. Records and steps lack their bodies."""
+    for key, seq, prev, entry_id, row in logs.read_kept_rows(sorted(keys)):
+        if seq < logs.logs[key].size:
+            yield key, seq, read_row(row, key, seq, prev)._replace(id=entry_id)

@@ -1,6 +1,6 @@
-"""The released steps of an audit that read the checkpoints and the erasures in passes of their own."""
+"""The released steps of an audit that read checkpoints, erasures, repeats and sealed entries in passes of their own."""
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from hashlib import sha256
@@ -11,12 +11,16 @@ from ledger.audit.authority import AuditedStanding
 from ledger.audit.branch import link_branches
 from ledger.audit.checkpoint import Checkpoints, open_scratch
 from ledger.audit.erased_bodies import AbsentBodies, AbsentBody
+from ledger.audit.facts import SealingEntry
 from ledger.audit.finding import Findings
 from ledger.audit.log import Logs
+from ledger.audit.readership import Readership
+from ledger.audit.sealed_inventory import SealedInventory, read_sealing_entries, take_inventory
 from ledger.audit.source_contract import Source
 from ledger.audit.state import Audit
 from protocol.checkpoint import parse_checkpoint
-from protocol.entry import EntryId, read_row
+from protocol.entry import EntryId, NetworkId, read_row
+from protocol.frame import Run
 
 
 @dataclass(slots=True)
@@ -67,6 +71,20 @@ def note_branches(logs: Logs, source: Source, wanted: Mapping[PublicKey, set[int
     for log in logs.logs.values():
         if log.asides:
             link_branches(log)
+
+
+def sort_out(logs: Logs, runs: Iterator[Run]) -> None:
+    logs.drop_repeats()
+
+
+def hidden_rows(logs: Logs, source: Source, named: dict[PublicKey, set[EntryId]]) -> Iterator[SealingEntry]:
+    return read_sealing_entries(logs, named)
+
+
+def read_sealing(
+    network_id: NetworkId, people: Readership, logs: Logs, source: Source, findings: Findings
+) -> SealedInventory:
+    return take_inventory(network_id, people, logs, findings)
 
 
 def judge_holes(

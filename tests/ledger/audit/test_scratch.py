@@ -15,12 +15,26 @@ from ledger.audit import audit_bundle, audit_storage
 from ledger.audit.log_history import LogHistory
 from ledger.audit.scratch import Scratch, ScratchArray, ScratchList, ScratchMap
 from ledger.audit.state import Options
+from protocol.acts import Certify, Revoke, encode_act
+from protocol.body import encode_step
 from protocol.checkpoint import Attested, draft
 from protocol.entry import EntryId, Place
 from protocol.erasure import Erasure, encode_erasure
 from protocol.frame import Run, sign_run
 from protocol.merkle import append, log_leaf, root, tree_root
-from tests.support.audit_world import CHARTER, NETWORK, World, bundle, erase, key, mountain, record, rfc_root, store
+from tests.support.audit_world import (
+    CHARTER,
+    NETWORK,
+    Log,
+    World,
+    bundle,
+    erase,
+    key,
+    mountain,
+    record,
+    rfc_root,
+    store,
+)
 
 MEMORY_LIMITS = [0, 3000, 1 << 20]  # in the file from the start, moved there half way, and never
 
@@ -122,6 +136,36 @@ def test_bundle_with_checkpoints_and_erasures_is_read_once():
     assert report == audit_storage(store(ledger.world), CHARTER)
 
 
+def troubled_world():
+    """Return a ledger and its runs, with everything that can be judged only once authority is known."""
+    world = World({})
+    for name in ("forked", "revoked", "moved"):
+        world.log("iib").certify(name, "officer", "iib")
+        for number in range(4):
+            world.log(name).write(record(number))
+    world.log("iib").write(encode_act(Certify(key("moved").public, "officer", "moved", "iib", "imt-2", ())), "act")
+    world.log("iib").write(encode_act(Revoke(key("revoked").public, 1, world.log("revoked").ids()[1], "")), "act")
+    coordinator = Certify(key("coordinator").public, "officer", "coordinator", "mia", "", ("coordinator",))
+    world.log("mia").write(encode_act(coordinator), "act")
+    ending = {"cause": "cancelled", "reason": "what was seen is gone"}
+    world.log("coordinator").write(encode_step(world.log("moved").ids()[0], "end", ending), "step")
+    world.log("moved").write(b"no list of readers", "readers")
+    other_branch = Log("forked", world.log("forked").rows[:2])
+    other_branch.write(record(9))
+    branch_run = Run(other_branch.key, 2, other_branch.ids()[1], (other_branch.rows[2],))
+    return world, [*world.runs(), branch_run, *world.runs()]
+
+
+@pytest.mark.usefixtures("small_memory")
+def test_forked_void_repeated_and_sealed_logs_are_read_once():
+    raw = bundle(*troubled_world())
+    stream = CountingStream(raw)
+    report = audit_bundle(stream, CHARTER)
+    assert [fault.kind for fault in report.faults] == ["fork"]
+    assert {note.kind for note in report.notes} == {"disputed", "void", "superseded", "stand-in", "malformed"}
+    assert stream.bytes_read == len(raw)
+
+
 @pytest.mark.slow
 @pytest.mark.ci
 @pytest.mark.usefixtures("small_memory")
@@ -155,6 +199,7 @@ def test_temporary_file_has_no_name_and_no_text_of_a_record(monkeypatch, tmp_pat
     monkeypatch.setattr(os, "pwrite", watch)
     ledger = LivedLedger(3)
     assert audit_bundle(BytesIO(bundle(ledger.world)), CHARTER).checkpoints == 6
+    audit_bundle(BytesIO(bundle(*troubled_world())), CHARTER)
     assert written
     assert b"what was seen" not in b"".join(written)
     assert list(tmp_path.iterdir()) == []
