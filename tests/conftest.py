@@ -2,17 +2,22 @@
 
 It tries the same examples in every run; `--hypothesis-profile random` tries others each time.
 
+The tests' files are kept in memory if there is room, since waiting for the disk took a third of their time. Set TMPDIR
+to use a disk instead.
+
 With HAMKOR_CI=1, which .ci/run sets, a test that skips because git or the repository's history is missing fails.
 """
 
 import gc
 import os
 import re
+import shutil
 import signal
+import tempfile
 import time
 from collections.abc import Generator
 from importlib.util import find_spec
-from tempfile import TemporaryDirectory
+from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, Phase, settings
@@ -30,7 +35,21 @@ time.tzset()
 signal.signal(signal.SIGINT, signal.default_int_handler)  # after `&` it is ignored, and commands would inherit that
 gc.set_threshold(50_000)  # each full collection walks over thousands of collected tests
 _JUNE_2026_MS = 1_780_272_000_000
-_ACCOUNT = TemporaryDirectory(prefix="hk-")  # whoever runs the tests may have a key open: that is for them alone
+_MEMORY = Path("/dev/shm")  # only private folders are made there
+_MEMORY_FREE_BYTES_MIN = 4 * 1024**3
+
+
+def _has_room_in_memory() -> bool:
+    if not os.access(_MEMORY, os.W_OK):
+        return False
+    status = os.statvfs(_MEMORY)
+    return not status.f_flag & os.ST_NOEXEC and status.f_bavail * status.f_frsize >= _MEMORY_FREE_BYTES_MIN
+
+
+if "TMPDIR" not in os.environ and _has_room_in_memory():
+    os.environ["TMPDIR"] = tempfile.tempdir = str(_MEMORY)
+# Whoever runs the tests may have a key open: that is for them alone.
+_ACCOUNT = tempfile.TemporaryDirectory(prefix="hk-")
 os.environ["XDG_RUNTIME_DIR"] = _ACCOUNT.name
 os.environ["XDG_CACHE_HOME"] = _ACCOUNT.name
 unlocked_key.gettempdir = lambda: _ACCOUNT.name
@@ -42,6 +61,20 @@ settings.register_profile("seeded", settings.get_profile("random"), derandomize=
 settings.register_profile("unshrunk", settings.get_profile("seeded"), phases=[Phase.explicit, Phase.generate])
 settings.load_profile("seeded")
 collect_ignore_glob = [] if find_spec("fastecdsa") else ["node/transport/test_*.py"]  # they import all of libp2p
+
+
+def pytest_collection_finish() -> None:
+    gc.freeze()  # the collected tests live until the end, so no collection of garbage needs to look at them
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _free_memory(
+    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
+) -> Generator[None, None, None]:
+    """Delete the files of a run that passed. pytest would keep those of three runs."""
+    yield
+    if not request.session.testsfailed and tmp_path_factory.getbasetemp().is_relative_to(_MEMORY):
+        shutil.rmtree(tmp_path_factory.getbasetemp(), ignore_errors=True)
 
 
 @pytest.fixture(autouse=True)

@@ -11,7 +11,7 @@ import pytest
 
 from node.app.core.session import Session
 from node.cli.parsing.table import COMMANDS
-from tests.support.catalogues import called, parsed, texts
+from tests.support.catalogues import called, parsed, texts, walked
 from tests.support.paths import ROOT
 
 SHARED = ("node/app", "node/api", "node/client", "node/reports", "node/requests", "node/text", "node/web")
@@ -29,8 +29,14 @@ def place(path: Path, node: ast.AST) -> str:
 
 
 def terminal_uses(tree: ast.AST) -> list[ast.AST]:
-    names = (node for node in ast.walk(tree) if isinstance(node, ast.Name | ast.Attribute))
-    return [node for node in names if TERMINAL.search(ast.unparse(node))]
+    return [node for node in walked(tree) if TERMINAL.search(dotted_name(node))]
+
+
+def dotted_name(node: ast.AST) -> str:
+    """Return a name with the attributes that follow it, or "" for another node. `ast.unparse` is far slower."""
+    if isinstance(node, ast.Attribute):
+        return f"{dotted_name(node.value)}.{node.attr}"
+    return node.id if isinstance(node, ast.Name) else ""
 
 
 def test_shared_code_neither_prints_nor_looks_for_a_terminal() -> None:
@@ -48,7 +54,7 @@ def test_no_action_knows_how_its_result_is_shown_or_looks_for_a_key() -> None:
 
 def exit_statuses(tree: ast.AST) -> Iterator[ast.AST]:
     """Yield the functions that take a session and return nothing but small constant numbers."""
-    for function in ast.walk(tree):
+    for function in walked(tree):
         if isinstance(function, ast.FunctionDef) and "session" in [argument.arg for argument in function.args.args]:
             returned = [ast.unparse(node) for node in ast.walk(function) if isinstance(node, ast.Return)]
             if returned and all(re.fullmatch(r"return \d+( if .* else \d+)?", line) for line in returned):
@@ -73,7 +79,7 @@ def test_results_of_actions_are_frozen() -> None:
 
 def advice_in_sentences(tree: ast.AST) -> Iterator[ast.AST]:
     """Yield each notice or usage error whose own sentence, which the page shows, names a command or an option."""
-    for node in ast.walk(tree):
+    for node in walked(tree):
         if called(node) in ("Notice", "UsageError") and node.args and called(node.args[0]) != "with_advice":
             sentences = [text for part in ast.walk(node.args[0]) if isinstance(part, ast.expr) for text in texts(part)]
             if any(map(TYPED_ADVICE.search, sentences)):
@@ -93,7 +99,7 @@ def test_requests_are_sent_as_classes_and_not_by_name(folder: str) -> None:
     by_name = [
         place(path, node)
         for path in sources(folder)
-        for node in ast.walk(parsed(path))
+        for node in walked(parsed(path))
         if called(node) in ("ask", "follow")
         and isinstance(node.func, ast.Attribute)
         and node.args
@@ -108,7 +114,7 @@ MAY_READ_STORE = ("node/cli/commands/audit/",)  # an auditor does not trust what
 
 def forbidden_calls(tree: ast.AST, *, may_read_store: bool = False) -> list[ast.AST]:
     """Return the calls that sign something, change a key's mark or open the store."""
-    calls = [(node, ast.unparse(node.func)) for node in ast.walk(tree) if isinstance(node, ast.Call)]
+    calls = [(node, ast.unparse(node.func)) for node in walked(tree) if isinstance(node, ast.Call)]
     writers = ("write", "session.write", *(() if may_read_store else ("open_reader",)))
     return [node for node, name in calls if SIGNING.search(name) or name in writers]
 
@@ -131,7 +137,7 @@ def test_no_command_imports_another() -> None:
     assert [
         place(path, node)
         for path in sources("node/cli/commands", "node/cli/views")
-        for node in ast.walk(parsed(path))
+        for node in walked(parsed(path))
         if isinstance(node, ast.ImportFrom)
         and commands & {node.module, *(f"{node.module}.{alias.name}" for alias in node.names)}
     ] == []

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import pytest
 
 from node.api.table import SEALED_QUESTIONS, TABLE, Joins, Scope
-from tests.support.catalogues import parsed
+from tests.support.catalogues import parsed, walked
 from tests.support.paths import ROOT
 
 NAMES = {*TABLE, *SEALED_QUESTIONS}
@@ -29,7 +29,7 @@ def names_requests(node: ast.AST) -> bool:
 
 def find_checks(tree: ast.AST) -> Iterator[ast.AST]:
     """Yield the comparisons and the patterns that test a request's name."""
-    for node in ast.walk(tree):
+    for node in walked(tree):
         if isinstance(node, ast.Compare):
             sides = [node.left, *node.comparators]
             if any(map(names_requests, sides)) and any(NAME_OF_REQUEST.fullmatch(ast.unparse(side)) for side in sides):

@@ -3,7 +3,7 @@
 import re
 import time
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import pytest
 
@@ -63,14 +63,15 @@ def follow(shell: BashSession, examples: list[Example]) -> None:
             assert time.monotonic() < deadline, f"$ {example.command}\n{printed}exit status {status}; missing {missing}"
 
 
-def test_tutorial_prints_what_it_shows(demo: Demo) -> None:
+def test_readme_and_tutorial_print_what_they_show(demo: Demo) -> None:
+    """Both pages write the same seizure. It is written once, so that they can share a demo."""
+    readme = ROOT / "README.md"
+    assert f"`{START_DEMO}`" in readme.read_text()
+    session = list(read_examples(readme))
+    follow(demo.shell, session)
     start, *examples = read_examples(ROOT / "docs" / "tutorial.md")
     assert start.command == START_DEMO
     assert missing_lines(start, demo.printed) == []
+    (seizure,) = (example for example in session if example.command.startswith("hamkor add"))
+    examples.remove(replace(seizure, page="tutorial.md"))
     follow(demo.shell, examples)
-
-
-def test_readme_session_prints_what_it_shows(demo: Demo) -> None:
-    readme = ROOT / "README.md"
-    assert f"`{START_DEMO}`" in readme.read_text()
-    follow(demo.shell, list(read_examples(readme)))

@@ -50,8 +50,14 @@ SOURCES = sorted(
 
 @cache
 def parsed(path: Path) -> ast.Module:
-    """A source file's syntax tree."""
+    """A source file's syntax tree. Tests share it, so none may change it."""
     return ast.parse(path.read_text("utf-8"))
+
+
+@cache
+def walked(tree: ast.AST) -> tuple[ast.AST, ...]:
+    """All nodes of a tree. Walking the source takes longer than parsing it, and a dozen tests do."""
+    return tuple(node for node in ast.walk(tree) if not isinstance(node, ast.expr_context))
 
 
 @cache
@@ -88,10 +94,11 @@ def messages(source: ast.AST, *, whole: bool) -> list[str]:
     inside an f-string, which until then was one token.
     """
     found = []
-    for node in ast.walk(source):
-        place = 0 if called(node) in local_error_names() else KEYWORDS.get(called(node))
-        if place is not None and isinstance(node, ast.Call) and len(node.args) > place:
-            found += texts(node.args[place])
+    for node in walked(source):
+        if isinstance(node, ast.Call):
+            place = 0 if called(node) in local_error_names() else KEYWORDS.get(called(node))
+            if place is not None and len(node.args) > place:
+                found += texts(node.args[place])
         elif whole and isinstance(node, ast.Return) and node.value is not None:
             found += [text for text in texts(node.value) if " " in text]
     return found

@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import zipfile
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -27,6 +28,8 @@ def released_program(folder: Path, commit: str = RELEASED) -> Path:
     To run it: this Python, `-m node.cli`, with that folder as working directory or alone on PYTHONPATH.
     """
     pytest.importorskip("fastecdsa", reason="released programs need fastecdsa, which is installed on x86-64 only")
+    if folder.name.startswith("popen-gw"):  # xdist's workers share it, because compiling it takes seconds
+        folder = folder.parent
     program = folder / f"released-{commit}"
     if program.exists():
         return program
@@ -38,7 +41,9 @@ def released_program(folder: Path, commit: str = RELEASED) -> Path:
     if done.returncode:
         pytest.skip(f"the history has no commit {commit}, the released program: {done.stderr.decode().strip()}")
     with zipfile.ZipFile(io.BytesIO(done.stdout)) as archive:  # Python 3.11.2 has no filter for unpacking tar files
-        archive.extractall(program)
+        archive.extractall(unpacked := program.with_suffix(f".{os.getpid()}"))
+    with suppress(OSError):  # another worker was quicker
+        unpacked.rename(program)
     return program
 
 

@@ -85,9 +85,10 @@ def units(tmp_path, monkeypatch):
 @pytest.mark.parametrize("shapes", [["x"], pytest.param(SHAPES, marks=(pytest.mark.slow, pytest.mark.ci))])
 def test_no_screen_stops_at_an_odd_entry(units, shapes):
     records = fill(units, shapes)
+    screens = (("en", io.StringIO), ("ru", Terminal))
     for words in (*LISTS, *(f"{command} {record}" for record in records for command in ("show", "history"))):
-        for language, screen in (("en", io.StringIO()), ("ru", Terminal())):
-            status, told = typed(units, f"--lang {language} {words}", screen)
+        for language, open_screen in screens if words in LISTS or shapes is SHAPES else screens[1:]:
+            status, told = typed(units, f"--lang {language} {words}", open_screen())
             assert status in (0, 1), (words, told[-200:])
     with serving(units) as served:
         served.window.enter()

@@ -2,9 +2,7 @@
 
 import re
 import shutil
-import struct
 import subprocess
-import zlib
 from collections import Counter
 from pathlib import Path
 
@@ -43,9 +41,10 @@ def browse(page: Path, *options: str) -> str:
 def test_page_is_drawn_with_a_map_of_all_steps(page: Path) -> None:
     picture = page.with_suffix(".png")
     browse(page, f"--screenshot={picture}", f"--window-size={WIDTH},{HEIGHT}", "--hide-scrollbars")
-    width, height, rows = pixels(picture.read_bytes(), MAP_ROWS)
-    assert (width, height) == (WIDTH, HEIGHT)
-    colours = Counter(row[at : at + 3] for row in rows for at in range(0, len(row), 3))
+    with pytest.importorskip("PIL.Image").open(picture) as image:  # it comes with Matplotlib
+        assert image.size == (WIDTH, HEIGHT)
+        counts = image.convert("RGB").crop((0, 0, WIDTH, MAP_ROWS)).getcolors(WIDTH * MAP_ROWS)
+    colours = Counter({bytes(colour): count for count, colour in counts})
     assert colours[b"\xff\xff\xff"] < 0.97 * WIDTH * MAP_ROWS  # not blank
     for fill in _FILLS:
         assert colours[bytes.fromhex(fill[1:])] > 300, fill  # an area, not a letter's edge
@@ -76,42 +75,3 @@ def test_page_prints_on_several_sheets(page: Path) -> None:
     raw = paper.read_bytes()
     assert raw.startswith(b"%PDF-")
     assert len(re.findall(rb"/Type\s*/Page\b", raw)) >= 3  # the map; tables; records, which begin a sheet
-
-
-def pixels(raw: bytes, rows_max: int) -> tuple[int, int, list[bytes]]:
-    """(width, height, the first rows of RGB) of a PNG of 8 bits without interlacing."""
-    assert raw[:8] == b"\x89PNG\r\n\x1a\n"
-    at, packed, width, height, depth = 8, b"", 0, 0, 3
-    while at < len(raw):
-        size, kind = struct.unpack(">I4s", raw[at : at + 8])
-        content = raw[at + 8 : at + 8 + size]
-        if kind == b"IHDR":
-            width, height, bits, colour = struct.unpack(">IIBB", content[:10])
-            assert (bits, colour in (2, 6)) == (8, True)
-            depth = 3 if colour == 2 else 4
-        elif kind == b"IDAT":
-            packed += content
-        at += 12 + size
-    flat, rows, before = zlib.decompress(packed), [], bytes(width * depth)
-    for number in range(min(height, rows_max)):
-        start = number * (width * depth + 1)
-        before = unfiltered(flat[start], bytearray(flat[start + 1 : start + 1 + width * depth]), before, depth)
-        rows.append(before if depth == 3 else bytes(b for at in range(0, len(before), 4) for b in before[at : at + 3]))
-    return width, height, rows
-
-
-def unfiltered(kind: int, row: bytearray, above: bytes, depth: int) -> bytes:
-    """One row of a PNG with its filter undone (RFC 2083, 6)."""
-    if kind == 0:
-        return bytes(row)
-    for at in range(len(row)):
-        left = row[at - depth] if at >= depth else 0
-        corner = above[at - depth] if at >= depth else 0
-        guess = (left, above[at], (left + above[at]) // 2, paeth(left, above[at], corner))[kind - 1]
-        row[at] = (row[at] + guess) & 255
-    return bytes(row)
-
-
-def paeth(left: int, above: int, corner: int) -> int:
-    guess = left + above - corner
-    return min((left, above, corner), key=lambda value: (abs(guess - value), (left, above, corner).index(value)))

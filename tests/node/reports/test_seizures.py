@@ -1,5 +1,6 @@
 """The report page: whole, escaped, in one language at a time; the map on it."""
 
+import gettext
 import json
 import re
 from collections import Counter
@@ -11,7 +12,8 @@ import pytest
 
 from node.reports.map import _LINES, _OUTLINES, MAP_REGIONS, bounds_of, step_of
 from node.reports.seizures import render_report
-from tests.support.catalogues import extracted
+from tests.support.catalogues import FOLDER
+from tests.support.plurals import governing_numbers
 from tests.support.report_page import NASTY, REPORT, Page
 
 
@@ -220,9 +222,15 @@ def test_every_fixed_word_is_found_by_the_extraction() -> None:
 
     render_report(json.loads(json.dumps(REPORT)), translate, "ru")
     render_report({}, translate, "ru")
-    known = {message.id for message in extracted()}
+    russian = gettext.translation("hamkor", FOLDER, ["ru"])  # test_i18n.py compares it with the extraction
     assert len(asked) > 50
-    assert asked <= known
+    assert [message for message in asked if not is_in_catalogue(russian, message)] == []
+
+
+def is_in_catalogue(catalogue: gettext.NullTranslations, message: str) -> bool:
+    if numbers := governing_numbers(message):
+        return catalogue.npgettext(numbers[0], message, message, 5) != message
+    return catalogue.gettext(message) is not message
 
 
 def test_the_banner_of_an_exercise_is_in_the_language_of_the_report() -> None:

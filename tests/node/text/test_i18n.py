@@ -24,6 +24,7 @@ from tests.support.catalogues import (
     messages,
     parsed,
     translated,
+    walked,
 )
 from tests.support.plurals import governing_numbers
 
@@ -80,11 +81,12 @@ def test_each_number_of_a_message_from_another_process_has_its_own_form() -> Non
 
 
 def test_no_message_loses_its_plural_forms_before_it_is_filled_in() -> None:
+    takers = {"filled", *KEYWORDS}
     joined = [
         f"{path.name}:{getattr(node, 'lineno', 0)}"
         for path in SOURCES
-        for node in ast.walk(parsed(path))
-        if isinstance(node, ast.BinOp | ast.FormattedValue) or called(node) in ("filled", *KEYWORDS)
+        for node in walked(parsed(path))
+        if isinstance(node, (ast.BinOp, ast.FormattedValue)) or called(node) in takers
         for part in ast.iter_child_nodes(node)
         if called(part) == "_" and any(map(governing_numbers, messages(part, whole=False)))
     ]
@@ -95,7 +97,7 @@ def test_no_message_is_filled_in_before_it_can_be_translated() -> None:
     filled = [
         f"{path.name}:{node.lineno}"
         for path in SOURCES
-        for node in ast.walk(parsed(path))
+        for node in walked(parsed(path))
         if (place := KEYWORDS.get(called(node))) is not None
         and isinstance(node, ast.Call)
         and len(node.args) > place

@@ -3,7 +3,7 @@
 import ast
 from collections.abc import Iterator
 
-from tests.support.catalogues import called, parsed
+from tests.support.catalogues import called, parsed, walked
 from tests.support.paths import ROOT
 
 OTHER_KINDS = {"act", "erasure", "keys", "readers"}  # of entries that are no record and no step
@@ -21,7 +21,7 @@ ALLOWED = {  # each function that can sign a record or a step, and who may call 
 
 
 def signing_calls(tree: ast.AST) -> Iterator[str]:
-    for node in ast.walk(tree):
+    for node in walked(tree):
         if isinstance(node, ast.ImportFrom) and node.module == "node.client.writing":
             yield from ("client.write" for name in node.names if name.name == "write")
         if not isinstance(node, ast.Call):
