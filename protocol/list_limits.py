@@ -36,6 +36,7 @@ COMPARED_TARGETS = 10
 READ_RECORDS = 8  # in the line of one reading
 STICK_NODES = 6
 SLOW_LINKS = 3  # the slowest
+SIGNED_IDS = 1000  # that the JSON of a failed write names; an import may have signed a million
 COMPLETED_IDS = 20  # that the shell offers
 
 # At a terminal, on the page and on paper.

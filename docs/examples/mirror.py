@@ -3,10 +3,8 @@
 import json
 import sqlite3
 import sys
-from pathlib import Path
 
-from node.client import changes, open_node
-from node.home import open_home
+import hamkor
 
 home, database, *purpose = sys.argv[1:]
 db = sqlite3.connect(database)
@@ -16,18 +14,14 @@ db.executescript("""
     CREATE TABLE IF NOT EXISTS progress AS SELECT '' AS cursor;
 """)
 (cursor,) = db.execute("SELECT cursor FROM progress").fetchone()
-has_more = True
-with open_node(open_home(Path(home))) as node:
-    while has_more:
-        page = changes(node, cursor, why=" ".join(purpose))
-        cursor, has_more = page["cursor"], page["more"]
-        with db:  # one transaction, so that a crash loses neither rows nor cursor
-            if page["reset"]:
-                db.execute("DELETE FROM records")
-            for row in page["rows"]:
-                db.execute("DELETE FROM records WHERE id = ?", [row["id"]])
-                if row["status"] != "gone":
-                    fields = json.dumps(row["fields"], ensure_ascii=False)
-                    values = row["id"], row["type"], row["status"], row.get("counted_as"), fields
-                    db.execute("INSERT INTO records VALUES (?, ?, ?, ?, ?)", values)
-            db.execute("UPDATE progress SET cursor = ?", [cursor])
+for page in hamkor.Client(home, why=" ".join(purpose)).changes(cursor):
+    with db:  # one transaction, so that a crash loses neither rows nor cursor
+        if page["reset"]:
+            db.execute("DELETE FROM records")
+        for row in page["rows"]:
+            db.execute("DELETE FROM records WHERE id = ?", [row["id"]])
+            if row["status"] != "gone":
+                fields = json.dumps(row["fields"], ensure_ascii=False)
+                values = row["id"], row["type"], row["status"], row.get("counted_as"), fields
+                db.execute("INSERT INTO records VALUES (?, ?, ?, ?, ?)", values)
+        db.execute("UPDATE progress SET cursor = ?", [page["cursor"]])

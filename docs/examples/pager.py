@@ -1,26 +1,22 @@
 """pager [--in-clear] HOME DATABASE COMMAND...: run a command with each alert on its standard input."""
 
 import hashlib
-import math
 import sqlite3
 import subprocess
 import sys
-from pathlib import Path
 from typing import Any
 
-from node.client import changes, running_node
-from node.home import open_home
+import hamkor
 
 in_clear = sys.argv[1:2] == ["--in-clear"]  # pass on the texts of sealed and marked alerts too
 home, database, *command = sys.argv[1 + in_clear :]
-node, db = running_node(open_home(Path(home))), sqlite3.connect(database, isolation_level=None)
+db = sqlite3.connect(database, isolation_level=None)
 db.executescript("""
     CREATE TABLE IF NOT EXISTS sent (id TEXT PRIMARY KEY, hash BLOB);
     CREATE TABLE IF NOT EXISTS progress AS SELECT '' AS cursor;
 """)
 (cursor,) = db.execute("SELECT cursor FROM progress").fetchone()
-while True:
-    page = changes(node, cursor, types=["alert"], why="the duty pager", wait_s=math.inf)
+for page in hamkor.Client(home, why="the duty pager").changes(cursor, types=["alert"], follow=True):
     for row in page["rows"]:
         fields: dict[str, Any] = dict(row.get("fields", {}))
         is_call = row["status"] == "stands" and fields.get("status") == "actual" and fields.get("kind") != "cancel"
@@ -34,5 +30,4 @@ while True:
             db.execute("REPLACE INTO sent VALUES (?, NULL)", [row["id"]])  # from now on it may have been sent
             subprocess.run(command, input=f"{row['id'][:7]}: {news}\n", text=True, check=True)
             db.execute("REPLACE INTO sent VALUES (?, ?)", [row["id"], text_hash])
-    cursor = page["cursor"]
-    db.execute("UPDATE progress SET cursor = ?", [cursor])
+    db.execute("UPDATE progress SET cursor = ?", [page["cursor"]])

@@ -6,7 +6,9 @@ everything written and shown. Timers always use this machine's time.
 
 import json
 import time
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -33,18 +35,34 @@ class Pace:
         return self.shown_ms + int(max(0, real_ms - self.real_ms) * self.speed)
 
 
+@dataclass(slots=True)
 class _ExerciseClock:
-    """The clock file that this process follows, if any, and its last content. It is reread when it changes."""
+    """The clock file that is followed, if any, and its last content. It is reread when it changes."""
 
     path: Path | None = None
     version: tuple[int, int] | None = None  # of the file that was read last
     pace: Pace | None = None
 
 
+_process_clock: Final = _ExerciseClock()
+_block_clock: Final[ContextVar[_ExerciseClock | None]] = ContextVar("clock", default=None)
+
+
 def follow_clock_file(path: Path | None) -> None:
     """Follow the exercise clock in the file `path` from now on, or the machine's clock if `path` is None."""
-    if path != _ExerciseClock.path:
-        _ExerciseClock.path, _ExerciseClock.version, _ExerciseClock.pace = path, None, None
+    clock = _block_clock.get() or _process_clock
+    if path != clock.path:
+        clock.path, clock.version, clock.pace = path, None, None
+
+
+@contextmanager
+def separate_clock() -> Iterator[None]:
+    """Let `follow_clock_file` affect only this block, for a process that uses an exercise and a real node at once."""
+    token = _block_clock.set(_ExerciseClock())
+    try:
+        yield
+    finally:
+        _block_clock.reset(token)
 
 
 def set_clock(path: Path, pace: Pace) -> None:
@@ -67,7 +85,8 @@ def mono_ns() -> int:
 def wall_ms() -> int:
     """Return the milliseconds since the Unix epoch, by the exercise clock if one is set. Used for all dates."""
     real_ms = machine_ms()
-    pace = None if _ExerciseClock.path is None else _read_pace(_ExerciseClock.path)
+    clock = _block_clock.get() or _process_clock
+    pace = None if clock.path is None else _read_pace(clock, clock.path)
     return real_ms if pace is None else pace.at(real_ms)
 
 
@@ -76,7 +95,7 @@ def machine_ms() -> int:
     return time.time_ns() // 1_000_000
 
 
-def _read_pace(path: Path) -> Pace | None:
+def _read_pace(clock: _ExerciseClock, path: Path) -> Pace | None:
     """Return the clock in the file, or the last one read if the file is unreadable now."""
     with suppress(OSError, ValueError, TypeError):
         file_stat = path.stat()
@@ -84,10 +103,10 @@ def _read_pace(path: Path) -> Pace | None:
             file_stat.st_mtime_ns,
             file_stat.st_ino,
         )  # two settings within one tick of the clock differ in their inodes
-        if version != _ExerciseClock.version:
-            _ExerciseClock.pace = Pace(**json.loads(path.read_bytes()))
-            _ExerciseClock.version = version
-    return _ExerciseClock.pace
+        if version != clock.version:
+            clock.pace = Pace(**json.loads(path.read_bytes()))
+            clock.version = version
+    return clock.pace
 
 
 def retry_wait_s(failures: int) -> int:

@@ -20,10 +20,10 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final, TextIO
 
+from node.app.network.local_nodes import end, free_ports, start
 from node.cli import main as hamkor
 from node.system.subprocesses import python
 from sim.demo_data import DemoError, is_on_disk, scenario_text, seizures
-from sim.exercise.network import end, free_ports, start
 
 AGENCIES: Final = {
     "mia": "Ministry of Internal Affairs",

@@ -11,13 +11,14 @@ from dataclasses import asdict
 from typing import Any, Final
 
 from keys.errors import BusyError
+from node.app.network.local_nodes import until
 from node.home import open_home
 from node.text.i18n import _
 from protocol.charter import CONTROL
 from sim.exercise.board import board_of
 from sim.exercise.case import Case, Inject, Move, Text, When, spoken_in, with_ids
 from sim.exercise.course import Course
-from sim.exercise.network import CHECKPOINT_S, Network, until
+from sim.exercise.network import CHECKPOINT_S, Network
 from sim.exercise.remote_teams import CLOCK
 from sim.exercise.score import ExpectationResult, came_of
 

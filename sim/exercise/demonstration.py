@@ -13,6 +13,7 @@ from time import perf_counter
 from typing import Final
 
 from keys.errors import BusyError
+from node.app.network.local_nodes import until
 from node.cli.terminal.output import print_json
 from node.text.formatting import when
 from node.text.i18n import _, language, translate, use
@@ -25,7 +26,7 @@ from sim.exercise.debrief import Debrief, debrief
 from sim.exercise.debrief_page import judged
 from sim.exercise.file import parse_case
 from sim.exercise.narrator import Narrator, program_name, unbroken
-from sim.exercise.network import Network, found, until
+from sim.exercise.network import Network, found
 
 CASE: Final = "joint-seizure"
 INFORMANT: Final = "Norqobilov"  # a name in the report that is sealed

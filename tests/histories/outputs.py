@@ -16,6 +16,7 @@ from unittest.mock import patch
 
 from python_calamine import CalamineWorkbook
 
+import hamkor
 from node.client import changes, open_node, wanted
 from node.home import open_home
 from tests.histories.model import HOME, words_in
@@ -72,6 +73,7 @@ class Outputs:
         if officer := {"mia-hq": "Karimov", "scc-hq": "Tosheva"}.get(self.view.node):
             self.run("hits", officer)
         check_overlaps_are_told(self)
+        check_library(self)
 
     def ask(self, op, **arguments):
         return self.expect_allowed(self.node.ask(op, **(self.purpose | arguments)), op)
@@ -383,6 +385,14 @@ def check_changes(outputs):
         mirror |= {"cursor": page["cursor"], "rows": rows | {row["id"]: row for row in page["rows"]}}
         has_more = page["more"]
     expect_states(outputs, outputs.expect_allowed(mirror["rows"], "the mirror"), "the mirror")
+
+
+def check_library(outputs):
+    """A program's search and its feed both give the current state, so the laws on the past hold for it too."""
+    client = hamkor.Client(outputs.view.node, why=outputs.purpose.get("why", ""))
+    fed = [row for page in client.changes() for row in page["rows"]]
+    for name, rows in {"the library's search": client.find(""), "the library's feed": fed}.items():
+        expect_states(outputs, {row["id"]: row for row in outputs.expect_allowed(rows, name)}, name)
 
 
 def check_wanted(outputs):

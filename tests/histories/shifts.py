@@ -23,7 +23,10 @@ def unlocked(officer, *, has_cache=False):
     signer, owner = load_key_file(path, PASSPHRASE)
     key = open_privately(path, PASSPHRASE) if has_cache else KeyInThisProcess(signer)
     key.path, key.owner = path, owner
-    with patch("node.app.core.session.find_unlocked_key", lambda: key), closing(key) if has_cache else nullcontext():
+    with (
+        patch("node.cli.terminal.session.find_unlocked_key", lambda: key),
+        closing(key) if has_cache else nullcontext(),
+    ):
         yield key
 
 

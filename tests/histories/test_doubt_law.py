@@ -4,6 +4,7 @@ Every reading command and address is tried against every reason in `Coverage`. T
 that are always in sight, and others that the reason hides. A command, address or reason without a case here fails.
 """
 
+import json
 import os
 import re
 import shutil
@@ -11,13 +12,15 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import partial
 from html import unescape
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import pytest
 
+import hamkor
 from keys.errors import StorageError
 from keys.keyfile import COSTS, KdfCost, KeyOwner, create_key_file, read_cost, read_owner
 from keys.signing import SigningKey
@@ -234,6 +237,25 @@ def ask_page(world: World, then: Callable[[str], None] = lambda _name: None) -> 
     return answers
 
 
+def ask_library(world: World) -> dict[str, Answer]:
+    """Ask as a program with the reader's key. One that lacks the passphrase has no key."""
+    key = Path(os.environ["HAMKOR_KEY"])
+    own_key = key if read_cost(key) == COSTS["none"] else None
+    client = hamkor.Client(world.home.path, key=own_key, why=os.environ.get("HAMKOR_WHY", ""), wait_s=0)
+    calls = {f"find: {words}": partial(client.find, words) for words in COMMANDS["find"]}
+    calls |= {f"stats: {words}": partial(client.stats, words) for words in COMMANDS["stats"]}
+    calls["wanted: "] = lambda: next(client.wanted())
+    answers = {}
+    for name, call in calls.items():
+        try:
+            rows = call()
+        except hamkor.IncompleteError as error:
+            answers[name] = Answer("", f"{error} {json.dumps(error.doubts)}", is_empty=True)
+        else:
+            answers[name] = Answer(str(rows), f"{rows} {rows.notices} {json.dumps(rows.doubts)}", is_empty=not rows)
+    return answers
+
+
 def _text_of(html: str) -> str:
     return " ".join(unescape(re.sub(r"(?s)<style.*?</style>|<[^>]*>", " ", html)).split())
 
@@ -380,17 +402,22 @@ FRONT_ENDS: dict[str, Callable[[World], dict[str, Answer]]] = {
     "terminal": ask_terminal,
     "page": ask_page,
     "json": lambda world: ask_terminal(world, "--json"),
+    "library": ask_library,
 }
 
 
 @pytest.mark.slow
 @pytest.mark.live
 @pytest.mark.parametrize("reason", CASES)
-@pytest.mark.parametrize("front_end", [pytest.param("terminal", marks=pytest.mark.ci), "page", "json"])
+@pytest.mark.parametrize(
+    "front_end", [*(pytest.param(name, marks=pytest.mark.ci) for name in ("terminal", "library")), "page", "json"]
+)
 def test_an_answer_is_equal_or_names_the_reason(
     world_of: Callable[[str], World], record_property: Callable[[str, str], None], front_end: str, reason: str
 ) -> None:
     case, ask = CASES[reason], FRONT_ENDS[front_end]
+    if (front_end, reason) == ("library", "locked"):  # without its key, a program is like any outsider
+        case = replace(case, named_by="[Ss]ealed", only_if_empty=True)
     world = world_of(case.world)
     if (front_end, case.days_later) not in world.healthy:
         with healthy(world, case):

@@ -12,8 +12,10 @@ from typing import NamedTuple
 
 import pytest
 
+import hamkor
 from tests.support.command_table import list_writing_commands
 from tests.support.record_examples import example_words
+from tests.support.sealed_town import PASSPHRASE
 from tests.support.sealed_town import town as town
 
 WHY = "--why 'case 7'"
@@ -185,6 +187,39 @@ class CarelessWriter:
         return True
 
 
+class CarelessProgram(CarelessWriter):
+    """Makes each writing call of the library, with Karimov's key, on a record of the given protection."""
+
+    def play_all(self):
+        """Return how many calls were refused."""
+        client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE, why="case 7")
+        options, told = PROTECTIONS[self.protection]
+        ids = {name: self.add(name, self.new_word(), options) for name in ("seizure", "alert", "rfi", "evidence")}
+        self.sealed_ids += ids.values() if "--to" in options else ()
+        for record in ids.values() if told else ():
+            self.town.ok(f"tell {record} --to {told} --yes", "Karimov")
+        plain, word = self.add("case", "Open"), self.new_word()
+        exhibit = {"exhibit_no": "1", "object": word, "record": ids["seizure"]}
+        update = {"kind": "update", "status": "actual", "to": ["scc-hq"], "instruction": word}
+        calls = [
+            lambda: client.add("evidence", exhibit, once="exhibit"),
+            lambda: client.add("alert", {**update, "links": [{"to": ids["alert"], "relation": "updates"}]}),
+            lambda: client.add("case", {"title": "Open", "links": [{"to": ids["seizure"]}]}),
+            lambda: client.feed("evidence", {1: exhibit}, source="register"),
+            lambda: client.fix(ids["rfi"], {"to": ["scc-hq"], "question": word}),
+            lambda: client.step(ids["seizure"], "comment", {"text": word}),
+            lambda: client.step(plain, "comment", {"text": f"As in {ids['seizure'][:7]}"}),
+            lambda: client.step(ids["evidence"], "give", {"to": "Tosheva", "seal_no": word, "net_mass_g": 10}),
+            lambda: client.retract(ids["seizure"], word),
+        ]
+        for call in calls:
+            try:
+                call()
+            except hamkor.RefusedError as error:
+                self.log.append(str(error))
+        return len(self.log)
+
+
 def list_leaks(writer):
     """Yield what an outsider without a purpose can read of the words and ids, in all entries and in all records."""
     town = writer.town
@@ -253,3 +288,15 @@ def test_a_careless_write_is_refused_or_reaches_its_addressee_and_no_outsider(to
     town.carry("mia-hq", "scc-hq", "imt-4")
     faults = [*list_leaks(writer), *list_undoable_work(town)]
     assert not faults, "\n".join([*writer.log, *faults])
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize("protection", PROTECTIONS)
+def test_a_careless_program_is_refused_or_reaches_its_addressee_and_no_outsider(town, protection):
+    program = CarelessProgram(town, protection)
+    refused_count = program.play_all()
+    assert protection != "plain" or not refused_count, program.log  # so no call passes by being mistyped
+    town.carry("mia-hq", "scc-hq", "imt-4")
+    faults = [*list_leaks(program), *list_undoable_work(town)]
+    assert not faults, "\n".join([*program.log, *faults])

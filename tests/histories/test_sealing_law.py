@@ -21,6 +21,7 @@ from unittest.mock import patch
 import pytest
 from python_calamine import CalamineWorkbook
 
+import hamkor
 from node.api.table import TABLE
 from node.app.reading.reader import ReadingNode
 from node.app.tables.export_formats import FORMATS
@@ -36,7 +37,7 @@ from tests.histories.shifts import running, unlocked
 from tests.support.cluster import until
 from tests.support.page_world import serving_home
 from tests.support.paths import ROOT
-from tests.support.sealed_town import Town
+from tests.support.sealed_town import PASSPHRASE, Town
 
 # What is typed for each command. A line is repeated for each {word} or {record}, for the first {few} records, for those
 # of them that are {whole} without any separately sealed comment, or for those with a file {attached}.
@@ -183,6 +184,8 @@ class World:
                 answers[line] = status, self.gist(text, has_amounts=line.startswith(("export", "report")))
             for name, text in self.read_page(key, "mia-hq", "case 7", SCREENS):
                 answers[name] = self.gist(text, has_amounts=name == "/picture")
+            for name, text in self.read_library("Karimov", "mia-hq", "case 7"):
+                answers[name] = _normalise(json.loads(_STRING.sub(lambda string: self.name(string[0]), text)))
         return answers
 
     @contextmanager
@@ -197,6 +200,16 @@ class World:
 
     def count_attesting_nodes(self):
         return sum(bool(node["checkpoint"]) for node in self.town.json("status")["checkpoints"]["nodes"])
+
+    def read_library(self, officer, home, purpose):
+        """Yield the name and the JSON of each answer that a program with an officer's key gets."""
+        client = hamkor.Client(home, key=f"{officer}.key", passphrase=PASSPHRASE, why=purpose)
+        answers = {f"library: find {words}": client.find(words) for words in ("", *[*self.history.words][:_FEW])}
+        answers["library: stats"] = client.stats(by="agency")
+        answers["library: wanted"] = next(client.wanted())
+        answers["library: changes"] = [*{row["id"]: row for page in client.changes() for row in page["rows"]}.values()]
+        for name, answer in answers.items():
+            yield name, json.dumps(answer, default=str)
 
     def read_page(self, key, home, purpose, screens):
         """Yield the name and the text of these screens, for each record and for some plates."""
@@ -349,6 +362,7 @@ def _list_leaks_to_outsider(world):
         lines += [f"{line} --json" for line in world.list_lines(SAME_JSON)]
         texts = [(line, world.run(line, "Aliyev", "imt-4")[2]) for line in lines]
         texts += world.read_page(key, "imt-4", "", (*SCREENS, *SCREENS_WITHOUT_SEALED))
+    texts += world.read_library("Aliyev", "imt-4", "")
     seen = [(name, word, level) for name, text in texts for word, level in world.find_levels(text, name).items()]
     assert seen
     yield from (f"an outsider reads {word} in {name}" for name, word, level in seen if level != PLAIN)

@@ -1,4 +1,4 @@
-"""The three programs in docs/examples run against real nodes."""
+"""The programs in docs/examples run against real nodes."""
 
 import json
 import os
@@ -14,6 +14,7 @@ import pytest
 from keys.errors import BusyError, IndexBehindError
 from node.client import changes, open_node
 from node.system.clock import wall_ms
+from node.system.descriptors import wait_readable
 from protocol.acts import Certify, Revoke, encode_act
 from protocol.entry import Place
 from protocol.erasure import Erasure, encode_erasure
@@ -60,8 +61,8 @@ def office(tmp_path):
     office.cluster.stop()
 
 
-def test_there_are_three_and_each_is_under_forty_lines():
-    assert sorted(PROGRAMS) == ["feed.py", "mirror.py", "pager.py"]
+def test_there_are_four_and_each_is_under_forty_lines():
+    assert sorted(PROGRAMS) == ["camera.py", "feed.py", "mirror.py", "pager.py"]
     assert all(len(text.splitlines()) < 40 for text in PROGRAMS.values())
 
 
@@ -242,3 +243,29 @@ def test_the_nightly_feed_corrects_changed_rows_and_names_retracted_ones(office,
     assert second.keys() == first.keys() - {"01A100AA", "01A101AA", "01A102AA"} | {"01B100AA"}, finished.stderr
     assert second["01B100AA"]["id"] == first["01A100AA"]["id"]
     assert finished.stdout == "row 2 was not sent, because its record is retracted: fix the register\n"
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.live
+def test_the_camera_records_each_sighting_once_and_learns_of_new_alerts(office, tmp_path):
+    (passphrase := tmp_path / "passphrase").write_bytes(SECRET + b"\n")
+    camera = command_for("camera.py", tmp_path, office.nodes[0].home.path, office.keys[0], passphrase)
+    alert = "add", "alert", "kind=alert", "status=actual", "to[]=unit-0", "instruction=Stop"
+    office.cluster.start()
+    first = office.write(0, *alert, "targets[]=01 A 111 AA", by=2)
+    with subprocess.Popen(camera, env=ENVIRONMENT, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+
+        def show(line):
+            process.stdin.write(f"{line}\n")
+            process.stdin.flush()
+
+        for line in ("1 01A999AA", "2 01A111AA", "2 01A111AA"):
+            show(line)
+        assert [process.stdout.readline() for _ in range(2)] == ["01A111AA is wanted\n"] * 2
+        second = office.write(0, *alert, "targets[]=01A222AA", by=2)
+        until(lambda: show("3 01A222AA") or wait_readable([process.stdout], 0.5), HANGS_S, "the new alert is known")
+        process.communicate()
+    for record, text in ((first, "01A111AA seen by camera 3, frame 2"), (second, "01A222AA seen by camera 3, frame 3")):
+        steps = office.json(0, "show", record)["steps"]
+        assert [step["fields"]["text"] for step in steps if step["type"] == "comment"] == [text]

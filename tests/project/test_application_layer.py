@@ -14,14 +14,23 @@ from node.cli.parsing.table import COMMANDS
 from tests.support.catalogues import called, parsed, texts, walked
 from tests.support.paths import ROOT
 
-SHARED = ("node/app", "node/api", "node/client", "node/reports", "node/requests", "node/text", "node/web")
-LAUNCHER = ROOT / "node/web/command.py"  # `hamkor page` itself is a command
+SHARED = (
+    "node/app",
+    "node/api",
+    "node/client",
+    "node/library/hamkor",
+    "node/reports",
+    "node/requests",
+    "node/text",
+    "node/web",
+)
+LAUNCHERS = (ROOT / "node/web/command.py", ROOT / "node/library/hamkor/__main__.py")  # these are commands
 TERMINAL = re.compile(r"\bisatty\b|\bsys\.(stdin|stdout|stderr|exit)\b|^(print|input|redirect_stdout|SystemExit)$")
 TYPED_ADVICE = re.compile(rf"\bhamkor (?:{'|'.join(COMMANDS)})\b|(?<!\S)--[a-z]")
 
 
 def sources(*folders: str) -> list[Path]:
-    return sorted(path for folder in folders for path in (ROOT / folder).rglob("*.py") if path != LAUNCHER)
+    return sorted(path for folder in folders for path in (ROOT / folder).rglob("*.py") if path not in LAUNCHERS)
 
 
 def place(path: Path, node: ast.AST) -> str:

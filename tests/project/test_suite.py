@@ -47,4 +47,4 @@ def test_installed_package_has_every_file_but_tests_and_vectors(tmp_path: Path) 
         held = {name for name in archive.namelist() if ".dist-info/" not in name}
     kept = {str(path.relative_to(ROOT)) for name in folders for path in (ROOT / name).rglob("*") if path.is_file()}
     vectors = {str(path.relative_to(ROOT)) for path in ROOT.glob("protocol/vectors/*.json")}
-    assert held == {name for name in kept - vectors if "__pycache__" not in name}
+    assert held == {name.removeprefix("node/library/") for name in kept - vectors if "__pycache__" not in name}

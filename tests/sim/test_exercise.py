@@ -11,11 +11,12 @@ from typing import TextIO
 
 import pytest
 
+from node.app.network.local_nodes import until
 from node.cli import main
 from node.cli.parsing.arguments import Parser
 from node.system.clock import follow_clock_file
 from sim.exercise.command import add, shipped
-from sim.exercise.network import opened, until
+from sim.exercise.network import opened
 from tests.support.cluster import Cluster
 from tests.support.paths import ROOT
 from tests.support.small_exercise import SMALL

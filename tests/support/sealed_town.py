@@ -25,6 +25,7 @@ OFFICERS = {
     "sss": {"Umarov": "sss-hq"},
 }
 REPORT = "add intel report_no=1 reporting_unit=mia-hq source_grade=B info_grade=2"
+PASSPHRASE = "a long pass phrase 1"
 NODE = "--listen /ip4/127.0.0.1/tcp/0 --no-passphrase"
 
 
@@ -34,7 +35,7 @@ class Town:
     def run(self, line: str, by: str = "", at: str = "mia-hq", *, secret: bool = False) -> tuple[int, str, str]:
         """Exit status, answer and notes. by: whose key; secret: it needs a passphrase though nobody signs."""
         reading, writing = os.pipe()
-        os.write(writing, b"a long pass phrase 1\n" * 2)
+        os.write(writing, f"{PASSPHRASE}\n".encode() * 2)
         os.close(writing)
         words = ["--home", at, *shlex.split(line), *(["--key", f"{by}.key"] if by else [])]
         out, err = io.StringIO(), io.StringIO()

@@ -4,12 +4,13 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final
 
+from protocol import list_limits
 from protocol.ids import EntryId
 
 if TYPE_CHECKING:
     from protocol.frame import Draft
 
-_IDS_KEPT_MAX: Final = 1000  # an import may sign a million
+_KEY_KINDS: Final = ("readers", "keys")  # they define a compartment and share its keys, before what is sealed for it
 
 
 class SignedEntries:
@@ -22,6 +23,7 @@ class SignedEntries:
     def __init__(self) -> None:
         self.ids: list[EntryId] = []  # the first ones
         self.count = 0
+        self.is_earlier = False  # an earlier run of the same command has signed them
         self.before_first: Callable[[EntryId], None] | None = None  # if it raises, that entry is discarded
         self._is_incidental = False
 
@@ -34,7 +36,13 @@ class SignedEntries:
         """Take note of entries that are durable."""
         wanted_ids = self._select(drafts, ids)
         self.count += len(wanted_ids)
-        self.ids += wanted_ids[: _IDS_KEPT_MAX - len(self.ids)]
+        self.ids += wanted_ids[: list_limits.SIGNED_IDS - len(self.ids)]
+
+    def add_earlier(self, entry_id: EntryId) -> None:
+        """Take note that the entry that was asked for was signed by an earlier run."""
+        self.is_earlier = True
+        self.count += 1
+        self.ids.append(entry_id)
 
     @contextmanager
     def leaving_out(self) -> Iterator[None]:
@@ -48,4 +56,4 @@ class SignedEntries:
     def _select(self, drafts: "Sequence[Draft]", ids: Sequence[EntryId]) -> list[EntryId]:
         if self._is_incidental:
             return []
-        return [entry_id for (kind, _body, _refs), entry_id in zip(drafts, ids, strict=True) if kind != "keys"]
+        return [entry_id for (kind, _body, _refs), entry_id in zip(drafts, ids, strict=True) if kind not in _KEY_KINDS]

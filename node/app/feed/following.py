@@ -48,17 +48,17 @@ def read_changes(
 
         read_page = OwnChanges(session, Selection(types, marked=bool(why))).read_page
     has_more = True
-    with session.node() as node:
-        while has_more:
+    while has_more:
+        with session.node() as node:  # closed before each page is yielded, since its reader may use the node too
             try:
                 page = read_page(node, since, 0)
-            except IndexBehindError:
+            except (BusyError, IndexBehindError):
                 if follow and node.running:  # alerts may still come, and the wait below gives the reason
                     break
                 raise
-            since, has_more = page["cursor"], page["more"]
-            if page["rows"] or page["reset"] or not has_more:
-                yield page
+        since, has_more = page["cursor"], page["more"]
+        if page["rows"] or page["reset"] or not has_more:
+            yield page
     while follow:
         before_wait()
         page = _wait_for(session, lambda node: read_page(node, since, _QUIET_S))  # noqa: B023  # called at once

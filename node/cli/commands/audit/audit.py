@@ -1,58 +1,40 @@
 """`hamkor audit`: check every signature chain, trusting only the charter."""
 
-import subprocess
-from collections.abc import Sequence
-from contextlib import ExitStack, closing, suppress
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from time import perf_counter
 from typing import Final
 
-from keys.errors import FormatError, HamkorError, HomeError, KeyFileError, LocalError, StorageError
+from keys.errors import HamkorError, KeyFileError, LocalError
 from keys.files import replace_file
 from keys.keyfile import load_key_file, read_owner
 from keys.signing import SigningKey
 from keys.translatable import translatable
-from ledger.audit import audit_source
-from ledger.audit.compare import Compared, Comparison, compare, count_missing
+from ledger.audit.compare import Compared, Comparison
 from ledger.audit.earlier_audit import CheckpointName
 from ledger.audit.finding import Finding
 from ledger.audit.resume_file import JOURNAL_BYTES_MAX, Journal, read_journal
 from ledger.audit.resume_file import MAGIC as JOURNAL_MAGIC
-from ledger.audit.source import BundleSource, StoreSource
 from ledger.audit.state import Options
-from ledger.entries.ledger import other_layout
-from ledger.storage import Reader
-from ledger.storage.layout import FORMAT, FORMAT_ERASED
-from ledger.storage.lmdb_store import open_lmdb, open_untouched, was_copied_open
-from node.app.auditing.answers import can_check_answers, prepare_check
-from node.app.core.file_input import handed, read_file
+from node.app.auditing.given_files import read_charter
+from node.app.auditing.sources import audit_sources
+from node.app.core.file_input import read_file
 from node.app.core.files import write_new
-from node.app.reading.settled_store import settled_view
 from node.cli.commands.audit.worker_processes import on_all_cores
 from node.cli.parsing.arguments import Parser, add_passphrase, list_of, runs
 from node.cli.terminal.output import note, print_json
-from node.cli.terminal.progress import ProgressBar
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.audit import print_audit
-from node.home import Home
-from node.home.bundle_import import DAMAGED
-from node.home.copies import newest_backup
-from node.home.layout import SETTINGS, is_untrusted
 from node.reports.audit import audit_csv, audit_page, explain_older_sources
-from node.system.subprocesses import python
-from node.text.i18n import _, noted, translate
-from protocol.bundle import is_bundle, is_damaged
-from protocol.charter import Charter, decode_charter_file, verify_charter
+from node.text.i18n import _, translate
+from protocol.charter import Charter
 from protocol.checkpoint import NOTE_BYTES_MAX, read_note
 
 UNREADABLE: Final = 2
 INTERRUPTED: Final = 130
 _SAVE_EVERY_S: Final = 30.0
-_COPIED: Final = noted(
-    "this node folder was copied while the node was writing to it, so the copy is inconsistent. This is not a sign of "
-    "tampering: copy it again with hamkor copy"
-)
 
 
 def declare(parser: Parser) -> None:
@@ -101,8 +83,7 @@ def audit(
 ) -> int:
     """Run `hamkor audit`. Return 0 if the ledger is sound, 1 if faulty, 2 if unreadable, and 130 if interrupted."""
     try:
-        charter_file = handed(charter, "charter")
-        trusted = verify_charter(decode_charter_file(charter_file))
+        trusted, charter_file = read_charter(charter)
         for path in (csv, html):
             if path is not None and path.exists():
                 raise LocalError("{path} exists already; nothing was changed", path=path)
@@ -156,67 +137,32 @@ class _AuditRun:
             self._journal = read_journal(
                 read_file(resume, JOURNAL_BYTES_MAX, "the progress file of an audit"), charter.network_id
             )
-        self._bar, self._name = ProgressBar(), ""
-        self._damaged: dict[str, str] = {}  # source -> the cause of its damage, if that is nobody's fault
-        self._answers: dict[str, dict[str, object]] = {}  # source -> what its report says of answers and its index
-        self.missing: dict[str, int] = {}  # source -> how many entries it lacks that another source has
+        self.missing: Mapping[str, int] = {}  # as in `AuditResult`
         self._saved = perf_counter()
         reader = None if key is None else _unlock_reader_key(session, key=key)
-        self._options = Options(on_all_cores, self._journal, _parse_since(since), self._show_progress, reader)
+        self._options = Options(on_all_cores, self._journal, _parse_since(since), self._save_regularly, reader)
 
     def run(self, charter_file: bytes | None) -> dict[str, object]:
         """Audit each source, compare them, and return the report as --json prints it.
 
         With `charter_file`, the answers are checked too.
         """
-        with ExitStack() as stack:
-            compared = [self._audit_one(path, charter_file, stack) for path in self._sources]
-            # what a damaged source lacks is not a fault
-            intact = [source for source in compared if source.name not in self._damaged]
-            together = compare(intact) if len(intact) > 1 else Comparison((), (), 0, 0)
-            self.missing = count_missing(intact)
-        self._bar.clear()
+        result = audit_sources(self._sources, self._charter, self._options, charter_file=charter_file)
+        self.missing = result.missing
         if self._is_own_resume_file():
             with suppress(OSError):
                 self._resume.unlink(missing_ok=True)  # the audit is complete
-        summary = _as_json(compared, together, self._resume_notes())
-        reports = summary["sources"] if len(compared) > 1 else [summary]
+        summary = _as_json(result.sources, result.together, self._resume_notes())
+        reports = summary["sources"] if len(result.sources) > 1 else [summary]
         assert isinstance(reports, list)
         for report in reports:
-            report.update(self._answers.get(report["source"], {}))
-            if report["source"] in self._damaged:
-                report["damaged"] = self._damaged[report["source"]]
+            report.update(result.answers.get(report["source"], {}))
+            if report["source"] in result.damaged:
+                report["damaged"] = result.damaged[report["source"]]
         return summary
-
-    def _audit_one(self, path: Path, charter_file: bytes | None, stack: ExitStack) -> Compared:
-        """Audit one source, which stays open on `stack` for the comparison."""
-        self._bar.clear()
-        self._bar, self._name = ProgressBar(), f"{path.name}: " if len(self._sources) > 1 else ""
-        if path.is_dir() and was_copied_open(_store_path(path)) and not _can_be_read(_store_path(path)):
-            raise StorageError(_COPIED)
-        with ProgressBar(_("indexed")) as bar, ExitStack() as until_checked:
-            check = charter_file and until_checked.enter_context(prepare_check(path, self._charter, bar.count))
-            source, view = _open_source(path, self._charter, stack)
-            try:
-                audited = audit_source(source, self._charter, self._options)
-            except OSError as error:
-                raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
-            self._bar.clear()
-            if not audited.report.sound and (why := _why_damaged(path)):
-                self._damaged[str(path)] = why
-            elif check and charter_file and can_check_answers(audited.report):
-                checked = check.of_bundle(charter_file) if view is None else check.of_store(view)
-                self._answers[str(path)] = checked.to_json()
-                audited = replace(audited, report=checked.added_to(audited.report))
-            elif check:
-                self._answers[str(path)] = {"answers": None}
-            elif path.is_dir() and Home(path).search_path.exists():
-                self._answers[str(path)] = {"index": "unchecked"}
-        return Compared(str(path), audited, source.ids_at)
 
     def interrupted(self) -> int:
         """Save the progress, say how to resume, and return the exit status."""
-        self._bar.clear()
         if self.save():
             message = _("interrupted; progress is saved: to continue, add --resume {file}")
             note(f"hamkor: {message.format(file=self._resume)}")
@@ -245,9 +191,7 @@ class _AuditRun:
             return file.read(len(JOURNAL_MAGIC)) == JOURNAL_MAGIC
         return False
 
-    def _show_progress(self, entries: int, part: float) -> None:
-        """Update the progress bar, and save the progress every 30 seconds."""
-        self._bar.show(part, self._name + _("{count} entries").format(count=entries))
+    def _save_regularly(self, _entries: int, _part: float) -> None:
         if perf_counter() - self._saved > _SAVE_EVERY_S:
             self._saved = perf_counter()
             self.save()
@@ -279,60 +223,6 @@ def _parse_since(since: str | None) -> CheckpointName | None:
     if since is None or (not Path(since).is_file() and set(since) <= set("0123456789abcdef")):
         return since
     return read_note(read_file(Path(since), NOTE_BYTES_MAX, "a signed note"))
-
-
-def _store_path(path: Path) -> Path:
-    """Return the store of a home, or `path` itself if it is not a home."""
-    return path / "store" if (path / SETTINGS).exists() else path
-
-
-def _can_be_read(store: Path) -> bool:
-    """Return whether a store can be read in full. A child process tries, since a torn store can crash LMDB."""
-    command, environment = python("ledger.storage.read_check", str(store))
-    process = subprocess.run(
-        command, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False
-    )
-    return process.returncode == 0
-
-
-def _why_damaged(path: Path) -> str:
-    """Return a known innocent cause of a source's faults, such as a bad copy, or "" if there is none."""
-    if path.is_dir():
-        return _COPIED if was_copied_open(_store_path(path)) else ""
-    with path.open("rb") as file:
-        return DAMAGED if is_damaged(file) else ""
-
-
-def _open_source(path: Path, charter: Charter, stack: ExitStack) -> tuple[BundleSource | StoreSource, Reader | None]:
-    """Open a home, a store's folder or a bundle for auditing. Also return a store's view.
-
-    Raises LocalError, FormatError or HomeError.
-    """
-    if path.is_dir():
-        if newest := newest_backup(path):
-            raise HomeError(
-                "{path} contains dated copies; audit one of them, such as the newest: {newest}",
-                path=path,
-                newest=newest,
-            )
-        store = _store_path(path)  # a node must be able to start while it is audited
-        storage = stack.enter_context(
-            open_untouched(store) if is_untrusted(path) else closing(open_lmdb(store, readonly=True))
-        )
-        view, _settled = stack.enter_context(settled_view(Home(path), storage))  # a home whose node runs may be behind
-        layout = view.get("meta", b"format") or b""
-        if layout.isdigit() and layout not in (FORMAT, FORMAT_ERASED):
-            raise other_layout(layout)  # it would look damaged
-        return StoreSource(view, charter), view
-    try:
-        file = stack.enter_context(path.open("rb"))
-        is_bundle_file = is_bundle(file)
-        file.seek(0)
-    except OSError as error:
-        raise LocalError("{path} cannot be read: {strerror}", path=path, strerror=error) from None
-    if not is_bundle_file:
-        raise FormatError("{path} is neither a hamkor bundle nor a node folder", path=path)
-    return BundleSource(file, charter), None
 
 
 def _as_json(compared: Sequence[Compared], together: Comparison, more: tuple[Finding, ...]) -> dict[str, object]:

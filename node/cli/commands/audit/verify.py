@@ -4,10 +4,10 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from keys.errors import HamkorError, LocalError
+from keys.errors import HamkorError
 from ledger.proof.summary import proof_view, signed_text
 from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file
-from node.app.core.file_input import handed
+from node.app.auditing.given_files import read_charter, read_proof_file
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, red, say
 from node.cli.terminal.session import TerminalSession
@@ -37,8 +37,7 @@ from node.reports.proof import (
 from node.text.formatting import when
 from node.text.i18n import _, noted, translate
 from node.text.labels import label, page_lines, type_label
-from protocol.charter import Charter, decode_charter_file, verify_charter
-from protocol.limits import PROOF_BYTES_MAX
+from protocol.charter import Charter
 from protocol.sentences import GROUND_DESCRIPTIONS
 
 UNREADABLE: Final = 2
@@ -67,13 +66,9 @@ def declare(parser: Parser) -> None:
 
 def verify(session: TerminalSession, *, file: Path, charter: Path) -> int:
     """Run `hamkor verify`. Return 0 if proven, 1 if unproven or refused, and 2 for an unreadable proof or charter."""
+    raw = read_proof_file(file)
     try:
-        with file.open("rb") as stream:
-            raw = stream.read(PROOF_BYTES_MAX + 1)  # a larger file is refused for its size
-    except OSError as error:
-        raise LocalError("{file} cannot be read: {strerror}", file=file, strerror=error) from None
-    try:
-        trusted = verify_charter(decode_charter_file(handed(charter, "charter")))
+        trusted, _charter_file = read_charter(charter)
     except HamkorError as error:
         if session.json:
             print_json({"verdict": REFUSED, "reason": "charter"})

@@ -246,12 +246,12 @@ STOPPED = f"""
 import os, signal, sys
 import node.cli.commands.audit.audit as auditor
 from node.cli import main
-told = auditor._AuditRun._show_progress
+told = auditor._AuditRun._save_regularly
 def tell(work, entries, part):
     told(work, entries, part)
     if entries > 2000:
         os.kill(os.getpid(), {int(signal.SIGINT)})
-auditor._AuditRun._show_progress = tell
+auditor._AuditRun._save_regularly = tell
 sys.exit(main())
 """
 
@@ -322,7 +322,7 @@ os.sched_getaffinity = lambda _process: {{0, 1}}
 def kill(*_arguments):
     os.kill(os.getpid(), {int(signal.SIGKILL)})
 if sys.argv.pop() == "signatures":
-    auditor._AuditRun._show_progress = kill
+    auditor._AuditRun._save_regularly = kill
 answers.compute_digest = kill
 sys.exit(main())
 """

@@ -7,9 +7,9 @@ from keys.errors import FormatError, UsageError
 from ledger.compartments.proof_keys import seal_of
 from ledger.records.sharing_limits import limits_sharing
 from node.app.core.interaction import agreed, notify
+from node.app.core.session import Session
 from node.app.reading.purpose import prompt_for_purpose
 from node.app.reading.sealed import cannot_decrypt_error, decrypt_thread, note_reading
-from node.cli.terminal.session import TerminalSession
 from node.client.sealed_access import DecryptedView, fetch
 from node.requests.views.rows import writer_row
 from node.text.i18n import _
@@ -28,7 +28,7 @@ class Shown:
     decrypted: DecryptedView | None = None  # None if the record is not sealed
 
 
-def shown_by_key(session: TerminalSession, known: EntryId) -> Shown:
+def shown_by_key(session: Session, known: EntryId) -> Shown:
     """Return the keys of a sealed record's entries, decrypted with the officer's key. Raises LocalError.
 
     `known` is the id of the record or of one of its steps.
@@ -48,7 +48,7 @@ def shown_by_key(session: TerminalSession, known: EntryId) -> Shown:
     )
 
 
-def confirm_disclosure(session: TerminalSession, shown: Shown) -> bool:
+def confirm_disclosure(session: Session, shown: Shown) -> bool:
     """Return whether the proof may be written, and if it reveals a sealed record that is marked, log the reading.
 
     A person is asked first if the mark limits who may have the record. A court may order its disclosure, so nobody is

@@ -1,0 +1,38 @@
+"""camera HOME KEY PASSPHRASE_FILE: read lines "FRAME PLATE", and record each sighting of a wanted plate."""
+
+import sys
+import threading
+import time
+from pathlib import Path
+
+import hamkor
+
+home, key, passphrase_file = sys.argv[1:]
+client = hamkor.Client(home, key=key, passphrase=Path(passphrase_file).read_bytes(), why="camera 3")
+lists = client.wanted(follow=True)
+targets = next(lists)
+
+
+def keep_list() -> None:
+    global targets
+    for newer in lists:
+        targets = newer
+
+
+def record_sighting(alert: str, frame: str, plate: str) -> None:
+    text = f"{plate} seen by camera 3, frame {frame}"
+    while True:
+        try:
+            client.step(alert, "comment", {"text": text}, once=f"camera-3/{frame}/{plate}/{alert}")
+        except (hamkor.UnavailableError, hamkor.UnconfirmedError):  # with `once`, repeating is always safe
+            time.sleep(1)
+        else:
+            return
+
+
+threading.Thread(target=keep_list, daemon=True).start()
+for line in sys.stdin:
+    frame, plate = line.split()
+    for alert in {target["alert"] for target in targets if target["value"] == plate}:
+        record_sighting(alert, frame, plate)
+        print(f"{plate} is wanted", flush=True)

@@ -1,0 +1,1 @@
+"""Writes the proof of a record. Start with `prove.py`."""

@@ -1,0 +1,176 @@
+"""Builds the proof of a record, waits for other nodes to attest it, and writes it as a page."""
+
+from collections.abc import Collection
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from keys.errors import FormatError, LocalError, UsageError
+from keys.files import replace_file
+from keys.translatable import translatable
+from ledger.entries.eraser import Closed, is_erased
+from ledger.entries.ledger import Ledger
+from ledger.proof.build import build_erased, build_proof
+from ledger.proof.summary import proof_view, with_units
+from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file, verify_proof
+from ledger.search.marked_records import record_marks
+from node.app.core.files import check_own, check_target
+from node.app.core.input_errors import parse_id_prefix
+from node.app.core.session import Session
+from node.app.proving.await_proof import await_proof
+from node.app.proving.sealed_proof import Shown, confirm_disclosure, shown_by_key
+from node.app.reading.gaps import add_node_faults
+from node.app.reading.purpose import consult
+from node.app.reading.store import open_reader
+from node.client.offline import up_to_date
+from node.reports.proof import render_proof
+from node.system.suggested_commands import suggesting_with
+from node.text.i18n import _, language
+from protocol.body import parse_step
+from protocol.charter import Charter
+from protocol.entry import EntryId
+from protocol.proof import Proof, write_proof
+
+
+@dataclass(frozen=True, slots=True)
+class ProofResult:
+    """What a proof proves, and whether it was written."""
+
+    verdict: Verdict
+    view: dict[str, Any]  # as `proof_view` gives it
+    seal_count: int  # of the sealed texts that anybody with the file can read
+    size_bytes: int = 0  # 0 if nothing was written: too few agencies attest the record, or the person declined
+
+
+def write_proof_file(
+    session: Session,
+    id_: str,
+    output: Path,
+    *,
+    wait_s: int,
+    steps: str | None = None,
+    partial: bool = False,
+    force: bool = False,
+) -> ProofResult:
+    """Write the proof of a record, after waiting up to `wait_s` for attestations. Raises HamkorError.
+
+    `steps` lists the id prefixes of the steps to include, or is "none"; by default all are. With `partial`, the proof
+    is written even if too few agencies attest the record. With `force`, it may replace a file.
+    """
+    check_own(home := session.home)
+    if output.exists() and not force:
+        raise LocalError("{output} exists already; nothing was changed", output=output)
+    check_target(output)
+    add_node_faults(session)
+    with open_reader(home) as ledger:
+        record_id, is_sealed = _find_record(ledger, parse_id_prefix(id_))
+        erased = _is_erased(ledger, record_id)
+    # `shown_by_key` asks the node, which needs the store for itself where it is not running
+    disclosure = shown_by_key(session, record_id) if is_sealed and not erased else Shown(record_id, {})
+
+    def build() -> tuple[Proof, Charter, str, Verdict]:
+        with open_reader(home) as ledger:
+            if erased:
+                _select_steps(steps, ())
+                proof, charter, mark = build_erased(ledger, record_id), ledger.charter, ""
+            else:
+                proof, charter, mark = _build(session, ledger, disclosure, steps=steps)
+        return proof, charter, mark, _require_valid(verify_proof(proof, charter))
+
+    proof, charter, mark, verdict = build()
+    if verdict.list_unattested() and wait_s > 0:
+        await_proof(session, verdict, lambda: build()[-1], wait_s)
+        proof, charter, mark, verdict = build()
+    result = ProofResult(verdict, proof_view(verdict, charter), sum(item.seal is not None for item in proof.entries))
+    if verdict.verdict != PROVEN and not partial:
+        return result
+    if not confirm_disclosure(session, disclosure):
+        return result
+    if mark:
+        consult(session, [proof.record], mark)  # anybody with the file can read the record
+    raw = write_proof(_render_page(session, result.view, output.name), proof)
+    _require_valid(verify_file(raw, charter))
+    _write(output, raw)
+    return replace(result, size_bytes=len(raw))
+
+
+def _render_page(session: Session, view: dict[str, Any], file_name: str) -> str:
+    """Return the proof's page. It is read on other computers, so its commands do not name this node's folder."""
+    with open_reader(session.home) as ledger, suggesting_with("hamkor {}".format):
+        return render_proof(with_units(view, ledger), file_name, _, language())
+
+
+def _build(session: Session, ledger: Ledger, disclosure: Shown, *, steps: str | None) -> tuple[Proof, Charter, str]:
+    """Return the proof without its page, the charter, and the record's handling mark."""
+    search, record = up_to_date(session.home, ledger), disclosure.record
+    chosen = _select_steps(steps, {*search.steps_of(record), *disclosure.seals} - {record})
+    seals = {entry_id: seal for entry_id, seal in disclosure.seals.items() if entry_id in chosen or entry_id == record}
+    return build_proof(ledger, record, chosen, seals), ledger.charter, record_marks(ledger, search, [record])[record]
+
+
+def _find_record(ledger: Ledger, prefix: str) -> tuple[EntryId, bool]:
+    """Return (the id of the record that `prefix` names, False), following a step to its record.
+
+    For a sealed entry, return (its own id, True). Raises LocalError or UsageError unless exactly one entry matches.
+    """
+    ids = ledger.ids_with(prefix)
+    if not ids:
+        raise LocalError("no entry on this node has an id that begins with {prefix}", prefix=prefix)
+    if len(ids) > 1:
+        listed = ", ".join(entry_id.hex()[: len(prefix) + 6] for entry_id in ids)
+        raise UsageError("several ids begin with {prefix}: {listed}; give more digits", prefix=prefix, listed=listed)
+    entry = ledger.entry(ids[0])
+    if entry is not None and entry.kind == "step" and entry.body is not None:
+        try:
+            return parse_step(entry.body).record, False
+        except FormatError:
+            return entry.id, False  # reported later as not being a record
+    return ids[0], entry is not None and entry.kind == "sealed"
+
+
+def _is_erased(ledger: Ledger, entry_id: EntryId) -> bool:
+    """Return whether an entry's text was erased. Raises LocalError if its erasure is still pending."""
+    entry = ledger.entry(entry_id)
+    if entry is None:
+        return False
+    with ledger.storage.read() as view:
+        erased = is_erased(view, entry_id)
+        closed = Closed(view).hides(entry_id, entry.kind, entry.refs)
+    if closed and not erased:
+        raise LocalError(
+            "the text of {id} is closed and will be erased, so it cannot be proved; to see who ordered that: hamkor "
+            "erased {id}",
+            id=entry_id.hex()[:12],
+        )
+    return erased
+
+
+def _select_steps(option: str | None, steps: Collection[EntryId]) -> Collection[EntryId]:
+    """Return the steps whose id prefixes the --steps option lists, or all if it is missing. Raises UsageError."""
+    if option is None or option == "none":
+        return steps if option is None else ()
+    selected = []
+    for word in option.split(","):
+        prefix = parse_id_prefix(word)
+        matches = [step for step in steps if step.hex().startswith(prefix)]
+        if len(matches) != 1:
+            hint = translatable("see: hamkor history")
+            raise UsageError("{id} does not match exactly one step on this record", id=prefix, hint=hint)
+        selected += matches
+    return selected
+
+
+def _require_valid(verdict: Verdict) -> Verdict:
+    """Return the verdict on a fresh proof. Raises LocalError if it is refused, which means a damaged store."""
+    if verdict.verdict == REFUSED:
+        raise LocalError(
+            "the proof is not valid ({detail}); run hamkor audit on this node folder", detail=verdict.detail
+        )
+    return verdict
+
+
+def _write(path: Path, raw: bytes) -> None:
+    try:
+        replace_file(path, raw)
+    except OSError as error:
+        raise LocalError("{file} cannot be written: {why}", file=path, why=error) from None
