@@ -75,6 +75,7 @@ PAGE_HIT_TARGETS = 3
 PAGE_HIT_ASKERS = 2  # of each target
 PAGE_EVENTS = 25  # of one subject
 PAGE_ASSOCIATES = 8
+PAGE_SAME_PERSONS = 6  # other records of a person, and those that may be
 PAGE_PHOTOS = 4
 PAGE_LINKED = 50  # linked records that are described; further ones are shown by their ids
 PAGE_LARGEST = 5  # seizures of a period

@@ -9,7 +9,9 @@ from node.system.suggested_commands import for_this_node
 from node.text.i18n import translate
 
 # What a program can act on without reading the sentence. docs/api.md says what each means.
-NoticeKind = Literal["", "wanted", "known", "second_report", "proposal", "overlap", "invalid_field"]
+NoticeKind = Literal[
+    "", "wanted", "known", "second_report", "same_person", "other_name", "proposal", "overlap", "invalid_field"
+]
 
 
 @dataclass(frozen=True, slots=True)

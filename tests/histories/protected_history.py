@@ -2,7 +2,7 @@
 
 import random
 from dataclasses import dataclass, field
-from itertools import product
+from itertools import pairwise, product
 
 UNITS = {"Karimov": "mia-hq", "Tosheva": "scc-hq"}  # both work at the node mia-hq
 OTHER = {"Karimov": "Tosheva", "Tosheva": "Karimov"}
@@ -40,6 +40,7 @@ class History:
     draw: random.Random
     actions: list[Action] = field(default_factory=list)
     words: dict[str, int] = field(default_factory=dict)  # each with the level at which it was first written
+    names: list[str] = field(default_factory=list)  # of the persons that may be joined
     taken_steps: set[tuple[int, str]] = field(default_factory=set)
 
     def word(self, level, *, is_plate=False):
@@ -87,6 +88,21 @@ class History:
         if is_joint:
             second = self.seizure(OTHER[officer], other_level, day, plate, agency)
             answers = self.draw.choice([("", ""), ("", ""), ("",), ("--no",), ("", "--no"), (), ()])
+            for speaker, answer in zip(self.draw.sample([*UNITS], 2), answers, strict=False):
+                self.link(speaker, "same", first, second, answer)
+
+    def join_persons(self):
+        """Enter one man three times, with an alert on each name, and let the agencies join or part the records."""
+        records = []
+        for officer in ("Karimov", "Tosheva", self.draw.choice([*UNITS])):
+            level, alert_level = self.draw.choice(LEVELS), self.draw.choice(LEVELS)
+            name = f"{self.word(min(level, alert_level))} {self.word(min(level, alert_level))}"
+            self.names.append(name)
+            records.append(self.add(officer, "person", level, f"'names={name}' date_of_birth=1979"))
+            fields = f"kind=alert status=actual to={UNITS[OTHER[officer]]} instruction={self.word(alert_level)}"
+            self.add(officer, "alert", alert_level, f"{fields} 'targets={name}'")
+        for first, second in pairwise(records):
+            answers = self.draw.choice([("",), ("",), ("", ""), ("", "--no")])
             for speaker, answer in zip(self.draw.sample([*UNITS], 2), answers, strict=False):
                 self.link(speaker, "same", first, second, answer)
 
@@ -164,4 +180,5 @@ def draw_history(seed, length):
     history.add("Tosheva", "case", level := history.draw.choice(LEVELS), f"title={history.word(level)}")
     for act in (history.seize, *history.draw.choices(kinds, [3, 5, 3, 4, 4, 9], k=length)):
         act(history.draw.choice([*UNITS]), history.draw.choice(LEVELS))
+    history.join_persons()
     return history

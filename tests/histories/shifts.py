@@ -36,6 +36,7 @@ def running(home, **settings):
     path, output = Path(home, "hamkor.toml").resolve(), Path(f"{home}.output").resolve()
     for name, value in settings.items():
         path.write_text(re.sub(rf"(?m)^{name} = .*", f"{name} = {json.dumps(value)}", path.read_text()))
+    output.unlink(missing_ok=True)  # that of an earlier run says that the node is ready
     process = Forked(["--home", str(path.parent), "run"], output)
     try:
         until(lambda: output.exists() and output.read_text().endswith("}\n"), 60, f"{home} runs")

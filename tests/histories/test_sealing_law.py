@@ -39,14 +39,21 @@ from tests.support.page_world import serving_home
 from tests.support.paths import ROOT
 from tests.support.sealed_town import PASSPHRASE, Town
 
-# What is typed for each command. A line is repeated for each {word} or {record}, for the first {few} records, for those
-# of them that are {whole} without any separately sealed comment, or for those with a file {attached}.
+# What is typed for each command. A line is repeated for each {word}, {name} or {record}, for the first {few} records,
+# for those of them that are {whole} without any separately sealed comment, or for those with a file {attached}.
 SAME_JSON = {
     **{f"{name} list": ("",) for name in ("alert", "op", "evidence", "rfi", "sop", "asset", "roster", "sitrep")},
     **dict.fromkeys(("rfi due", "conflicts", "review", "review due", "same"), ("",)),
     **dict.fromkeys(("news", "handover"), ("--since 30d",)),
     **dict.fromkeys(("show", "history"), ("{record}",)),
-    "find": ("type:seizure", "type:case", "{word}", "{word} type:seizure", "{word} since:2026-03-03 region:UZ-SU"),
+    "find": (
+        "type:seizure",
+        "type:case",
+        "{name}",
+        "{word}",
+        "{word} type:seizure",
+        "{word} since:2026-03-03 region:UZ-SU",
+    ),
     "stats": ("", "--by agency", "--by region", "since:2026-03-03", "region:UZ-SU", "unit:scc-hq", "{word}"),
     "changes": ("--own",),
     "wanted": ("--key {officer}.key",),
@@ -63,7 +70,7 @@ SAME_GIST = {  # of these, the words, ids and figures are compared, also in the 
     "authority": ("",),
     "as-of": ("mia-hq {now} find type:seizure", "mia-hq {now} stats"),  # only a running node signs checkpoints
 }
-AS_TEXT = {**SAME_JSON, **SAME_GIST, "history": ("{few}",), "find": ("type:case", "{word}"), "stats": ("",)}
+AS_TEXT = {**SAME_JSON, **SAME_GIST, "history": ("{few}",), "find": ("type:case", "{name}", "{word}"), "stats": ("",)}
 EXCEPTIONS = {  # only the outsider types these
     "status": ("",),  # these two describe the node
     "metrics": ("",),
@@ -121,15 +128,15 @@ class World:
                 if action.other_way and "would reveal it" in out + err:
                     action.line = action.other_way
                     status, out, err = self.town.run(f"{action.line.format(*self.ids)} --json", action.officer)
-                elif action.other_way and is_protected and self.is_stored_on_second(action):
+                elif action.other_way and is_protected and self.is_stored_on_second(action, json.loads(out)):
                     action.line = action.other_way
                 assert status in (0, 8), (line, out, err)  # 8 says that operations overlap
                 self.ids.append([*json.loads(out)["ids"], ""][0])
 
-    def is_stored_on_second(self, action):
-        """Return whether a link was written on the second of its records, as `same` does if only that one is sealed."""
-        first, second = (self.history.actions[int(number)] for number in re.findall(r"\{(\d+)\}", action.line))
-        return first.level < FOR_NODE <= second.level
+    def is_stored_on_second(self, action, written):
+        """Return whether a link was written on its second record, as `same` does if that one is better protected."""
+        second = self.ids[int(re.findall(r"\{(\d+)\}", action.line)[1])]
+        return any(self.town.json(f"show {step}", action.officer)["record"] == second for step in written["ids"][:1])
 
     def name(self, text):
         """Replace each id by the number of the action that wrote it, and any other id or key by a dash."""
@@ -146,6 +153,7 @@ class World:
             "{record}": [f"{{{number}}}" for number in self.records],
             "{few}": [f"{{{number}}}" for number in self.records[:_FEW]],
             "{attached}": [match[1] for match in attached if match],
+            "{name}": self.history.names,
             "{word}": random.Random(0).sample([*self.history.words], 6),
         }
         lines = []
@@ -231,12 +239,16 @@ class World:
                 numbers = self.records if screen == "/r/{id}" else self.records[:_FEW]
                 yield from ((screen.format(id=n), screen.format(id=self.ids[n])) for n in numbers)
             elif screen.startswith("/found/"):
-                for words in ("type:seizure", *plates) if screen == "/found/{token}" else plates[:1]:
+                for words in (
+                    ("type:seizure", *plates, *self.history.names) if screen == "/found/{token}" else plates[:1]
+                ):
                     token = re.search(r"/found/([^/?]+)", window.send("/find", {"words": words}))[1]
                     yield screen.format(token=words), screen.format(token=token)
             elif screen.startswith("/links/"):
                 for plate in plates[:_FEW]:
                     yield screen.format(token=plate), window.send("/links", {"entity": f"Vehicle:{plate}"})
+            elif screen == "/handover":  # the rows that fit into its short list depend on the order of arrival
+                yield screen, f"{screen}?all=1"
             else:
                 yield screen, screen + "?kind=month&first=20260301&last=20260331" * screen.startswith("/picture")
 

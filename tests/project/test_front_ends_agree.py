@@ -125,6 +125,13 @@ TASKS = {
     "call two records the same": Task(
         ("same", "{0}", "{1}"), "/r/{0}/step/same", {"other": "{1}", "no": "0"}, [OWN_SEIZURE, OTHERS_SEIZURE]
     ),
+    "call two persons the same": Task(
+        ("same", "{0}", "{1}"),
+        "/r/{0}/step/same",
+        {"other": "{1}", "no": "0"},
+        [("tosheva", "add", "person", "names=Ortiqov Bek"), ("karimov", "add", "person", "names=Halimov Said")],
+        warns="Halimov Said",
+    ),
     "accept a correction": Task(
         ("accept", "{1}"),
         "/r/{1}/step/accept",

@@ -6,9 +6,7 @@ from functools import cached_property
 from itertools import chain
 from typing import Final, NamedTuple
 
-from ledger.search.language import name_words
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.same_name import NameAgreement, compare_names
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import EntryView
 from node.api.calls.search import SearchMatch
@@ -18,9 +16,20 @@ from node.app.reading.near_alerts import find_near_alerts
 from node.app.records.find import SearchResult, search
 from node.app.subjects.associates import Associate, count_associates, describe_subject
 from node.app.subjects.events import RecordEvent, describe_event, event_time_ms
-from node.app.subjects.identity import Likeness, Mention, Subject, mentions_in, read_subject
+from node.app.subjects.identity import (
+    Likeness,
+    Mention,
+    Subject,
+    describe_likeness,
+    has_name_words,
+    is_same_name,
+    judge_match,
+    mentions_in,
+    read_subject,
+)
+from node.app.subjects.linked_records import Lead, LinkedRecord
+from node.app.subjects.other_names import FollowedNames, follow_query
 from node.client import Node
-from node.text.i18n import _
 from node.text.labels import code_label
 from node.text.record_state import event_and_writing_days, is_alert_in_force, sender_name
 
@@ -46,6 +55,7 @@ class StatedValue(NamedTuple):
 class SubjectEvent:
     row: SearchMatch
     likeness: Likeness
+    lead: Lead | None = None  # if the record has another name of the person
 
     @cached_property
     def event(self) -> RecordEvent:
@@ -54,13 +64,10 @@ class SubjectEvent:
 
     @property
     def caveat(self) -> str:
-        """Why the record may be about something else; "" if it surely is about the subject."""
-        caveats = {
-            Likeness.SIMILAR: _("similar spelling"),
-            Likeness.IN_TEXT: _("only in the text"),
-            Likeness.NAME_ONLY: _("name only"),
-        }
-        return caveats.get(self.likeness, "")
+        """Which other name leads to the record, and why it may be about something else; "" if neither applies."""
+        if self.lead is None:
+            return describe_likeness(self.likeness)
+        return LinkedRecord(self.row, self.lead, self.likeness).label
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,6 +82,7 @@ class Dossier:
     facts: Mapping[str, Sequence[StatedValue]]  # by field; the latest value first
     associates: Sequence[Associate]
     namesakes: Sequence[Subject]  # people of this name who have another year of birth, or any if it has none
+    followed: FollowedNames  # a person's other names; the undisputed records under them are among the events too
 
     @property
     def certain(self) -> list[SearchMatch]:
@@ -82,18 +90,33 @@ class Dossier:
         ids = {event.row["id"] for event in self.events if event.likeness == Likeness.SAME}
         return [row for row in self.named_in if row["id"] in ids]
 
+    @property
+    def under_own_name(self) -> list[SearchMatch]:
+        """Those of `named_in` that no other name leads to."""
+        ids = {event.row["id"] for event in self.events if event.lead is None}
+        return [row for row in self.named_in if row["id"] in ids]
 
-def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
+    @property
+    def ids_behind_protection(self) -> set[str]:
+        """The records that only a sealed or marked one leads to. Whoever files them together shows that tie."""
+        leads = {event.row["id"]: event.lead for event in self.events}
+        return {id_ for id_, lead in leads.items() if lead and lead.name and lead.name.member.is_protected}
+
+
+def load_dossier(session: Session, node: Node, words: str, followed: FollowedNames | None = None) -> Dossier | None:
     """Return the dossier that a search asks for, or None if its words are no plate, phone or recorded person.
 
-    It is built from all matching records. Raises UsageError if there are more than a search returns.
+    It is built from all matching records. Raises UsageError if there are more than a search returns. `followed` is the
+    result of `follow_query`, if the caller has it.
     """
     subject = read_subject(words)
     if subject is None:
         return None
     search_result = search(session, node, subject.query, limit=MATCHES_MAX, partly=False, links=True)
     require_all(search_result.answer)
-    dossier = _build_dossier(words, subject, search_result)
+    if followed is None:
+        followed = follow_query(session, node, words) if subject.kind == "Person" else FollowedNames()
+    dossier = _build_dossier(words, subject, search_result, followed)
     if dossier is None or dossier.subject.kind != "Person":
         return dossier
     if any(event.likeness > Likeness.SIMILAR for event in dossier.events):
@@ -111,74 +134,78 @@ def names_person(words: str, records: Iterable[EntryView]) -> bool:
     return subject is not None and _is_recorded_name(words, subject, mentions)
 
 
-def _build_dossier(words: str, subject: Subject, search_result: SearchResult) -> Dossier | None:
+def _build_dossier(
+    words: str, subject: Subject, search_result: SearchResult, followed: FollowedNames
+) -> Dossier | None:
     matches = search_result.matches
     mentions = {match["id"]: [*mentions_in(match["fields"])] for match in matches}  # names are slow to read
-    if subject.kind == "Person" and not _is_recorded_name(words, subject, mentions):
+    if subject.kind == "Person" and not followed.group.names and not _is_recorded_name(words, subject, mentions):
         return None
     judged = [SubjectEvent(match, judge_match(subject, match, mentions[match["id"]])) for match in matches]
-    likeness = {judgement.row["id"]: judgement.likeness for judgement in judged}
-    events = [judgement for judgement in judged if judgement.likeness != Likeness.OTHER]
-    events.sort(key=lambda judgement: (event_time_ms(judgement.row), judgement.row["id"]), reverse=True)
-    in_force = {match["id"] for match in matches if is_alert_in_force(match)}
-    standing = [match for match in matches if match["status"] == "ok" and not match.get("retracted")]
-    named_in = [match for match in standing if likeness[match["id"]] >= Likeness.NAME_ONLY]
-    namesakes = _list_namesakes(subject, standing, mentions)
+    own_events = [event for event in judged if event.likeness != Likeness.OTHER]
+    followed = followed.without({event.row["id"] for event in own_events if event.likeness >= Likeness.NAME_ONLY})
+    further_events = [
+        SubjectEvent(record.row, min(record.likeness, record.lead.likeness), record.lead)
+        for record in followed.records
+        if not record.lead.is_disputed
+    ]
+    mentions |= {event.row["id"]: [*mentions_in(event.row["fields"])] for event in further_events}
+    events_by_id = {event.row["id"]: event for event in own_events}
+    for event in further_events:
+        if event.row["id"] not in events_by_id or events_by_id[event.row["id"]].likeness < event.likeness:
+            events_by_id[event.row["id"]] = event
+    named_in = [event.row for event in events_by_id.values() if event.likeness >= Likeness.NAME_ONLY]
+    named_in = [*filter(_is_standing, named_in)]
+    events = sorted(events_by_id.values(), key=lambda event: (event_time_ms(event.row), event.row["id"]), reverse=True)
+    namesakes = _list_namesakes(subject, [*filter(_is_standing, matches)], mentions)
+    own_names = [subject, *(name.subject for name in followed.group.undisputed_names)]
     # Without a year, the records of several namesakes would merge into one false person.
-    own_records = [] if not subject.year and len(namesakes) > 1 else _select_own_records(subject, named_in, mentions)
+    own_records = [] if not subject.year and len(namesakes) > 1 else _select_own_records(own_names, named_in, mentions)
     return Dossier(
         subject=subject,
         search=search_result,
         description=next(_describe(subject, own_records), ""),
-        alerts=[judgement for judgement in events if judgement.row["id"] in in_force],
+        alerts=[event for event in events if event.lead is None and is_alert_in_force(event.row)],
         events=events,
         named_in=named_in,
         own_records=own_records,
         facts={name: values for name in _FACT_FIELDS[subject.kind] if (values := _list_values(name, own_records))},
         associates=[
-            other for other in count_associates(named_in, mentions) if not _is_same_name(subject, other.subject)
+            other
+            for other in count_associates(named_in, mentions)
+            if not any(is_same_name(name, other.subject) for name in own_names)
         ],
-        namesakes=namesakes,
+        namesakes=[other for other in namesakes if other not in own_names],
+        followed=followed,
     )
+
+
+def _is_standing(match: SearchMatch) -> bool:
+    return match["status"] == "ok" and not match.get("retracted")
 
 
 def _is_recorded_name(words: str, subject: Subject, mentions: _Mentions) -> bool:
     """Return whether a record's field names this person, and the search has no other words than such a name."""
-    texts = [mention.text for mention in chain(*mentions.values()) if _is_same_name(subject, mention.subject)]
-    known_words = [*{*words_of(fold(" ".join(texts)))}]
-    typed = [word for word in words_of(fold(words)) if word.isalpha() and word[1:] and word not in name_words.FILLERS]
-    return bool(texts) and all(compare_names([word], known_words) == NameAgreement.SAME for word in typed)
-
-
-def _is_same_name(subject: Subject, other: Subject) -> bool:
-    return (subject.kind, subject.key) == (other.kind, other.key)
-
-
-def judge_match(subject: Subject, match: SearchMatch, mentions: Sequence[Mention]) -> Likeness:
-    """Return how surely a match of the subject's query is about the subject."""
-    others = [mention.subject for mention in mentions]
-    likeness = max(map(subject.compare, others), default=Likeness.OTHER)
-    if likeness != Likeness.OTHER or any(_is_same_name(subject, other) for other in others):
-        return likeness
-    # The index also finds values that were corrected away, and words from the names of two different people.
-    if subject.is_mentioned_in(entry["fields"] for entry in (match, *match.get("remarks", ()))):
-        return Likeness.IN_TEXT
-    return Likeness.SIMILAR if match.get("alike") and subject.kind != "Person" else Likeness.OTHER
+    texts = [mention.text for mention in chain(*mentions.values()) if is_same_name(subject, mention.subject)]
+    return has_name_words(words_of(fold(words)), texts)
 
 
 def _list_namesakes(subject: Subject, matches: Sequence[SearchMatch], mentions: _Mentions) -> list[Subject]:
     others = {mention.subject for match in matches for mention in mentions[match["id"]]}
-    namesakes = [other for other in others if _is_same_name(subject, other) and other.year not in ("", subject.year)]
+    namesakes = [other for other in others if is_same_name(subject, other) and other.year not in ("", subject.year)]
     return sorted(namesakes, key=lambda other: other.year)
 
 
-def _select_own_records(subject: Subject, matches: Sequence[SearchMatch], mentions: _Mentions) -> list[SearchMatch]:
+def _select_own_records(
+    own_names: Sequence[Subject], matches: Sequence[SearchMatch], mentions: _Mentions
+) -> list[SearchMatch]:
     own_records = [
         match
         for match in matches
         if any(
-            mention.field in _OWN_FIELDS and subject.compare(mention.subject) >= Likeness.NAME_ONLY
+            mention.field in _OWN_FIELDS and name.compare(mention.subject) >= Likeness.NAME_ONLY
             for mention in mentions[match["id"]]
+            for name in own_names
         )
     ]
     return sorted(own_records, key=lambda match: match["time_ms"], reverse=True)
@@ -186,7 +213,7 @@ def _select_own_records(subject: Subject, matches: Sequence[SearchMatch], mentio
 
 def _describe(subject: Subject, own_records: Sequence[SearchMatch]) -> Iterator[str]:
     for record in own_records:
-        mentions = (mention for mention in mentions_in(record["fields"]) if _is_same_name(subject, mention.subject))
+        mentions = (mention for mention in mentions_in(record["fields"]) if is_same_name(subject, mention.subject))
         yield from filter(None, (describe_subject(record, mention) for mention in mentions))
 
 

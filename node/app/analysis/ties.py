@@ -2,7 +2,8 @@
 
 A tie is firm if some record names both in its fields, each person with a year of birth. It is loose if a text only
 mentions one of them, or if a person is known there by name alone. Such a name joins the person of that name who has a
-year of birth, unless the chart has several. Places are left out: a border post would tie hundreds of strangers.
+year of birth, unless the chart has several. All the names of one person are one point.
+Places are left out: a border post would tie hundreds of strangers.
 """
 
 from collections import deque
@@ -21,9 +22,12 @@ from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
+from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.reading.linked import load_linked
 from node.app.records.find import read_search
 from node.app.subjects.identity import Likeness, Mention, Subject, mentions_in
+from node.app.subjects.other_names import FollowedNames, follow_group
+from node.app.subjects.person_groups import OtherName, PersonGroup, load_groups
 from node.client import Node
 from node.text.cut_list import CutList
 from node.text.field_lines import lines_of
@@ -68,7 +72,10 @@ class TieChart:
     days: dict[str, str] = field(default_factory=dict)  # of each record's event
     points: dict[Subject, dict[str, bool]] = field(default_factory=dict)
     complete: set[Subject] = field(default_factory=set)  # the points of which all records are loaded
-    joined: dict[Subject, Subject] = field(default_factory=dict)  # a name alone -> the one person whom it may mean
+    joined: dict[Subject, Subject] = field(default_factory=dict)  # a name alone or another name -> its person
+    other_names: dict[Subject, list[OtherName]] = field(default_factory=dict)  # of each point that has any
+    guarded: set[str] = field(default_factory=set)  # the ids of the records that only a protected tie leads to
+    secret: set[str] = field(default_factory=set)  # those of them whose way the node cannot read
     alerts: set[str] = field(default_factory=set)  # the ids of those in force that the searches found
     chosen: set[str] = field(default_factory=set)  # the ids of the records that the query or the analyst has named
     is_full: bool = False  # some records were left out
@@ -77,6 +84,18 @@ class TieChart:
     def point_of(self, subject: Subject | None) -> Subject | None:
         point = self.joined.get(subject, subject) if subject else None
         return point if point in self.points else None
+
+    def merge(self, other: Subject, point: Subject, *, is_firm: bool) -> None:
+        """Give a point the records of another name of that person. Unless `is_firm`, they may be a namesake's."""
+        records = self.points[point]
+        records |= {
+            id_: records.get(id_, False) or (is_firm and was_firm) for id_, was_firm in self.points[other].items()
+        }
+        del self.points[other]
+        self.joined = {name: point if joined == other else joined for name, joined in self.joined.items()}
+        self.joined[other] = point
+        if other in self.complete:
+            self.complete = (self.complete - {other}) | {point}
 
     def find_certain(self, choice: ChartChoice) -> set[str]:
         """Return the ids of the records that the start leads to without passing through a name alone."""
@@ -91,7 +110,7 @@ class TieChart:
             for point, ids in firm_ids.items():
                 if point in starts or not certain.isdisjoint(ids):
                     certain |= ids
-        return certain
+        return certain - (self.guarded - self.chosen)
 
     def list_ties(self, choice: ChartChoice) -> list[ChartTie]:
         """Return the ties between the points that are not hidden, with the records of the chosen period."""
@@ -121,13 +140,15 @@ def subject_named(kind: str, text: str) -> Subject | None:
 
 def load_chart(session: Session, node: Node, choice: ChartChoice) -> TieChart:
     """Load the records that the choice asks for, as far as they fit. Retracted and masked ones tie nothing."""
-    chart = _load_records(session, node, choice)
-    if chart.excerpt and not chart.list_ties(ChartChoice()):  # it would suggest that there are no ties
-        return _load_records(session, node, replace(choice, is_brief=False))
+    with open_discreet_search(session, node) as search:
+        chart = _load_records(search, choice)
+        if chart.excerpt and not chart.list_ties(ChartChoice()):  # it would suggest that there are no ties
+            return _load_records(search, replace(choice, is_brief=False))
     return chart
 
 
-def _load_records(session: Session, node: Node, choice: ChartChoice) -> TieChart:
+def _load_records(search: DiscreetSearch, choice: ChartChoice) -> TieChart:
+    session, node = search.session, search.node
     loader = _ChartLoader(choice.followed[:1])
     loader.add(load_linked(session, node, choice.records))
     chosen = {*choice.records}
@@ -155,12 +176,52 @@ def _load_records(session: Session, node: Node, choice: ChartChoice) -> TieChart
         if loader.is_full:
             break
     loader.is_full |= len(choice.followed) > list_limits.CHART_FOLLOWED
+    groups = load_groups(search, choice.followed[: list_limits.CHART_FOLLOWED])
+    further = {
+        subject: follow_group(search, group) for subject, group in groups.items() if _is_one_person(subject, group)
+    }
+    for subject, followed in further.items():
+        if not loader.add_other_names(followed, list_limits.CHART_MATCHES) and subject in complete:
+            complete.remove(subject)
+    loader.is_full |= bool(search.list_gaps())
     chart = loader.build(complete)
+    _join_other_names(search, chart, groups)
     chart.chosen = chosen
     if choice.is_brief and cut_searches:
         total = total if len(searches) == 1 else _count_matches(session, node, used_ids, cut_searches)
         chart.excerpt = CutList(sorted(used_ids), total) if total > len(used_ids) else None
     return chart
+
+
+def _is_one_person(subject: Subject, group: PersonGroup) -> bool:
+    """Return False for a name alone whose records have different years of birth."""
+    starts = [member.record for member in group.members if len(member.way) == 1]
+    years = {str(record["fields"].get("date_of_birth") or "")[:4] for record in starts} - {""}
+    return bool(subject.year) or len(years) < 2
+
+
+def _join_other_names(search: DiscreetSearch, chart: TieChart, groups: Mapping[Subject, PersonGroup]) -> None:
+    """Make one point of all the names of each person. `groups` are those that are loaded already."""
+    secret_ids = chart.secret | {id_ for id_, record in chart.records.items() if search.is_secret(record)}
+    secret = {point for point, records in chart.points.items() if secret_ids >= records.keys()}
+    all_groups = {**groups, **load_groups(search, (point for point in chart.points if point not in groups), secret)}
+    for subject, group in all_groups.items():
+        point = chart.point_of(subject)
+        if point is None or not _is_one_person(subject, group):
+            continue
+        for name in group.undisputed_names:
+            other = _find_point(chart, name.subject)
+            if other is not None and other != point:
+                is_dated = bool(point.year and name.member.way[0]["fields"].get("date_of_birth"))
+                chart.merge(other, point, is_firm=is_dated)
+        if subject == point or point not in chart.other_names:
+            chart.other_names[point] = [name for name in group.names if name.subject != point]
+
+
+def _find_point(chart: TieChart, person: Subject) -> Subject | None:
+    """Return the point of a person, or else the only point of that name that may be theirs."""
+    candidates = [point for point in chart.points if point.key == person.key and person.compare(point)]
+    return chart.point_of(person) or (candidates[0] if len(candidates) == 1 else None)
 
 
 def _find_matches(node: Node, request: FindRequest) -> tuple[list[SearchMatch], int]:
@@ -248,6 +309,8 @@ class _ChartLoader:
         self._mentions: dict[str, list[Mention]] = {}
         self._points: dict[Subject, dict[str, bool]] = {subject: {} for subject in start}
         self._pairs: set[frozenset[Subject]] = set()
+        self._guarded: set[str] = set()
+        self._secret: set[str] = set()
 
     def add(self, records: Iterable[EntryView], sought: Subject | None = None) -> None:
         for record in records:
@@ -269,9 +332,26 @@ class _ChartLoader:
             for subject, is_firm in named.items():
                 self._points.setdefault(subject, {})[record["id"]] = is_firm
 
+    def add_other_names(self, followed: FollowedNames, limit: int) -> bool:
+        """Add all alerts and up to `limit` other records under a person's names. Return whether that is all."""
+        listed = followed.cut(limit)
+        for record in listed.rows:
+            row, name = record.row, record.lead.name
+            if name is None or name.member.is_disputed:
+                continue
+            if row["id"] not in self._records:
+                self._guarded |= {row["id"]} if name.member.is_protected else set()
+                self._secret |= {row["id"]} if name.member.is_secret else set()
+            self.add([row], name.subject)
+            if row["type"] == "alert":
+                self.alerts.add(row["id"])
+        self.is_full |= followed.group.is_cut or listed.is_cut
+        return not listed.is_cut
+
     def build(self, complete: Iterable[Subject]) -> TieChart:
         days = {id_: event_and_writing_days(record)[0] for id_, record in self._records.items()}
         chart = TieChart(self._records, self._mentions, days, alerts=self.alerts, is_full=self.is_full)
+        chart.guarded, chart.secret = self._guarded, self._secret
         dated_by_name: dict[tuple[str, str], list[Subject]] = {}
         for subject in self._points:
             if subject.year:

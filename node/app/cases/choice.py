@@ -11,10 +11,13 @@ from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.reader import open_reading
 from node.app.subjects.events import describe_event
+from node.app.subjects.likely_pairs import describe_person_record
+from node.app.subjects.person_ties import is_standing_person
 from node.text.formatting import fit
 from node.text.i18n import _
 
 _OPTION_CHARS_MAX: Final = 90
+_ID: Final = re.compile("(?=.*[a-f])[0-9a-f]{7,64}|[0-9]{7}")
 
 
 def choose_case(session: Session, question: str) -> str:
@@ -32,7 +35,7 @@ def choose_case(session: Session, question: str) -> str:
 
 def choose_record(session: Session, words: str, *, with_cases: bool = False) -> str:
     """Return the id that was typed, or ask for one of the records that match the words. Raises UsageError."""
-    if re.fullmatch("(?=.*[a-f])[0-9a-f]{7,64}|[0-9]{7}", words):
+    if _ID.fullmatch(words):
         return words
     with open_reading(session) as node:
         matches = find_all(node, FindRequest(words=words, **session.purpose()))["hits"]
@@ -43,3 +46,16 @@ def choose_record(session: Session, words: str, *, with_cases: bool = False) -> 
     texts = (f"{event.row['short']} {event.day} {event.title}: {event.text}" for event in events)
     labels = Unranked(fit(text, _OPTION_CHARS_MAX) for text in texts)
     return events[choose(_("{what}: which record?").format(what=words), labels)].row["id"]
+
+
+def choose_other_person(session: Session, words: str, own_id: str) -> str:
+    """Return the id that was typed, or ask which person that matches the words is meant. Raises UsageError."""
+    if _ID.fullmatch(words):
+        return words
+    with open_reading(session) as node:
+        matches = find_all(node, FindRequest(words=f"type:person {words}", **session.purpose()))["hits"]
+    persons = offer_first([row for row in matches if is_standing_person(row) and not row["id"].startswith(own_id)])
+    if not persons:
+        raise UsageError("{what}: there is no other record of such a person", what=words)
+    labels = Unranked(fit(describe_person_record(person), _OPTION_CHARS_MAX) for person in persons)
+    return persons[choose(_("Which record is of the same person?"), labels)]["id"]

@@ -15,7 +15,8 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.case_links import INCLUDES, PART_OF
 from node.app.reading.reader import open_reading
-from node.app.records.links import read_link, write_link
+from node.app.records.links import read_link
+from node.app.records.same import write_any_link
 from node.app.writing.path import write_changes
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
@@ -73,7 +74,7 @@ def link_records(session: Session, record_id: str, other_id: str, relation: str)
     """Link a record to another. If that puts it into a case, the link is as protected as the case."""
     if relation == PART_OF and target_of(session, other_id).type == "case":
         return add_to_case(session, record_id, other_id)
-    return write_link(session, record_id, other_id, relation, remove=False)
+    return write_any_link(session, record_id, other_id, relation)
 
 
 def relation_to_case(relation: str, *, is_outgoing: bool) -> str | None:

@@ -22,7 +22,7 @@ from protocol.codec import Value
 
 
 class PrivateSearch:
-    """Answers the request "find". The node is asked only to log the reading of marked matches.
+    """Answers requests for records. The node is asked only to log the reading of marked matches.
 
     `has_plain_records` is False if this account may not open the node's files, and so searches only sealed records.
     """
@@ -35,6 +35,7 @@ class PrivateSearch:
         self._plain = plain
         self._view = view
         self.has_plain_records = has_plain_records
+        self.coverage = node.coverage
 
     def ask(self, op: str, **fields: Value) -> Value:
         request = {"op": op, **fields}

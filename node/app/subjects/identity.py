@@ -5,7 +5,7 @@ two has no year, they may be namesakes, and whoever shows the match must say so.
 """
 
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum
 from functools import lru_cache, reduce
@@ -15,15 +15,17 @@ from typing import Final, NamedTuple
 from ledger.records.field_values import names
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import substance_of
-from ledger.search.language.name_words import is_given_name, is_surname
+from ledger.search.language.name_words import FILLERS, is_given_name, is_surname
 from ledger.search.language.person_names import read_person
 from ledger.search.language.same_name import NameAgreement, compare_names
 from ledger.search.language.selectors import phone_written, phones, plate_key, plates
 from ledger.search.language.sounds import respellings, spell_hard_signs
 from ledger.search.one_name import OWN_NAME_FIELDS
 from node.api.calls.rows import Fields
+from node.api.calls.search import SearchMatch
 from node.text.entities import entities_in
 from node.text.field_lines import lines_of
+from node.text.i18n import _
 
 _NUMBER_FILTER: Final = re.compile(r"(?:(plate|phone):)?([^:]*)", re.IGNORECASE)
 _PHONE_LETTERS: Final = re.compile(r"[\d\s()+.-]+")
@@ -156,6 +158,40 @@ def mentions_in(fields: Fields, kinds: Collection[str] = ("Person", "Vehicle", "
     for text in names(fields.get("targets")):
         if (subject := read_subject(text)) is not None and subject.kind in kinds:
             yield Mention(subject, "targets", text)
+
+
+def judge_match(subject: Subject, match: SearchMatch, mentions: Sequence[Mention]) -> Likeness:
+    """Return how surely a match of the subject's query is about the subject."""
+    others = [mention.subject for mention in mentions]
+    likeness = max(map(subject.compare, others), default=Likeness.OTHER)
+    if likeness != Likeness.OTHER or any(is_same_name(subject, other) for other in others):
+        return likeness
+    # The index also finds values that were corrected away, and words from the names of two different people.
+    if subject.is_mentioned_in(entry["fields"] for entry in (match, *match.get("remarks", ()))):
+        return Likeness.IN_TEXT
+    return Likeness.SIMILAR if match.get("alike") and subject.kind != "Person" else Likeness.OTHER
+
+
+def is_same_name(subject: Subject, other: Subject) -> bool:
+    """Return whether two subjects differ at most in the year of birth."""
+    return (subject.kind, subject.key) == (other.kind, other.key)
+
+
+def describe_likeness(likeness: Likeness) -> str:
+    """Return why a record may be about something else; "" if it surely is about the subject."""
+    caveats = {
+        Likeness.SIMILAR: _("similar spelling"),
+        Likeness.IN_TEXT: _("only in the text"),
+        Likeness.NAME_ONLY: _("name only"),
+    }
+    return caveats.get(likeness, "")
+
+
+def has_name_words(typed_words: Iterable[str], texts: Sequence[str]) -> bool:
+    """Return whether there are recorded names, and each folded word of a search is in them, in any spelling."""
+    known_words = [*{*words_of(fold(" ".join(texts)))}]
+    words = [word for word in typed_words if word.isalpha() and word[1:] and word not in FILLERS]
+    return bool(texts) and all(compare_names([word], known_words) == NameAgreement.SAME for word in words)
 
 
 @lru_cache(_CACHED_NAMES_MAX)

@@ -4,6 +4,7 @@ import re
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.records.same_person import PERSON_RELATIONS
 from ledger.search.language.folding import fold
 from node.app.core.session import Session
 from node.app.reading.record_ids import resolve_plate_or_phone
@@ -18,7 +19,7 @@ _ID_DIGITS: Final = 12  # that are shown
 
 def parse_relation(text: str) -> str:
     """Return the code of a relation, which is typed in the reader's words or made up. Raises UsageError."""
-    codes_by_label = {fold(relation_label(code)): code for code in (*USUAL_RELATIONS, "same_event")}
+    codes_by_label = {fold(relation_label(code)): code for code in (*USUAL_RELATIONS, "same_event", *PERSON_RELATIONS)}
     code = codes_by_label.get(fold(text.strip())) or "_".join(text.lower().split()) or USUAL_RELATIONS[0]
     if not _RELATION.fullmatch(code):
         raise UsageError(

@@ -41,7 +41,7 @@ class FormStart:
 def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
     """Return the start of a seizure, alert or question about a subject, which is secret if all its records are."""
     texts = _subject_texts(type_name, [(dossier.subject.kind, dossier.subject.text)])
-    rows = [judged.event.row for judged in dossier.events]
+    rows = [judged.event.row for judged in dossier.events if judged.lead is None]
     is_secret = bool(rows) and all(row.get("sealed") or row["marked"] for row in rows)
     return FormStart(texts, is_sealed=is_secret and any(row.get("sealed") for row in rows), is_marked=is_secret)
 

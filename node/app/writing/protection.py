@@ -102,6 +102,22 @@ class Protector:
             return False
         return not self.planner.is_read_by_node(target.mine.opened.list_compartments(target.record))
 
+    def is_change_secret(self, change: RecordChange) -> bool:
+        """Return whether the home's node will be unable to read a change that has its protection already."""
+        if change.target is not None:
+            return self.is_hidden_record(change.target)
+        return self.is_secret_from_node(change.type, Protection(change.fields, change.readers, change.told))
+
+    def covers(self, change: RecordChange, record_id: str) -> bool:
+        """Return whether a new record has all the marks of another record, and no readers beyond those of that one."""
+        source, mark = self._finder.find_source(record_id), handling_level(change.fields.get("handling"))
+        if source is None or strictest(mark, _mark_to_pass_on(source)) != mark:
+            return False
+        if source.view is None or not change.is_sealed:
+            return source.view is None
+        audiences = self._list_audiences(change.type, Protection(change.fields, change.readers, change.told))
+        return not self.planner.list_further(audiences, source.view.opened.list_compartments(source.id))
+
     def _list_audiences(self, type_name: str, protection: Protection) -> "list[Definition]":
         return [self.planner.resolve(type_name, protection.fields, protection.readers), *protection.told]
 

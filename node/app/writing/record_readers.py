@@ -55,7 +55,7 @@ class ReaderPlanner:
             planned = self._reach_addressees(type_name, fields, planned, sources)
         for source, view in sealed_sources:
             audiences = [self.resolve(type_name, fields, planned.readers), *planned.told]
-            if further := self._list_further(audiences, view.opened.list_compartments(source.id)):
+            if further := self.list_further(audiences, view.opened.list_compartments(source.id)):
                 check_may_share(view, source.id, further)
         return planned
 
@@ -124,7 +124,7 @@ class ReaderPlanner:
             added = definition(directory.resolve(new_units)[0])
         return PlannedReaders(planned.readers, (*planned.told, added), notices, is_widened=True)
 
-    def _list_further(self, audiences: Sequence[Definition], present: Sequence[Definition]) -> list[Definition]:
+    def list_further(self, audiences: Sequence[Definition], present: Sequence[Definition]) -> list[Definition]:
         """Return the parts of these audiences that go beyond the `present` ones. Any other list does: it can grow."""
         further = []
         for audience in (audience for audience in audiences if audience not in present):

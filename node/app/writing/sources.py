@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 from keys.errors import UsageError
 from ledger.records.field_values import names
 from ledger.records.imported import IMPORT_FIELDS
+from ledger.records.same_person import PERSON_RELATIONS
 from node.api.calls.records import RecordAnswer, RecordRequest, ShowRequest
 from node.api.calls.status import WRITTEN_AGAIN
 from node.api.request import as_value, send
@@ -18,7 +19,7 @@ from protocol.entry import EntryId
 if TYPE_CHECKING:
     from node.client.sealed_access import DecryptedView
 
-_SOURCE_RELATIONS: Final = ("cancels", "updates", WRITTEN_AGAIN)
+_SOURCE_RELATIONS: Final = ("cancels", "updates", WRITTEN_AGAIN, *PERSON_RELATIONS)
 _HASH_FIELDS: Final = IMPORT_FIELDS | {"sha256", "chunks", "key"}  # they look like ids, and are none
 _ID: Final = re.compile(r"(?<!\+)\b[0-9a-f]{7,64}\b")  # no output shows fewer digits, and + begins a phone number
 
@@ -39,7 +40,10 @@ class RecordSource:
 
 
 def list_source_ids(type_name: str, fields: Mapping[str, Value]) -> list[str]:
-    """Return the ids of what a new record is made from: an exhibit's seizure, an earlier alert, or a void original."""
+    """Return the ids of what a new record is made from, such as an exhibit's seizure or an earlier alert.
+
+    A person that is tied to another record counts too, so that the tie is never in the less protected one.
+    """
     ids = names(fields.get("record")) if type_name == "evidence" else []
     links = fields.get("links")
     for link in links if isinstance(links, list) else ():

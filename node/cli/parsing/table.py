@@ -65,7 +65,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "same": CommandRow(
         "write",
         "commands.write.same",
-        noted("record two seizures as one event; it counts once when both agencies agree"),
+        noted("record two seizures as one event, or two persons as one"),
     ),
     "retract": CommandRow(
         "write", "commands.write.retract", noted("withdraw a record; it stays in the ledger, shown as retracted")

@@ -74,16 +74,19 @@ def report_text(row: "AnyRecordRow") -> str:
     return text if len(text) <= _REPORT_CHARS_MAX else f"{text[:_REPORT_CHARS_MAX]}… hamkor show {row['short']}"
 
 
-def hit_line(hit: SearchMatch, query: str = "") -> None:
+def hit_line(hit: SearchMatch, query: str = "", *, label: str = "") -> None:
     """Print a search match: its id, the day of its event, its author, type and summary, and what is unsettled.
 
     A terminal also gets its people, its region, the sentence that matches `query`, and the latest remarks.
+    `label` says what has led to the record, if the query has not.
     """
     now_ms, is_terminal = wall_ms(), sys.stdout.isatty()
     day, day_written = event_and_writing_days(hit)
     marks = row_marks(hit, with_ended=not is_terminal)
     if day_written:
         marks.append(_("written {day}").format(day=day_written) if is_terminal else _("happened {day}").format(day=day))
+    if label:
+        marks.append(label)
     fields = hit.get("fields") or {}
     columns = f"{fit(format_author_unit(hit), _PLACE_CHARS):<13}  {format_type(hit):<7}  "
     if is_terminal:

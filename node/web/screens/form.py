@@ -19,12 +19,13 @@ from node.app.core.results import WriteResult
 from node.app.forms.defaults import answer_menu, implied_answers
 from node.app.forms.points import describe_point
 from node.app.forms.questions import Answers, Question, summarize_answers
+from node.app.reading.discreet_search import open_discreet_search
 from node.app.reading.near_alerts import find_near_alerts
 from node.app.records.correct import current_answers
 from node.app.records.drafts import drop, keep, list_drafts
 from node.app.records.show import load_entry
 from node.app.subjects.alerts import find_alerts_about
-from node.app.subjects.prior_records import known_as
+from node.app.subjects.prior_records import describe_other_names, known_as
 from node.app.submission.all_fields import POINT_FIELDS, all_questions, as_draft
 from node.app.submission.answers import add_implied_answers, describe_plate_words
 from node.app.submission.next_steps import FormStart, complete_links, start_from_record
@@ -34,6 +35,7 @@ from node.app.writing.addressees import ADDRESSED
 from node.system.clock import wall_ms
 from node.text.formatting import shorten_ids, when
 from node.text.i18n import _, noted
+from node.text.notices import Notice
 from node.web.core.form_view import FormLines, parse_lines, refuse_open_line, render_form
 from node.web.core.lines import answers_from, draft_texts, parse_line
 from node.web.core.rendering import render
@@ -51,6 +53,7 @@ class _KnownSubject(NamedTuple):
     records: str  # a summary; "" if there are none
     address: str
     alerts: Sequence[SearchMatch]
+    other_names: Sequence[Notice] = ()  # what is on record under them
 
 
 def new(call: PageCall) -> Response:
@@ -252,7 +255,9 @@ def _look_up(call: PageCall, about: str, text: str) -> _KnownSubject | None:
         alerts = find_alerts_about(call.session, node, about, text) if records else []
         if about == "name" and not alerts:
             alerts = find_near_alerts(node, text.replace('"', " ").replace(":", " "), call.session)
-    return _KnownSubject(records, f"/found/{call.shift.searches.add(text)}" if records else "", alerts)
+        with open_discreet_search(call.session, node) as search:
+            other_names = describe_other_names(search, {text: alerts}) if about == "name" and records else []
+    return _KnownSubject(records, f"/found/{call.shift.searches.add(text)}" if records else "", alerts, other_names)
 
 
 def _parse_form(call: PageCall, questions: Sequence[Question]) -> tuple[Answers, FormLines]:

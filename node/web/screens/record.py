@@ -31,6 +31,7 @@ from node.app.writing.duplicates import TwinCheck
 from node.web.core.request import PageCall, Responder
 from node.web.screens.case import case_values
 from node.web.screens.files import listed_files
+from node.web.screens.same_person import load_same_person
 from node.web.screens.steps import offered_steps
 from protocol import list_limits
 from protocol.schema import type_names, type_schema
@@ -81,6 +82,7 @@ def record(call: PageCall) -> Response:
         withdrawable=list_withdrawable_steps(view, call.shift.owner.agency),
         describe_vicinity=describe_vicinity,
         twin=_find_twin(call, view) if is_ours else None,
+        same=load_same_person(call, view),
         progress=send(call, progress)["rows"] if view["type"] == "alert" else [],
         has_form=view["type"] in type_names(),
         **(case_values(call, view) if is_case else {}),

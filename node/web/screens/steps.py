@@ -12,7 +12,6 @@ from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.forms.questions import Question, parse_grams, step_questions
 from node.app.records.erase import erase_texts
-from node.app.records.links import declare_same_seizure
 from node.app.records.proposals import accept, settle_target
 from node.app.records.steps import check_has_no_command, comment, retract
 from node.app.sealing.share import share_records
@@ -40,6 +39,7 @@ from node.text.i18n import _, noted
 from node.text.labels import label
 from node.web.core.request import PageCall, Responder
 from node.web.screens.files import attach_uploads
+from node.web.screens.same_person import answer_same
 from protocol.codec import Value
 
 _TITLES: Final = {
@@ -185,9 +185,7 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "retract": lambda call, id_: retract(call.session, id_=id_, reason=[call.required("reason")], undo=False),
     "restore": lambda call, id_: retract(call.session, id_=id_, reason=[], undo=True),
     "accept": lambda call, id_: accept(call.session, id_=id_, decline="" if call.is_chosen("no") else None),
-    "same": lambda call, id_: declare_same_seizure(
-        call.session, id_=id_, other=call.required("other"), remove=False, no=call.is_chosen("no")
-    ),
+    "same": answer_same,
     "tell": lambda call, id_: share_records(call.session, ids=[id_], to=[call.required("recipients")]),
     "ack": lambda call, id_: acknowledge(
         call.session, id_, fields=stated_fields(text=call.field("text")), seen=_seen(call)

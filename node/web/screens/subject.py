@@ -32,7 +32,7 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         dossier = load_dossier(call.session, node, words)
         if dossier is None:
             return None
-        cases = load_cases_of(call.session, node, dossier.named_in)
+        cases = load_cases_of(call.session, node, dossier.under_own_name)
         linked_alerts = find_linked_alerts(call.session, node, dossier)
         check_freshness(call.session, node)
     search_result = dossier.search
@@ -46,12 +46,14 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         token=call.part("token"),
         dossier=dossier,
         cases=cases,
+        followed_cases=dossier.followed.without({case["id"] for case in cases}).cases,
         events=cut_list(events, None if shows_all else list_limits.PAGE_EVENTS),
         group=group,
         shows_all=shows_all,
         group_sizes={name or "other": len(rows) for name, rows in groups.items() if rows},
         associates=cut_list(dossier.associates, None if shows_all else list_limits.PAGE_ASSOCIATES),
         alerts=_load_alert_states(call, dossier),
+        is_wanted_otherwise=any(alert.is_certain and not alert.lead.is_disputed for alert in dossier.followed.alerts),
         linked_alerts=cut_list(linked_alerts, None if shows_all else list_limits.PAGE_OWED),
         photos=_list_photos(call, dossier),
         unknown=[notice.text for notice in search_result.alert_notices],
@@ -73,7 +75,8 @@ def add_subject_to_case(call: PageCall) -> Response:
     dossier = _load(call)
     if dossier is None:
         return call.go("/")
-    ids = {row["id"]: None for row in dossier.certain if row["type"] != "case"}
+    guarded_ids = dossier.ids_behind_protection
+    ids = {row["id"]: None for row in dossier.certain if row["type"] != "case" and row["id"] not in guarded_ids}
     by_name = [row for row in dossier.named_in if row["type"] != "case" and row["id"] not in ids]
     return add_records_to_case(call, [*ids], by_name)
 

@@ -1,5 +1,6 @@
 """The rules for writing alerts: a correction must reach the alert in force, and no ended alert returns by itself."""
 
+import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -27,6 +28,19 @@ class AlertRules(AddressedRules):
         yield from super().check(change)
         if change.target is not None and change.assigned and not change.target.is_masked:
             yield from self._check_correction(change, change.target)
+
+    def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
+        """Offer the other names of the people whom a new alert wants."""
+        return [self._with_other_names(change) for change in super().complete(changes)]
+
+    def _with_other_names(self, change: RecordChange) -> RecordChange:
+        is_typed = not (change.step or change.is_imported or change.position)
+        may_want_person = any(re.search(r"[^\W\d]{3}", text) for text in names(change.fields.get("targets")))
+        if not (is_typed and may_want_person) or change.fields.get("kind") == "cancel":
+            return change
+        from node.app.writing.other_targets import offer_other_names  # imported late: most alerts want a plate
+
+        return offer_other_names(self.session, change)
 
     def list_new_addressees(self, change: RecordChange) -> list[str]:
         """An update or a cancellation keeps the addressees of the earlier alert, even those that are dissolved."""

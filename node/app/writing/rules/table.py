@@ -11,6 +11,7 @@ RULES: Final = {  # each is loaded when it is needed, since a command writes one
     "asset": ("asset", "AssetRules"),
     "evidence": ("evidence", "ExhibitRules"),
     "operation": ("operation", "OperationRules"),
+    "person": ("person", "PersonRules"),
     "rfi": ("addressed", "AddressedRules"),
     "seizure": ("seizure", "SeizureRules"),
     "sop": ("addressed", "AddressedRules"),

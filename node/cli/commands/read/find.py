@@ -1,10 +1,12 @@
 """`hamkor find`: search records by words, selectors, places and times."""
 
+import re
 import sys
 from collections import Counter
 from collections.abc import Sequence
 from contextlib import redirect_stdout
 from itertools import groupby
+from typing import TYPE_CHECKING, Final
 
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.search import SearchMatch
@@ -21,7 +23,6 @@ from node.cli.terminal.output import (
     hanging_lines,
     note,
     print_json,
-    red,
     say,
     say_lines,
     screen_height,
@@ -36,6 +37,12 @@ from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import is_alert_in_force, state_word
+
+if TYPE_CHECKING:
+    from node.app.subjects.linked_records import LinkedRecord
+    from node.app.subjects.other_names import FollowedNames
+
+_MAY_BE_NAME: Final = re.compile(r"[^\W\d]{2}\W*[\s,].*[^\W\d]{2}")  # two words
 
 
 def declare(parser: Parser) -> None:
@@ -87,10 +94,12 @@ def find(
             phrase_query=phrase_query,
         )
         causes = _explain_empty(session, node, phrase_query or query, limit) if is_text and not outcome.matches else []
-        is_listable = 0 < outcome.answer.get("total", 0) <= MATCHES_MAX
-        linked_alerts = (
-            _load_linked_alerts(session, node, query) if is_listable and is_text and sys.stdout.isatty() else []
-        )
+        followed = None if form == "ids" else _follow_other_names(session, node, query)
+        is_listable = outcome.answer.get("total", 0) <= MATCHES_MAX and (outcome.matches or followed is not None)
+        linked_alerts: list[LinkedRecord[SearchMatch]] = []
+        if is_listable and is_text and sys.stdout.isatty():
+            followed, linked_alerts = _load_linked_alerts(session, node, query, followed)
+    followed = followed and followed.without({match["id"] for match in outcome.matches})
     rows = outcome.answer["hits"]
     if form == "json":
         answer = {key: value for key, value in outcome.answer.items() if key != "sealed"}
@@ -100,6 +109,7 @@ def find(
                 **outcome.listed.json_keys(),
                 "query": query,
                 **({"phrase_query": phrase_query} if phrase_query else {}),
+                **({"followed": followed.describe_for_programs(limit)} if followed and followed.is_news else {}),
             }
         )
     else:
@@ -107,28 +117,42 @@ def find(
             _print_matches(outcome, query, phrase_query)
             print_notices(causes)
             _print_partial_matches(outcome, limit, to_stdout=partly or sys.stdout.isatty())
-            for heading, row in linked_alerts:
-                say_lines(hanging_lines("", heading, 2, red))
-                hit_line(row, "")
+            if followed is not None:
+                from node.cli.views.other_names import print_linked  # imported late: most searches have none
+
+                print_linked(followed, linked_alerts, limit)
         else:
             say_lines(row["id"] for row in rows)
         _print_caveats(outcome, is_for_person=is_text and sys.stdout.isatty())
         warn_if_stale(session)
     if outcome.answer.get("coming") or outcome.answer.get("held_back"):
         return STATUS
-    return 0 if outcome.matches or (partly and outcome.partial_matches) else 1
+    return 0 if outcome.matches or (followed and followed.records) or (partly and outcome.partial_matches) else 1
 
 
-def _load_linked_alerts(session: TerminalSession, node: Node, query: str) -> list[tuple[str, SearchMatch]]:
-    """Return the alerts on what is linked to the plate, phone or person that a query names, each with a heading."""
+def _follow_other_names(session: TerminalSession, node: Node, query: str) -> "FollowedNames | None":
+    """Return what the name in a query leads to, or None if it is not the name of a recorded person."""
+    if not _MAY_BE_NAME.search(query):
+        return None
+    from node.app.subjects.other_names import follow_query  # imported late: looking up a plate does not need it
+
+    followed = follow_query(session, node, query)
+    return followed if followed.group.members else None
+
+
+def _load_linked_alerts(
+    session: TerminalSession, node: Node, query: str, followed: "FollowedNames | None"
+) -> "tuple[FollowedNames, list[LinkedRecord[SearchMatch]]]":
+    """Return `followed`, and the further alerts on what is linked to the plate, phone or person that a query names."""
     from node.app.analysis.dossier import load_dossier  # imported late: programs need none of it
     from node.app.analysis.linked_alerts import find_linked_alerts
+    from node.app.subjects.other_names import FollowedNames
 
-    dossier = load_dossier(session, node, query)
-    return [
-        (f"{alert.title}: {alert.target.text}" + (f" ({alert.caveat})" if alert.caveat else ""), alert.row)
-        for alert in (find_linked_alerts(session, node, dossier) if dossier else ())
-    ]
+    followed = followed or FollowedNames()
+    dossier = load_dossier(session, node, query, followed)
+    alerts = find_linked_alerts(session, node, dossier) if dossier else []
+    linked = [alert for alert in alerts if alert.lead.associate is not None]
+    return followed.without({alert.row["id"] for alert in linked}), linked
 
 
 def _explain_empty(session: TerminalSession, node: Node, query: str, limit: int) -> list[Notice]:

@@ -8,18 +8,21 @@ from typing import Final
 from keys.errors import LocalError
 from node.api.calls.news import NewsRequest
 from node.api.calls.records import ShowRequest
-from node.api.calls.search import IndexLagItem, SearchMatch, WatchRequest
+from node.api.calls.search import IndexLagItem, SearchMatch
 from node.api.calls.status import StatusRequest
 from node.api.calls.teamwork import OperationRow
 from node.api.incomplete import REASONS, Claim, Coverage
-from node.api.request import follow, send
+from node.api.request import send
 from node.app.core.interaction import can_ask
 from node.app.reading.freshness import check_freshness
 from node.app.reading.reader import open_reading
 from node.app.records.find import read_search
+from node.app.subjects.linked_records import LinkedRecord
+from node.app.subjects.name_watch import watch_query
+from node.app.subjects.other_names import describe_hit
 from node.app.teamwork.inbox import InboxRow, OfficerInbox, inbox_row, load_inbox
 from node.cli.parsing.arguments import Parser, add_why, list_of, runs
-from node.cli.terminal.output import alarm, note, print_json, say_lines, screen_height
+from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say_lines, screen_height
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.change_lines import change_lines
@@ -50,8 +53,10 @@ def watch(session: TerminalSession, *, words: list[str]) -> int:
             note(_("new records that match {words} are shown here; Ctrl-C stops").format(words=query))
         if node.running and check_freshness(session, node)[0]:
             print_notices(doubt_lines(session.coverage, ["stale"]))
-        for event in follow(node, WatchRequest(words=query, tell_behind=True, **session.purpose())):
-            if "behind" in event:
+        for event in watch_query(session, node, query):
+            if isinstance(event, LinkedRecord):
+                _print_linked(session, event)
+            elif "behind" in event:
                 _print_doubts(session.coverage, event)
             elif session.json:
                 print_json(event)
@@ -60,6 +65,18 @@ def watch(session: TerminalSession, *, words: list[str]) -> int:
             else:
                 _print_match(session, node, event)
     return 0
+
+
+def _print_linked(session: TerminalSession, record: LinkedRecord[SearchMatch]) -> None:
+    """Print a record that another name of the watched person leads to."""
+    row = inbox_row(record.row)
+    if session.json:
+        print_json(describe_hit(record))
+    elif sys.stdout.isatty():
+        heading = record.title if row["type"] == "alert" else _("Under another name")
+        say_lines([*hanging_lines("", f"{heading}: {record.label}", 2, bold), *news_lines(row, wall_ms())])
+    else:
+        say_lines([f"{news_line(row, wall_ms())}  [{record.label}]"])
 
 
 def _print_doubts(coverage: Coverage, warning: IndexLagItem) -> None:

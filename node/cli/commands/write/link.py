@@ -1,7 +1,7 @@
 """`hamkor link`: say how a record relates to another."""
 
 from node.app.core.results import WriteResult
-from node.app.records.links import write_link
+from node.app.records.same import write_any_link
 from node.cli.parsing.arguments import Parser, add_id, add_key, runs
 from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
@@ -20,4 +20,4 @@ def declare(parser: Parser) -> None:
 
 def link(session: TerminalSession, *, id_: str, to: str, relation: str, remove: bool) -> WriteResult:
     """Link a record to another, or remove that link."""
-    return write_link(session, id_, to, relation, remove=remove)
+    return write_any_link(session, id_, to, relation, remove=remove)

@@ -1,0 +1,177 @@
+"""Finds the records about what a subject leads to: a person's other names, vehicles and phones, or a plate's people."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Final, Generic, TypeVar
+
+from ledger.records.field_values import names
+from ledger.search.language.folding import fold
+from node.api.calls.rows import EntryView
+from node.api.calls.search import FindRequest, SearchMatch
+from node.api.request import send
+from node.app.reading.all_matches import find_all
+from node.app.reading.discreet_search import DiscreetSearch
+from node.app.reading.linked import RecordReader
+from node.app.subjects.identity import Likeness, Mention, Subject, describe_likeness, judge_match, mentions_in
+from node.app.subjects.person_groups import OtherName
+from node.text.i18n import _
+from node.text.record_state import is_alert_in_force, is_current_match
+
+_BATCH_TARGETS: Final = 100  # whose records one search finds
+_EXAMINED_MAX: Final = 2000  # matches of one search. Anybody can enter a common word as a person's name
+_ANY_RECORD: Final = "since:1970"  # a search needs some word or filter
+
+_Row_co = TypeVar("_Row_co", bound=EntryView, covariant=True)
+
+
+@dataclass(frozen=True, slots=True)
+class Lead:
+    """A plate, phone or person to which the subject of a look-up leads."""
+
+    target: Subject
+    likeness: Likeness  # NAME_ONLY if it may be a namesake of the subject that leads there
+    is_secret: bool = False  # the node must not learn it
+    name: OtherName | None = None  # if the target is another name of a person
+    associate: Subject | None = None  # the plate, phone or person that records name together with the subject
+
+    @classmethod
+    def to_name(cls, name: OtherName) -> "Lead":
+        return cls(name.subject, name.member.likeness, name.member.is_secret, name)
+
+    @property
+    def is_disputed(self) -> bool:
+        return self.name is not None and self.name.member.is_disputed
+
+    @property
+    def label(self) -> str:
+        """The target, and the record that leads to it if it is another name."""
+        if self.name is None:
+            return self.target.text
+        return self.name.label if self.associate is None else f"{self.associate.text} → {self.name.label}"
+
+
+@dataclass(frozen=True)
+class LinkedRecord(Generic[_Row_co]):
+    """A record about the target of a lead."""
+
+    row: _Row_co
+    lead: Lead
+    likeness: Likeness  # of the record and the target
+
+    @property
+    def is_certain(self) -> bool:
+        return min(self.likeness, self.lead.likeness) == Likeness.SAME
+
+    @property
+    def caveat(self) -> str:
+        """Why the record may be about something else; "" if the lead and the match are both certain."""
+        if self.is_certain:
+            return ""
+        weakest = min(self.likeness, self.lead.likeness)
+        if self.lead.name is None:
+            return describe_likeness(weakest)
+        namesakes = _("they may be namesakes: a year of birth is missing")
+        return namesakes if weakest == Likeness.NAME_ONLY else f"{describe_likeness(weakest)}; {namesakes}"
+
+    @property
+    def label(self) -> str:
+        """What leads to the record, with the caveat."""
+        return f"{self.lead.label} ({self.caveat})" if self.caveat else self.lead.label
+
+    @property
+    def title(self) -> str:
+        """The heading of an alert."""
+        if self.lead.is_disputed:
+            return _("Alert in force under a disputed name")
+        if self.lead.associate is None:
+            return _("Alert in force under another name")
+        titles = {
+            "Vehicle": _("Alert in force on a linked vehicle"),
+            "Phone": _("Alert in force on a linked phone"),
+            "Person": _("Alert in force on a linked person"),
+        }
+        return titles[self.lead.target.kind]
+
+
+def find_linked_records(
+    search: DiscreetSearch, leads: Sequence[Lead], *, only_alerts: bool = False, filters: str = ""
+) -> list[LinkedRecord[SearchMatch]]:
+    """Return the standing records about these targets, each once: the undisputed, certain and latest ones first.
+
+    An alert stands while it is in force. `filters` are those of a query.
+    """
+    records: list[LinkedRecord[SearchMatch]] = []
+    for is_secret in (False, True):
+        part = [lead for lead in leads if lead.is_secret == is_secret and lead.target.safe_query.strip()]
+        for start in range(0, len(part), _BATCH_TARGETS):
+            batch = part[start : start + _BATCH_TARGETS]
+            for row in filter(_is_standing, _find_candidates(search, batch, filters, only_alerts=only_alerts)):
+                records += _match_leads(row, batch)
+    return keep_best(records)
+
+
+def keep_best(records: Iterable[LinkedRecord[_Row_co]]) -> list[LinkedRecord[_Row_co]]:
+    """Return each record once, with its best lead, in the order of `find_linked_records`."""
+
+    def rank(record: LinkedRecord[_Row_co]) -> tuple[bool, bool, int, str, int]:
+        row = record.row
+        return record.lead.is_disputed, not record.is_certain, -row["time_ms"], row["id"], -record.likeness
+
+    by_id: dict[str, LinkedRecord[_Row_co]] = {}
+    for record in sorted(records, key=rank):
+        by_id.setdefault(record.row["id"], record)
+    return [*by_id.values()]
+
+
+def _find_candidates(
+    search: DiscreetSearch, leads: Sequence[Lead], filters: str, *, only_alerts: bool
+) -> list[SearchMatch]:
+    """Return the records that have the words of some target. The leads are either all secret, or none is."""
+    purpose, is_secret = search.session.purpose(), leads[0].is_secret
+    words = filters or ("type:alert" if only_alerts else _ANY_RECORD)
+    queries = [lead.target.safe_query for lead in leads]
+    request = FindRequest(words=words, any_words=queries, unexpired_alerts=only_alerts, links=True, **purpose)
+    node = search.for_words(is_secret=is_secret)
+    rows = find_all(node, request)["hits"] if only_alerts else _find_latest(search, node, request)
+    if search.lacks_plain_records(is_secret=is_secret):  # whoever asks for all alerts tells the node no name
+        rows += find_all(search.node, FindRequest(words=words, unexpired_alerts=True, links=True, **purpose))["hits"]
+    return rows
+
+
+def _find_latest(search: DiscreetSearch, node: RecordReader, request: FindRequest) -> list[SearchMatch]:
+    """Return the matches of a search. If they are too many, return the latest and all alerts, and note the gap."""
+    answer = send(node, FindRequest.parse({**request.fields(), "limit": _EXAMINED_MAX, "total": True}))
+    if (total := answer.get("total", 0)) <= _EXAMINED_MAX:
+        return answer["hits"]
+    text = _("too many records match, so only the alerts and the latest were examined: {part}")
+    search.add_gap(text.format(part=f"{_EXAMINED_MAX}/{total}"))
+    return answer["hits"] + find_all(node, FindRequest.parse({**request.fields(), "unexpired_alerts": True}))["hits"]
+
+
+def _is_standing(row: SearchMatch) -> bool:
+    if row["type"] == "alert":
+        return is_alert_in_force(row)
+    return is_current_match(row) and row.get("retracted") is None
+
+
+def _match_leads(row: SearchMatch, leads: Sequence[Lead]) -> Iterator[LinkedRecord[SearchMatch]]:
+    """Yield a record with each of the leads whose target it is about."""
+    mentions = [*mentions_in(row["fields"])]
+    for lead in leads:
+        if likeness := _judge(row, mentions, lead):
+            yield LinkedRecord(row, lead, likeness)
+
+
+def _judge(row: SearchMatch, mentions: Sequence[Mention], lead: Lead) -> Likeness:
+    """Return how surely a record is about a lead's target; OTHER if that is too unsure to be shown."""
+    target = lead.target
+    if lead.name is not None and row["id"] == lead.name.member.record["id"]:
+        return Likeness.SAME
+    likeness = judge_match(target, row, mentions)
+    if likeness == Likeness.SIMILAR:  # a similar number is another vehicle or phone
+        is_wanted_person = target.kind == "Person" and row["type"] == "alert"
+        return likeness if is_wanted_person else Likeness.OTHER
+    if likeness == Likeness.IN_TEXT and lead.name is not None and " " not in target.key:
+        is_target = fold(target.name) in map(fold, names(row["fields"].get("targets")))
+        return Likeness.NAME_ONLY if is_target else Likeness.OTHER  # a text with one such word says nothing
+    return likeness

@@ -1,0 +1,74 @@
+"""Offers a wanted person's other names as further targets of a new alert. Only what somebody names is wanted."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from shlex import quote
+from typing import Final
+
+from keys.errors import HamkorError
+from ledger.records.field_values import names
+from node.app.core.interaction import agreed, notify
+from node.app.core.session import Session
+from node.app.reading.discreet_search import open_search_for_writing
+from node.app.subjects.identity import Likeness, Subject, is_same_name, mentions_in
+from node.app.subjects.person_groups import OtherName, load_groups
+from node.app.writing.change import RecordChange
+from node.app.writing.protection import Protector
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
+from protocol.body import encode_record
+from protocol.codec import Value
+
+_TARGETS_MAX: Final = 200  # the schema's limit
+
+
+def offer_other_names(session: Session, alert: RecordChange) -> RecordChange:
+    """Return a new alert with the other names that the person accepts as targets. A script is only told of them."""
+    targets = names(alert.fields.get("targets"))
+    wanted = [mention.subject for mention in mentions_in({"targets": targets}, ("Person",))]
+    if not wanted:
+        return alert
+    accepted: list[Value] = []
+    for subject, name in _list_offers(session, alert, wanted):
+        text = _("{name} is also known as {other}").format(name=subject.text, other=name.label)
+        if name.member.likeness < Likeness.SAME:
+            text += f" ({_('they may be namesakes: a year of birth is missing')})"
+        notice = Notice(text, kind="other_name", records=(name.member.record["id"],))
+        if not session.is_answering or len(targets) + len(accepted) >= _TARGETS_MAX:
+            advice = _("That name is not a target. To make it one: {option}")
+            notify(replace(notice, advice="\n  " + advice.format(option=f"--target {quote(name.subject.text)}")))
+            continue
+        notify(notice)
+        if agreed(_("Add «{name}» to the targets?").format(name=name.subject.text), default=False):
+            accepted.append(name.subject.text)
+    if not accepted:
+        return alert
+    fields = {**alert.fields, "targets": [*targets, *accepted]}
+    return replace(alert, fields=fields, after=fields, draft=("record", encode_record("alert", fields), alert.draft[2]))
+
+
+def _list_offers(session: Session, alert: RecordChange, wanted: list[Subject]) -> Iterator[tuple[Subject, OtherName]]:
+    """Yield each other name that the alert lacks, unless its readers would learn more than they may."""
+    protector = Protector(session)
+    try:
+        with open_search_for_writing(session, is_secret=protector.is_change_secret(alert)) as search:
+            groups = load_groups(search, wanted)
+    except HamkorError as error:  # nothing must keep an alert from being sent
+        notify(Notice(_("not checked for other names: {why}").format(why=notice_of(error).text)))
+        return
+    offered, withheld = {*wanted}, set[Subject]()
+    for subject, group in groups.items():
+        for notice in group.list_notices():
+            notify(notice)
+        for name in group.undisputed_names:
+            is_named = any(is_same_name(name.subject, other) and not other.year for other in wanted)
+            if is_named or name.subject in offered:
+                continue
+            if all(protector.covers(alert, record["id"]) for record in name.member.way):
+                offered.add(name.subject)
+                yield subject, name
+            else:
+                withheld.add(name.subject)
+    if count := len(withheld - offered):
+        text = _("Other names that are not offered, since they are better protected than this alert: {count}")
+        notify(Notice(text.format(count=count)))
