@@ -3,12 +3,14 @@
 Where an answer must not change, it is compared with that of a fleet which attests every log, as version 0.5 does.
 """
 
+from base64 import b64decode
 from collections.abc import Iterator, Mapping
 from contextlib import closing
 from dataclasses import replace
 from itertools import pairwise
 from pathlib import Path
 from random import Random
+from types import SimpleNamespace
 
 import pytest
 
@@ -23,15 +25,19 @@ from ledger.entries.ledger import Ledger, create
 from ledger.proof.build import build_proof
 from ledger.proof.verdict import PROVEN, verify_proof
 from ledger.search.sqlite.projection import Projection
-from node.api.calls.checkpoints import ReceiptsRequest
+from node.api.calls.checkpoints import NoteRequest, ReceiptsRequest
 from node.app.stick.needs import MissingEntries
 from node.engine.peer import Peer
+from node.requests.handlers.outbox import UnsentEntries
+from node.requests.handlers.router import RequestRouter
+from node.requests.handlers.witness_note import sign_witness_note
 from node.requests.views.checkpoints import CheckpointRequests
 from node.requests.views.erasures import erasure_view
-from protocol.body import encode_address
-from protocol.checkpoint import parse_checkpoint
+from protocol.body import encode_address, encode_record
+from protocol.checkpoint import check_note, parse_checkpoint, read_note
 from protocol.entry import EntryId, Place
 from protocol.frame import decode_frame, sign_run
+from protocol.merkle import is_consistent
 from protocol.version import encode_version, own_version
 from sim.machines.disk import MemoryStorage
 from sim.machines.founding import AGENCIES
@@ -244,3 +250,42 @@ def test_nodes_logs_are_sent_side_by_side_by_date_but_after_news(thin: Fleet, mo
     assert not peer.to_send
     assert max(run.seq - next_run.seq for run, next_run in pairwise(runs)) <= 2
     assert sum(len(run.rows) for run in (first, *runs)) == 5 * NODES + 1
+
+
+@pytest.mark.parametrize("number", range(1, NODES))
+def test_a_record_is_sent_with_the_next_checkpoint_of_any_other_node(fleet: Fleet, tmp_path: Path, number: int) -> None:
+    outbox = UnsentEntries(SimpleNamespace(path=tmp_path), fleet.ledger)
+
+    def count_unsent() -> int:
+        fleet.requests()
+        return outbox.view(RequestRouter(fleet.ledger, fleet.index, fleet.node.public))["unsent"]
+
+    for _ in range(2):  # the second time, that node lists only what has grown since its last checkpoint
+        draft = "record", encode_record("case", {"title": "by courier"}), ()
+        run, _ids = sign_run(
+            fleet.officer, fleet.ledger.network_id, fleet.place(fleet.officer.public), [draft], fleet.now_ms
+        )
+        outbox.add(run)
+        fleet.admit(run)
+        fleet.attest(fleet.node)
+        assert count_unsent() == 1, "the node's own checkpoint confirms nothing"
+        fleet.attest(fleet.nodes[number])
+        assert count_unsent() == 0
+
+
+def test_an_outside_witness_can_follow_a_node_from_each_checkpoint_to_the_next(thin: Fleet) -> None:
+    node = thin.nodes[-1]
+    with thin.ledger.storage.read() as view:
+        roots = {checkpoint.id: checkpoint.whole.root for checkpoint in stated(view, node.public)}
+    assert len(roots) == 5
+    seen_size, seen_root = 0, b""
+    for checkpoint_id, ledger_root in roots.items():
+        request = sign_witness_note(node, thin.ledger, NoteRequest(id=checkpoint_id.hex(), old=seen_size))
+        head, _blank, signed_note = request.partition("\n\n")
+        old_line, *proof = head.splitlines()
+        note = read_note(signed_note.encode())
+        check_note(note, node.public)
+        size, root = note.log
+        assert (old_line, size, note.root) == (f"old {seen_size}", seen_size + 1, ledger_root)
+        assert not seen_size or is_consistent(seen_size, size, seen_root, root, [*map(b64decode, proof)])
+        seen_size, seen_root = size, root
