@@ -8,6 +8,7 @@ from ledger.compartments.encryption import prepare
 from ledger.compartments.people import people
 from ledger.compartments.ring import Ring
 from ledger.search.sqlite.projection import Projection
+from node.requests.elsewhere import add_elsewhere
 from node.requests.handlers.router import RequestRouter
 from node.requests.sealed.merge import merge_answer, question
 from node.requests.sealed.reader import SealedReader
@@ -83,6 +84,15 @@ class Asked:
         plain = self.desk.look_up(request)
         asked = question(request, plain)
         return plain if asked is None else merge_answer(request, plain, self.reader.answer(asked))
+
+    def in_two_rounds(self, op: str, **fields: object) -> dict:
+        """Ask so that sealed entries can select plain records, as `merge_sealed_records` does."""
+        self.office.follow(self.reader)
+        request = {"op": op, **fields}
+        sealed = self.reader.answer({**question(request, self.desk.look_up(request)), "may_defer": True})
+        if "elsewhere" in sealed:
+            request = add_elsewhere(request, sealed["elsewhere"])
+        return self(**request)
 
     def found(self, words: str) -> list[str]:
         return [hit["id"] for hit in self("find", words=words)["hits"]]

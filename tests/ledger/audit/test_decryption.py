@@ -259,3 +259,38 @@ def test_grant_whose_key_does_not_decrypt_its_entry_is_named(case: Case, size_by
     (fault,) = case.audit(case.saidova).faults
     assert (fault.kind, fault.id) == ("boxes", grant)
     assert fault.found == "a key shared in this entry does not decrypt the entry that it is for"
+
+
+def test_writer_has_heard_of_a_revocation_however_many_older_acts_they_name(case: Case) -> None:
+    late = prepare(case.held(), Ring(case.writer), case.where, system_entropy).seal(contents("record", (), b"\x80"))
+    for number in range(30):
+        case.certify(case.key("scc"), "officer", "scc", number)
+    case.revoke(case.key("scc"), case.saidova.public, None)
+    acts = [row.entry.id for row in case.ledger.log_entries(case.key("scc").public, 0, 32)]
+    case.draft(case.writer, *late, refs=sorted(acts))
+    known = case.draft(case.writer, *late)
+    assert told(case.audit().notes) == [("late", known)]
+
+
+def test_outsiders_who_claim_a_readers_key_do_not_make_it_foreign(case: Case) -> None:
+    rows = case.ledger.log_entries(case.writer.public, 0, 10)
+    (offer,) = (row.entry for row in rows if (row.entry.kind, row.entry.space) == ("keys", case.space))
+    for number in range(6):  # so that one of them is read after the writer
+        case.draft(case.certify(case.key("ncdc"), "officer", "ncdc", number), "keys", case.space, offer.body)
+    assert "foreign" not in {note.kind for note in case.audit().notes}
+
+
+def test_void_entry_gives_no_key_to_a_stranger(case: Case) -> None:
+    known = case.claim(case.saidova, [case.stranger.public])
+    assert ("given", known) in told(case.audit().notes)
+    case.revoke(case.key("scc"), case.saidova.public, None)
+    assert ("given", known) not in told(audit_storage(case.ledger.storage, case.charter).notes)
+
+
+def test_each_of_two_wrong_grants_for_one_entry_is_named(case: Case) -> None:
+    shared = case.report_of(case.where)
+    keys = prepare(case.held(), Ring(case.writer), case.where, system_entropy).seal(contents(GRANT, (), bytes(32))).body
+    grants = [
+        case.draft(case.writer, GRANT, case.space, encode_grant(Grant(shared, (shared,), keys))) for _ in range(2)
+    ]
+    assert [fault.id for fault in case.audit(case.saidova).faults] == grants

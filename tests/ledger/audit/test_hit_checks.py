@@ -19,7 +19,7 @@ from ledger.hits.forms import read_selector
 from ledger.hits.papers import Circles, HitMessage, HitMessages
 from node.cli import main
 from node.home.bundle_export import write_bundle
-from protocol.acts import Certify
+from protocol.acts import Certify, Cutoff, Remove
 from protocol.compartment import Grantee, definition
 from protocol.desk import DeskBody, encode_desk
 from protocol.entry import EntryId
@@ -219,3 +219,35 @@ def test_silent_question_that_differs_from_its_target_is_named(twist: Twist) -> 
     case.put("mia", "duty", case.units("mia", "desk"), OrderBody(agree=(silent,)))
     case.settle()
     assert {"differs from its target" in text for text in said(case.audit("mia", "duty").faults)} == {True}
+
+
+def test_targets_of_one_day_count_together_towards_an_officers_quota(
+    honest: Case, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("ledger.audit.hit_checks._OFFICER_QUOTA", 41)  # the officer has asked about 2 and about 40
+    (note,) = said(honest.audit("mia", "duty").notes)
+    assert "needs a second person" in note
+
+
+def test_only_an_agencys_own_people_speak_for_its_desk_and_each_in_their_part() -> None:
+    case, desk = Case(), ("desk", encode_desk(DeskBody("scc-a", "102", number=9)), ())
+    admin = case.certify(case.key("scc"), "admin", "scc")
+    for signer in (case.key("scc", "a"), admin):
+        case.write(signer, [desk])
+    case.revoke(case.key("scc"), admin.public, None)
+    readers = case.units("scc", "desk")
+    case.put("mia", "a", (*readers, *case.units("mia", "a")), TargetBody((read_selector("01A555BC"),), KEEP, "planted"))
+    question = next(paper for paper in case.papers if paper.kind == "question")
+    case.seal(case.key("scc", "duty"), definition(readers), contents(question.kind, (), question.body))
+    report: Any = case.audit("scc", "duty")
+    assert [row["unit"] for row in report.sealed["desks"]] == ["mia-desk", "scc-desk", "sss-desk"]
+    assert [target["why"] for target in report.sealed["targets"]] == ["a case"]
+
+
+def test_agency_that_was_removed_has_no_desk() -> None:
+    case = Case()
+    root = case.key("sss").public
+    head = case.ledger.heads.get(root)
+    case.decide(Remove("sss", (Cutoff(root, head.size - 1, head.id),)), "mia", "scc", "ncdc")
+    report: Any = case.audit()
+    assert [row["agency"] for row in report.sealed["desks"]] == ["mia", "scc"]

@@ -13,9 +13,12 @@ from keys.signing import PublicKey
 from ledger.authority.council import ActEntry
 from ledger.authority.evaluate import Standing, evaluate
 from ledger.compartments import key_repair, people, ring, scope
+from ledger.compartments.audiences import draft_grants
 from ledger.compartments.catalogue import Catalogue, empty_catalogue
 from ledger.compartments.encryption import NoWriterError, Unread, prepare, read_sealed
+from ledger.compartments.holders import Holders
 from ledger.compartments.key_graph import layers, reach
+from ledger.compartments.lists import members_of
 from ledger.compartments.ring import Ring, seal_to
 from ledger.compartments.scope import Scope, circle, compartment
 from protocol.acts import Admit, Approve, Propose, Rekey
@@ -24,6 +27,7 @@ from protocol.charter import Agency
 from protocol.compartment import Definition, Grantee, Removal, definition, encode_readers
 from protocol.entry import EntryId, open_row, sign_row
 from protocol.frame import Run
+from protocol.grant import parse_grant
 from protocol.sealed_body import contents, epoch_of
 from protocol.sealed_keys import Keys, KnownPosition, circle_pair, encode_keys, parse_keys, proof_of
 from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
@@ -570,3 +574,85 @@ def test_planted_fault_shows(
     fault(monkeypatch)
     with pytest.raises(AssertionError):
         story()
+
+
+def test_key_under_a_leaked_key_stays_unsafe_whatever_is_offered_later() -> None:
+    story = Story()
+    outsider, author, space = story.come("ncdc", "officer", "Nazarov", ""), story["Karimov"], PERSONS.space(NETWORK)
+    story.sync_all()
+    name, leaked = story.offer(author, PERSONS), bytes(16)
+
+    def is_safe() -> bool:
+        held = story.view(None)
+        return name in goods.find_good_keys(held, compartment(held, PERSONS))
+
+    story.write(
+        author, "keys", encode_keys(Keys(leaked, {story["Umarov"]: bytes(80)}, carries={name: bytes(32)})), space
+    )
+    assert is_safe()
+    for receiver in (outsider, story["Saidova"]):
+        story.write(author, "keys", encode_keys(Keys(leaked, {receiver: bytes(80)})), space)
+        assert not is_safe()
+
+
+def test_nobody_writes_under_a_key_whose_offer_does_not_count() -> None:
+    story, space = Story(), PERSONS.space(NETWORK)
+    story.offer(story["Karimov"], PERSONS)
+    held = story.view(None)
+    held = replace(held, epochs={space: [offer._replace(counts=False) for offer in held.epochs[space]]})
+    assert goods.find_good_keys(held, compartment(held, PERSONS)) == frozenset()
+
+
+def test_new_key_must_know_of_every_departure_from_a_circle() -> None:
+    story = Story()
+    for name in ("Karimov", "Umarov"):
+        story.revoke("mia", story[name], 0)
+    last_seq = len(story.logs[MIA]) - 1
+    assert {place.seq for place in circle(story.view(None), Grantee(MIA, "imt-4")).left} >= {last_seq - 1, last_seq}
+
+
+def test_newcomer_is_given_the_keys_of_all_their_circles() -> None:
+    story = Story()
+    for readers in (TEAM, definition([Grantee(MIA)])):
+        story.note("Karimov", readers)
+    story.come("mia", "officer", "Yusupov", "imt-4")
+    story.sync_all()
+    missing = key_repair.list_suppliable_keys(story.view(None), story.rings[story["Karimov"]])
+    assert [key.asked for key in missing].count(story["Yusupov"]) == 2
+
+
+@pytest.mark.parametrize("names", [(b"a", b"b"), (b"b", b"a")])
+def test_all_writers_choose_the_same_of_two_unrelated_keys(names: tuple[bytes, ...]) -> None:
+    assert key_repair._choose_write_key({*names}, [[name] for name in names], dict.fromkeys(names, ())) == b"a"
+
+
+def test_reader_who_has_no_people_yet_is_listed_as_a_member() -> None:
+    readers = definition([Grantee(MIA, "imt-9"), Grantee(SCC)])
+    assert set(members_of(Story().view(None), readers)) == {Grantee(MIA, "imt-9"), Grantee(SCC)}
+
+
+def test_sharing_a_long_record_hands_over_the_keys_of_all_its_steps(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ledger.compartments.audiences.NAMED_ENTRIES_MAX", 2)
+    story, body_keys = Story(), {EntryId(bytes([number]) * 32): bytes(32) for number in range(5)}
+    pen = prepare(story.view(None), story.rings[story["Karimov"]], PERSONS, story.entropy)
+    drafts = draft_grants(pen, min(body_keys), body_keys)
+    assert [entry_id for draft in drafts for entry_id in parse_grant(draft.body).entries] == [*body_keys]
+
+
+def test_outsiders_offer_does_not_hide_who_can_read_the_readers_key() -> None:
+    story = Story()
+    outsider = story.come("ncdc", "officer", "Nazarov", "")
+    name = epoch_of(story.note("Karimov", PERSONS).row.body or b"")
+    story.sync_all()
+    story.offer(outsider, PERSONS)
+    assert story["Saidova"] in Holders(story.view(None)).of_epoch(PERSONS.space(NETWORK), name)
+
+
+def test_circle_whose_new_key_does_not_carry_its_old_one_is_repaired() -> None:
+    story, team = Story(), Grantee(MIA, "imt-4")
+    story.note("Karimov")
+    story.note("Umarov")  # who has not heard of Karimov's key, and makes another
+    story.sync_all()
+    held = story.view(None)
+    missing = key_repair.list_suppliable_keys(held, story.rings[story["Karimov"]])
+    assert circle(held, team).space in [key.asked for key in missing]

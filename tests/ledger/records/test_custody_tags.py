@@ -25,3 +25,7 @@ def test_two_orders_with_their_own_nonces_share_no_mask():
     assert set(first).isdisjoint(second)
     reader = TagReader(["imt-4", "scc"])
     assert reader.read(SECRET, EXHIBIT, sorted(first)) == reader.read(SECRET, EXHIBIT, second) == CUSTODIES
+
+
+def test_order_with_nothing_to_say_gets_no_ref_that_marks_it_as_an_exhibits():
+    assert make_tags(bytes(32), bytes(32), [], nonce=bytes(16)) == []

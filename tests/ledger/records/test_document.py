@@ -24,6 +24,7 @@ from ledger.records.document import (
     changes,
     fold,
 )
+from ledger.records.sightings import ReadPositions
 from protocol.codec import Value, encode
 from protocol.entry import EntryId
 from protocol.limits import BODY_BYTES_MAX, DEPTH_MAX
@@ -490,3 +491,40 @@ class Replicas(RuleBasedStateMachine):
 
 TestReplicas = Replicas.TestCase
 TestReplicas.settings = settings(max_examples=60, stateful_step_count=30, deadline=None)
+
+
+def by_mia(number: int, step: str, time_ms: int = 0, **fields: object) -> Operation:
+    """Return an operation that names nothing, not even its record."""
+    return Operation(EntryId(bytes([number]) * 32), b"officer", "mia", time_ms, step, fields, saw={})
+
+
+def test_asset_is_where_its_latest_move_put_it_even_if_the_registrars_clock_was_ahead() -> None:
+    moves = [by_mia(2, "move", 20, holder_unit="imt-2"), by_mia(3, "move", 10, holder_unit="imt-3")]
+    for order in (moves, moves[::-1]):
+        document = Document.created(by_mia(1, "", 99, serial="RX-1", holder_unit="imt-1"))
+        for move in order:
+            document.apply(move)
+        assert document.fields()["holder_unit"] == "imt-2"
+
+
+def test_correction_replaces_the_first_value_without_naming_the_record() -> None:
+    document = fold(by_mia(1, "", place="Boysun"), [by_mia(2, "amend", set={"place": "Denov"})])
+    assert (document.fields(), list(document.conflicts())) == ({"place": "Denov"}, [])
+
+
+def test_tag_that_is_no_text_is_left_out() -> None:
+    assert Document.created(by_mia(1, "", tags=["a", 5])) == Document.created(by_mia(1, "", tags=["a"]))
+
+
+def test_correction_that_is_sealed_apart_is_no_proposal() -> None:
+    document = Document.created(by_mia(1, "", place="Boysun"))
+    proposal = replace(by_mia(2, "amend", set={"place": "Denov"}), agency="scc")
+    assert (document.is_proposal(proposal), document.is_proposal(replace(proposal, apart=True))) == (True, False)
+
+
+def test_earlier_step_that_arrives_late_does_not_make_a_later_one_awaited() -> None:
+    positions = ReadPositions()
+    for seq in (5, 2):
+        positions.add(b"first", seq, {})
+    positions.add(b"second", 0, {b"first": 4})
+    assert (positions.includes(b"first", 5), positions.awaited) == (True, {})

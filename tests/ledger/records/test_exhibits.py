@@ -5,10 +5,16 @@ from pathlib import Path
 import pytest
 
 from keys.signing import SigningKey
+from ledger.records.document import Document, Operation
+from ledger.records.exhibits import RECALL, Receivers, custody, list_custodies
+from ledger.records.workflow import Voices
+from ledger.search.language.folding import fold
+from ledger.search.operations import step_operations
 from node.api.row_duties import holder
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_step
 from sim.machines.founding import key_of
+from tests.support.changing_ledger import ChangingLedger
 from tests.support.news_world import MINE, NAME, OTHER, World, record
 
 
@@ -82,3 +88,24 @@ def test_exhibit_that_came_back_may_be_given_again(exhibit: Exhibit) -> None:
 def test_unit_that_never_held_an_exhibit_does_not_move_it(exhibit: Exhibit) -> None:
     exhibit.take(MINE, exhibit.give(exhibit.hire("Umarov", "post"), "imt-4"))
     assert (holder(exhibit.row()), exhibit.row()["moves"][0]["doubt"]) == ("hq", "not_held")
+
+
+def test_handover_for_no_unit_after_an_unknown_step_moves_nothing(exhibit: Exhibit) -> None:
+    exhibit.world.write(MINE, ("step", encode_step(exhibit.id, "give", {"to": "lab", "for_unit": "", "after": "ab"})))
+    assert holder(exhibit.row()) == "hq"
+
+
+def test_giver_can_withdraw_a_handover_where_no_certificates_are_known() -> None:
+    give = Operation(b"g" * 32, b"giver", "mia", 1, "give", {"to": "lab"})
+    recall = Operation(b"r" * 32, b"giver", "mia", 2, RECALL, {"give": give.id.hex()})
+    assert [handover.is_pending for handover in custody([give, recall], None)] == [False]
+
+
+def test_receiver_still_awaits_an_exhibit_that_its_own_registrar_erases() -> None:
+    world = ChangingLedger()
+    record = world.add(world.mia, "evidence", exhibit_no="1")
+    document, receivers = Document(record, "mia", world.mia.public, 0), Receivers(world.ledger, Voices(), fold)
+    assert list_custodies(document, [], receivers, None) == []
+    world.step(world.mia, record, "give", to="scc")
+    steps = step_operations(world.ledger, world.index.steps_of(record))
+    assert len(list_custodies(document, steps, receivers, None)) == 2

@@ -268,3 +268,34 @@ def test_two_removals_that_would_leave_nobody_are_a_conflict(name: str) -> None:
     for kept in ("mia-hq", "scc-hq"):
         history.amend(**{name: [kept]})
     assert sorted(side.value for side in history.document().conflicts()[name]) == [["mia-hq"], ["scc-hq"]]
+
+
+def test_accepted_proposal_shows_in_a_list_that_was_merged_before() -> None:
+    history = History(vehicles=["A"], place="Boysun")
+    left, right = history.amend(vehicles=["A", "B"]), history.amend(vehicles=["A", "C"])
+    proposal = history.amend(left, right, agency="scc", vehicles=[*"ABCD"])
+    stored = Document.from_bytes(history.document().to_bytes())
+    assert (sorted(stored.fields()["vehicles"]), stored.fields()["place"]) == ([*"ABC"], "Boysun")
+    accept = history.step(
+        "accept", {"set": {"vehicles": [*"ABCD"]}, "proposal": proposal.hex()}, (left, right, proposal)
+    )
+    stored.apply(history.operations[accept])
+    assert stored.fields() == {"vehicles": [*"ABCD"], "place": "Boysun"}
+
+
+def test_correction_that_only_saw_a_proposal_does_not_undo_its_acceptance() -> None:
+    history = History(vehicles=["A"])
+    proposal = history.amend(agency="scc", vehicles=["A", "X"])
+    history.step("accept", {"set": {"vehicles": ["A", "X"]}, "proposal": proposal.hex()}, (proposal,))
+    history.amend(proposal, vehicles=["A", "B"])
+    assert sorted(history.document().fields()["vehicles"]) == ["A", "B", "X"]
+
+
+def test_proposal_merges_the_words_of_its_drugs_only_together_with_the_drugs() -> None:
+    def with_words(*drugs: Any) -> dict[str, Any]:
+        return {ITEMS: [*drugs], ITEM_WORDS: [*map(words_of, drugs)]}
+
+    history = History(**with_words(item("a", 1)))
+    proposal = history.amend(agency="scc", **with_words(item("a", 1), item("b", 2)))
+    history.amend(**with_words(item("a", 1), item("c", 3)))
+    assert history.with_proposal(proposal).keys() == {ITEMS}

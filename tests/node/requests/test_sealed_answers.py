@@ -488,3 +488,15 @@ def test_brief_news_counts_sealed_records_instead_of_listing_them_all(
     assert [row["id"] for row in brief["rows"] if row.get("sealed")] == [sealed[-1].hex(), sealed[-2].hex()]
     assert [(group["type"], group["count"]) for group in brief["groups"]] == [("case", 10)]
     assert brief["total"] == whole["total"] == 14
+
+
+@pytest.mark.parametrize(
+    ("op", "fields", "rows"),
+    [("stats", {"by": "substance"}, "rows"), ("find", {}, "hits"), ("match_table", {}, "matches")],
+)
+def test_word_in_a_sealed_comment_selects_its_plain_seizure_for_readers_alone(office, at, op, fields, rows) -> None:
+    writer, body = office.key("officer", "mia"), encode_record("seizure", type_schema("seizure")["examples"][0])
+    (seizure,) = office.write(writer, [("record", body, ())])
+    office.seal(writer, "step", encode_step(seizure, "comment", {"text": WORD}), seizure)
+    assert at("mia").in_two_rounds(op, words=WORD, **fields)[rows]
+    assert not at("scc").in_two_rounds(op, words=WORD, **fields)[rows]

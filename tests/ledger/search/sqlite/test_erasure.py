@@ -16,12 +16,13 @@ from ledger.search.sqlite.index_check import copy_live_index, find_damage, find_
 from ledger.search.sqlite.projection import Projection
 from ledger.search.sqlite.wipe import IndexWipe
 from protocol.acts import Certify, Revoke, encode_act
-from protocol.body import encode_step
+from protocol.body import encode_record, encode_step
 from protocol.erasure import Erasure, encode_erasure
 from sim.machines.founding import key_of
 from tests.support.changing_ledger import ChangingLedger
 from tests.support.dying_index import DyingIndex
 from tests.support.indexed_ledger import AGENCIES, NAME, OFFICERS, ROOTS, Book, admit, agency_of, follow, ledger_with
+from tests.support.sealed_reader import Office
 
 ADMINS = {agency: key_of(NAME, "admin", agency) for agency in AGENCIES}
 HEROIN = [{"substance": "heroin", "form": "powder", "amount": "5", "unit": "g"}]
@@ -348,3 +349,29 @@ def test_index_is_emptied_if_its_wipe_finds_the_disk_full(archive, wipes, monkey
     finish_wipes(archive, wipes)
     assert archive.index.rebuilds == 1
     archive.check()
+
+
+def test_erased_records_leave_no_row_that_a_rebuild_lacks_not_even_the_checksum_of_an_import(tmp_path):
+    office, tables = Office(tmp_path), ("imports", "sealed", "malformed", "steps", "named")
+    writer, index = office.key("officer", "mia"), office.projection
+    imported = office.record(writer, narrative="a row", import_id="ab" * 16, import_key="7")
+    comment = office.step(writer, imported, "comment", text="seen")
+    (reply,) = office.write(writer, [("step", encode_step(imported, "comment", {"text": "too"}), (imported, comment))])
+    (malformed,) = office.write(writer, [("record", b"malformed", ())])
+    sealed = office.seal(writer, "record", encode_record("intel", {"narrative": "a source"}))
+
+    def count_rows():
+        while index.catch_up(office.ledger):
+            continue
+        with index.connection() as db:
+            return {table: db.execute(f"SELECT count(*) FROM {table}").fetchone()[0] for table in tables}
+
+    before = count_rows()
+    order = encode_erasure(Erasure(tuple(sorted((imported, reply, malformed, sealed))), "court", "by order"))
+    for signer in (office.key("mia"), office.certify(office.key("mia"), "admin", "mia")):
+        office.write(signer, [("erasure", order, ())])
+    after = count_rows()
+    assert [table for table in tables if after[table] >= before[table]] == []
+    follow(tmp_path / "rebuilt.db", office.ledger).close()
+    copy_live_index(tmp_path / "search.db", tmp_path / "found.db")
+    assert list(find_differences(tmp_path / "rebuilt.db", tmp_path / "found.db")) == []

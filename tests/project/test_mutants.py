@@ -1,0 +1,45 @@
+"""Each kind of omission changes exactly what its name says, and the compiled source is otherwise the same."""
+
+import ast
+
+import pytest
+
+from tests.mutants.omissions import Omitter
+from tests.mutants.switches import Switches
+
+SOURCE = """
+KINDS = frozenset({"a", "b"})
+
+def summarise(words):
+    count, longest, seen = 0, 0, {}
+    for word in words:
+        count += 1
+        longest = max(longest, len(word))
+        seen.setdefault("words", []).append(word)
+    flags = [word in KINDS or word.isdigit() for word in words]
+    return count, longest, seen["words"], flags, [sign for sign in ("+", "-")]
+"""
+WORDS = ["a", "123", "b"]
+RIGHT = (3, 3, WORDS, [True] * 3, ["+", "-"])
+
+
+@pytest.mark.parametrize(
+    ("name", "index", "wrong"),
+    [
+        ("summarise overwrites in count += 1", 0, 1),
+        ("summarise overwrites in longest = max", 1, 1),
+        ("summarise overwrites in seen.setdefault", 2, ["b"]),
+        ("module drops 'a' from KINDS", 3, [False, True, True]),
+        ("summarise drops word.isdigit() from", 3, [True, False, True]),
+        ("summarise drops '+' from", 4, ["-"]),
+    ],
+)
+def test_omission_changes_only_its_own_value(name, index, wrong):
+    switches = Switches()
+    tree = Omitter("sample.py", SOURCE, switches, {"KINDS"}, has_mutants=True).visit(ast.parse(SOURCE))
+    module = {"_switches": switches}
+    exec(compile(ast.fix_missing_locations(tree), "sample.py", "exec"), module)
+    assert module["summarise"](WORDS) == RIGHT
+    (switches.active,) = (number for number, mutant in enumerate(switches.mutants) if mutant.name.startswith(name))
+    assert switches.active in switches.tripped
+    assert module["summarise"](WORDS) == (*RIGHT[:index], wrong, *RIGHT[index + 1 :])
