@@ -117,4 +117,4 @@ def test_page_says_what_its_export_lacks() -> None:
         text = unescape(served.window.request("GET", address).text)
     assert "sealed records left out: 1" in text
     doubt = "hidden from searches until they are reviewed: 2"
-    assert text.count(doubt) > before.count(doubt), "the list has that doubt too"
+    assert text.count(doubt) == before.count(doubt) + 1, "the list has that doubt too"
