@@ -45,7 +45,7 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
     answer: records.ShowAnswer
     if stored is None:
         answer = {**marked_views(sources, [entry])[0], "steps": steps}
-        if entry.kind == "record" and answer["status"] == "void":  # a colleague may have written it again
+        if entry.kind == "record":  # other records keep their links to one that is erased or void
             answer["linked_from"] = list_back_links(sources, entry.id)
     else:
         row, document = entry_row(ledger, entry), stored[1]
