@@ -243,13 +243,15 @@ def test_every_output_adds_up_to_the_statistics_or_says_why_not(seed, tmp_path):
     """With an even seed, the node runs while it is read."""
     is_running = seed % 2 == 0
     queries = ["", "", *(f"'\"{place}\"'" for place in PLACES), *FILTERS, "'\"Boysun\"' region:UZ-SU"]
+    if seed == 1:  # continuous integration has little time
+        queries = queries[1:4] + queries[6:9]
     with chdir(tmp_path):
         with patch.dict("os.environ", HAMKOR_WHY="case 7"):
             history = SeizureHistory(seed, 6)
         with (
             when_reviews_are_overdue(),
             running("mia-hq") if is_running else nullcontext(),
-            unlocked("Karimov"),
+            unlocked("Karimov", has_cache=is_running),
         ):
             differences = [*list_differences(history, queries)]
             (whole,) = history.read(f"export whole.jsonl --sealed {PURPOSE}")

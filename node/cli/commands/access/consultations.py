@@ -57,7 +57,7 @@ def consultations(
         return _print_who_knew(session, target or about or "", period, limit, cursor)
     if cursor:
         raise UsageError("--since-cursor needs --about; here, continue with --until TIME")
-    status = 0 if answer["rows"] or answer["pending"] else 1
+    status = 0 if answer["rows"] or answer["pending"] else session.coverage.empty_status
     if session.json:
         print_json(answer)
         return status
@@ -78,4 +78,4 @@ def _print_who_knew(session: TerminalSession, target: str, period: TimeLimits, l
         print_knowledge(target, answer)
         print_page_notice(answer["events"], answer["total"], answer["cursor"])
         print_notices(describe_blind_spots(answer))
-    return 0 if answer["total"] else 1
+    return 0 if answer["total"] else session.coverage.empty_status

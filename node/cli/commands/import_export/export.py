@@ -108,4 +108,6 @@ def export_table(
     print_notices(table.warnings)
     if table.is_store_damaged:
         return StorageError.exit_code
-    return 0 if table.records else 1
+    if table.records:
+        return 0
+    return session.coverage.empty_status if sealed else 1  # without --sealed, no key would add a record

@@ -127,7 +127,8 @@ def find(
         warn_if_stale(session)
     if outcome.answer.get("coming") or outcome.answer.get("held_back"):
         return STATUS
-    return 0 if outcome.matches or (followed and followed.records) or (partly and outcome.partial_matches) else 1
+    is_found = outcome.matches or (followed and followed.records) or (partly and outcome.partial_matches)
+    return 0 if is_found else session.coverage.empty_status
 
 
 def _follow_other_names(session: TerminalSession, node: Node, query: str) -> "FollowedNames | None":

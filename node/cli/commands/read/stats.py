@@ -37,7 +37,7 @@ def stats(session: TerminalSession, *, words: list[str], by: str) -> int:
         answer, rows = outcome.answer, outcome.answer["rows"]
         if session.json:
             print_json({**answer, "query": outcome.query})
-            return 0 if rows else 1
+            return 0 if rows else session.coverage.empty_status
         if outcome.query:
             from node.text.queries import query_notice  # imported late: it loads the search code
 
@@ -47,11 +47,11 @@ def stats(session: TerminalSession, *, words: list[str], by: str) -> int:
             from node.app.records.empty_answer import explain_empty_figures  # imported late: as above
 
             print_notices([nothing_notice(node), *explain_empty_figures(session, node, outcome.query)])
-            return 1
+            return session.coverage.empty_status
     if rows:
         table((_(by), _("seizures"), _("grams"), _("other amounts")), [_format_row(row, by) for row in rows])
     print_notices(outcome.double_count_notices)
-    return 0 if rows else 1
+    return 0 if rows else session.coverage.empty_status
 
 
 def _format_row(row: StatsRow, by: str) -> tuple[str, int, Decimal, str]:

@@ -45,7 +45,7 @@ def conflicts(session: TerminalSession, *, id_: str | None, take: list[str] | No
         rows = [row for row in rows if row["id"].startswith(parse_id_prefix(id_))]
     if session.json:
         print_json(rows)
-        return 0 if rows else 1
+        return 0 if rows else session.coverage.empty_status
     for row in rows:
         say_row(f"{row['short']}  {format_type(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
         if rivals := row.get("rivals"):
@@ -75,7 +75,7 @@ def conflicts(session: TerminalSession, *, id_: str | None, take: list[str] | No
             note(_("to choose single items of a list, for example: {command}").format(command=example))
     else:
         note(_("there are no conflicts on this node"))
-    return 0 if rows else 1
+    return 0 if rows else session.coverage.empty_status
 
 
 def _proposed_fields(proposal: ProposedChange) -> list[str]:
