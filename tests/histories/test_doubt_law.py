@@ -249,8 +249,8 @@ def ask_library(world: World) -> dict[str, Answer]:
     for name, call in calls.items():
         try:
             rows = call()
-        except hamkor.IncompleteError as error:
-            answers[name] = Answer("", f"{error} {json.dumps(error.doubts)}", is_empty=True)
+        except hamkor.UnavailableError as error:
+            answers[name] = Answer("", f"{error} {json.dumps(getattr(error, 'doubts', {}))}", is_empty=True)
         else:
             answers[name] = Answer(str(rows), f"{rows} {rows.notices} {json.dumps(rows.doubts)}", is_empty=not rows)
     return answers

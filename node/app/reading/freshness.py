@@ -30,6 +30,16 @@ def check_freshness(session: Session, node: Node) -> Freshness:
     """Have the node check its links, which takes at most a second. For a script, nothing is checked or sent."""
     if session.is_view or not current_prompter().is_person():
         return Freshness()
+    return _check_links(node)
+
+
+def note_if_stopped(session: Session, node: Node) -> None:
+    """Have a program's answer say since when its node has been stopped. Unlike a check of links, this never waits."""
+    if not (node.running or session.is_view):
+        _check_links(node)
+
+
+def _check_links(node: Node) -> Freshness:
     try:
         answer = send(node, HeardRequest())
     except UnknownRequestError:

@@ -214,7 +214,7 @@ def test_network_carries_records_through_an_outage_and_attests_a_proof(net):
     net.start()
     net.stop("mia")
     record = net.client("scc").add("seizure", SEIZURE).id
-    assert "not_heard" in net.client("mia").find("type:seizure").doubts
+    assert "stale" in net.client("mia").find("type:seizure").doubts
     with pytest.raises(hamkor.UnavailableError, match="too few agencies"):
         net.client("scc").prove(record, proof := net.folder / "proof.html", wait_s=0)
     net.start("mia")
