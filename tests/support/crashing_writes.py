@@ -5,13 +5,13 @@ import signal
 
 import pytest
 
-from node.app.writing import once
+from keys.once_notes import OnceNotes
 from node.client import writing
 
 # Each is a function on the way of a write. The crash comes just before it or just after it.
 STAGES = [
     (owner, name, when)
-    for owner, name in ((once, "_note_entry"), (writing, "remember"), (writing, "_submit_run"))
+    for owner, name in ((OnceNotes, "add"), (writing, "remember"), (writing, "_submit_run"))
     for when in ("before", "after")
 ]
 WRITES = {

@@ -7,7 +7,7 @@ New notes are appended to the table `recent`, which costs one page a commit. The
 """
 
 import sqlite3
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from functools import cache
 from hashlib import blake2b
@@ -48,13 +48,10 @@ class StoredNote(NamedTuple):
 
 
 @contextmanager
-def open_import_notes(
-    path: Path, new_key: bytes, explain: Callable[[Path, Exception], LocalError] | None = None
-) -> Iterator["ImportNotes"]:
+def open_import_notes(path: Path, new_key: bytes) -> Iterator["ImportNotes"]:
     """Open the file for one transaction, which is durable when the block ends. Raises LocalError.
 
-    `new_key` is 32 random bytes, which become its key if the file is empty. `explain` gives the error for a file that
-    serves another purpose than imports.
+    `new_key` is 32 random bytes, which become its key if the file is empty.
     """
     try:
         with closing(sqlite3.connect(path, timeout=_WAIT_S, isolation_level=None)) as db:
@@ -67,7 +64,7 @@ def open_import_notes(
             yield ImportNotes(db)
             db.execute("COMMIT")
     except sqlite3.Error as error:
-        raise (explain or _unusable)(path, error) from None
+        raise _unusable(path, error) from None
 
 
 def snapshot_of_notes(path: Path) -> bytes:

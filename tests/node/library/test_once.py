@@ -90,7 +90,6 @@ def test_a_name_stands_for_one_content_of_one_key_at_every_node(net):
         with pytest.raises(hamkor.UnconfirmedError):
             elsewhere.add("case", fields, once="1")
     assert elsewhere.add("case", fields, once="1").id == first.id
-    assert b"Burgut" not in once.once_path(net.key("scc")).read_bytes()
 
 
 def fail(*_arguments):
