@@ -7,7 +7,7 @@ from io import BytesIO
 import pytest
 
 from ledger.audit import audit_bundle, audit_source, audit_storage
-from ledger.audit.authority import HeldAct, judge
+from ledger.audit.authority import HeldAct, ever_named, judge
 from ledger.audit.compare import Compared, compare, count_missing
 from ledger.audit.finding import Findings, lasting
 from ledger.audit.log import Logs
@@ -88,11 +88,12 @@ def test_proof_of_a_late_fork_does_not_hide_an_earlier_one():
     assert report.root == expected_root(world, {"aziza": 2})
 
 
-def test_branch_that_skips_seqs_is_reported_as_a_fork():
+@pytest.mark.parametrize("seq", [5, 7])
+def test_branch_that_skips_seqs_is_reported_as_a_fork(seq):
     world = sound_world()
     run, branch_id = branch_off(world.log("aziza"), 2)
-    row = sign_row(key("aziza"), NETWORK, Place(run.key, 5, branch_id), kind="record", body=record(5), time_ms=2000)
-    report = audit(world, [*world.runs(), run, Run(run.key, 5, branch_id, (row,))])
+    row = sign_row(key("aziza"), NETWORK, Place(run.key, seq, branch_id), kind="record", body=record(5), time_ms=2000)
+    report = audit(world, [*world.runs(), run, Run(run.key, seq, branch_id, (row,))])
     assert [(fault.kind, fault.seq) for fault in report.faults] == [("fork", 2)]
 
 
@@ -234,3 +235,13 @@ def test_of_two_cutoffs_at_one_seq_the_smaller_id_counts_as_at_the_nodes(last_id
     revocations = (Revoke(officer, 3, last_id, "") for last_id in last_ids)
     judgement = judge_acts(Certify(officer, "officer", "aziza", "mia", "", ()), *revocations)
     assert judgement.cutoffs[officer].id == b"a" * 32
+
+
+def test_keys_certified_by_an_admin_of_two_agencies_are_no_strangers():
+    world = World({})
+    for agency in ("mia", "iib"):
+        world.log(agency).certify("admin", "admin", agency)
+        world.log("admin").certify(f"officer of {agency}", "officer", agency)
+    entries = [entry for log in world.logs.values() for entry in log.entries()]
+    named = ever_named(CHARTER, [HeldAct(entry.key, entry.seq, entry.id, (), entry.body) for entry in entries])
+    assert named >= {key("officer of mia").public, key("officer of iib").public}
