@@ -656,3 +656,14 @@ def test_circle_whose_new_key_does_not_carry_its_old_one_is_repaired() -> None:
     held = story.view(None)
     missing = key_repair.list_suppliable_keys(held, story.rings[story["Karimov"]])
     assert circle(held, team).space in [key.asked for key in missing]
+
+
+def test_key_goes_only_to_the_circles_that_were_asked_for_and_whose_key_can_take_a_box() -> None:
+    story = Story()
+    name = story.offer(story["Karimov"], PERSONS)
+    held, unusable = story.view(None), bytes(32)
+    asked, other = (circle_pair(Secret(bytes([number]) * 32), bytes(32)).public for number in (1, 2))
+    plan = key_repair._Plan(name, frozenset(), frozenset({asked, other, unusable}), ())
+    arguments = story.rings[story["Karimov"]], compartment(held, PERSONS), plan, story.entropy
+    (keys,) = key_repair._execute_plan(held, *arguments, {asked, unusable}).entries
+    assert keys.circles.keys() == {asked}

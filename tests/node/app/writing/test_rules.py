@@ -1,6 +1,7 @@
 """What the rules of each type tell a writer, and that they keep quiet where they do not apply."""
 
 import json
+import os
 from contextlib import chdir, closing
 from itertools import count
 from pathlib import Path
@@ -9,10 +10,14 @@ from types import SimpleNamespace
 import pytest
 
 from ledger.entries.ledger import load
-from node.app.writing.change import is_retraction_settled
+from node.app.core.session import Session
+from node.app.writing.change import apply_step, is_retraction_settled
 from node.app.writing.duplicates import seizure_text
+from node.app.writing.path import preview, show_difference
 from node.app.writing.protection import _mark_to_pass_on
+from node.app.writing.read import read_step
 from node.app.writing.rules.addressed import AddressedRules
+from node.app.writing.target import target_of
 from node.home import open_home
 from node.text.prompter import prompting
 from tests.support.sealed_town import Person, Town
@@ -173,8 +178,9 @@ def test_second_report_is_told_what_to_propose_for_the_one_that_counts(town):
     drugs = "items='heroin 5 kg powder; opium 2 kg powder'"
     fields = f"add seizure seized_at='2017-05-01 10:00' region=UZ-SU counting_agency=scc {drugs}"
     theirs, ours = write(town, fields, "Tosheva"), write(town, fields)
-    for officer in ("Karimov", "Tosheva"):
-        town.ok(f"same {ours} {theirs}", officer)
+    for officer in ("Karimov", "Tosheva"):  # so our own report has no link
+        town.ok(f"link {theirs} {ours} --relation same_event", officer)
+    assert "The figures do not change" in town.ok(f"fix {ours} seized_at='2017-05-01 11:00'", "Karimov")
     told = " ".join(town.ok(f"fix {ours} 'items[0].amount=6'", "Karimov").split())
     assert f"hamkor fix {theirs[:7]} 'items[0].amount=6'" in told
     town.ok(f"fix {theirs} 'items[0].amount=7'", "Tosheva")
@@ -245,3 +251,36 @@ def test_root_key_cannot_erase_a_cancellation_that_alone_ends_an_alert(town):
     link = f"links[0].to={alert} links[0].relation=cancels"
     cancellation = write(town, f"add alert kind=cancel status=actual to=scc-hq instruction=Over {link}")
     assert "back in force" in town.refused(f"erase {cancellation} --reason mistake --yes", "mia")
+
+
+@pytest.fixture
+def session(town):
+    reading, writing = os.pipe()
+    os.write(writing, b"a long pass phrase 1\n")
+    yield Session(home_option=Path("mia-hq"), key_option=Path("Karimov.key"), passphrase_fd=reading)
+    os.close(reading)
+    os.close(writing)
+
+
+def test_rules_see_an_asset_where_its_move_puts_it(town, session):
+    asset = target_of(session, write(town, "asset add serial=RX-2 kind=scanner"))
+    assert read_step(session, asset, "move", {"holder_unit": "scc-hq"}).after["holder_unit"] == "scc-hq"
+
+
+def test_removal_of_a_tag_is_judged_by_all_that_it_has_seen_even_if_it_cannot_name_it(town, session):
+    record = write(town, "add case title=Tagged")
+    town.ok(f"tag {record} convoy", "Saidov")
+    target = target_of(session, record)
+    kind, body, _refs = read_step(session, target, "tag", {"remove": ["convoy"]}).draft
+    assert list(apply_step(target, (kind, body, (target.record,)), "mia").members.values()) == [({"mia"}, set())]
+
+
+def test_difference_that_a_form_has_shown_is_not_shown_again_before_signing(town, session, capsys):
+    target, values = (
+        target_of(session, write(town, "add case title=Old narrative=Old")),
+        {"title": "A", "narrative": "B"},
+    )
+    with prompting(Agreeing()):
+        show_difference(session, target, values)
+        preview(session, [read_step(session, target, "amend", {"set": values})])
+    assert "".join(capsys.readouterr()).count("Old") == 2
