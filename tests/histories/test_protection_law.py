@@ -26,7 +26,7 @@ CASE = "title=Open"
 MAP = '[fields]\nexhibit_no = "no"\nobject = "what"\nrecord = "seizure"\n'
 TEXT_FIELDS = {
     "alert": "instruction", "asset": "serial", "case": "title", "evidence": "object", "intel": "narrative",
-    "rfi": "question", "seizure": "place", "sop": "title",
+    "person": "names", "rfi": "question", "seizure": "place", "sop": "title",
 }  # fmt: skip
 PROTECTIONS = {  # what the command that writes the record gets, and the readers who are then told
     "plain": ("", ""),
@@ -100,7 +100,11 @@ CASES = {
     ],
     "tag": [Case("case", "tag {id} {word}"), Case("case", "tag {plain} {id:.10}")],
     "link": [Case("case", "link {id} {plain}"), Case("case", "link {plain} {id} --relation part_of")],
-    "same": [Case("seizure", "same {id} {plain}"), Case("seizure", "same {plain} {id}")],
+    "same": [
+        Case("seizure", "same {id} {plain}"),
+        Case("seizure", "same {plain} {id}"),
+        Case("person", "same {plain} {id}; same {plain} {id} --no"),
+    ],
     "retract": [Case("case", "retract {id} {word}"), Case("case", "retract {plain} 'It repeats {id:.7}'")],
     "step": [
         Case("intel", "step {id} grade source_grade=A info_grade=1 reason={word}"),
@@ -195,6 +199,7 @@ class CarelessProgram(CarelessWriter):
         client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE, why="case 7")
         options, told = PROTECTIONS[self.protection]
         ids = {name: self.add(name, self.new_word(), options) for name in ("seizure", "alert", "rfi", "evidence")}
+        ids["person"] = self.add("person", self.new_word(), options)
         self.sealed_ids += ids.values() if "--to" in options else ()
         for record in ids.values() if told else ():
             self.town.ok(f"tell {record} --to {told} --yes", "Karimov")
@@ -210,6 +215,7 @@ class CarelessProgram(CarelessWriter):
             lambda: client.step(ids["seizure"], "comment", {"text": word}),
             lambda: client.step(plain, "comment", {"text": f"As in {ids['seizure'][:7]}"}),
             lambda: client.step(ids["evidence"], "give", {"to": "Tosheva", "seal_no": word, "net_mass_g": 10}),
+            lambda: client.same(self.add("person", "Open"), ids["person"]),
             lambda: client.retract(ids["seizure"], word),
         ]
         for call in calls:

@@ -28,7 +28,7 @@ from node.app.subjects.identity import (
     read_subject,
 )
 from node.app.subjects.linked_records import Lead, LinkedRecord
-from node.app.subjects.other_names import FollowedNames, follow_query
+from node.app.subjects.other_names import AllMatches, FollowedNames, follow_query
 from node.client import Node
 from node.text.labels import code_label
 from node.text.record_state import event_and_writing_days, is_alert_in_force, sender_name
@@ -115,7 +115,8 @@ def load_dossier(session: Session, node: Node, words: str, followed: FollowedNam
     search_result = search(session, node, subject.query, limit=MATCHES_MAX, partly=False, links=True)
     require_all(search_result.answer)
     if followed is None:
-        followed = follow_query(session, node, words) if subject.kind == "Person" else FollowedNames()
+        found = AllMatches(subject.query, search_result.matches)
+        followed = follow_query(session, node, words, found=found) if subject.kind == "Person" else FollowedNames()
     dossier = _build_dossier(words, subject, search_result, followed)
     if dossier is None or dossier.subject.kind != "Person":
         return dossier
@@ -144,19 +145,10 @@ def _build_dossier(
     judged = [SubjectEvent(match, judge_match(subject, match, mentions[match["id"]])) for match in matches]
     own_events = [event for event in judged if event.likeness != Likeness.OTHER]
     followed = followed.without({event.row["id"] for event in own_events if event.likeness >= Likeness.NAME_ONLY})
-    further_events = [
-        SubjectEvent(record.row, min(record.likeness, record.lead.likeness), record.lead)
-        for record in followed.records
-        if not record.lead.is_disputed
-    ]
-    mentions |= {event.row["id"]: [*mentions_in(event.row["fields"])] for event in further_events}
-    events_by_id = {event.row["id"]: event for event in own_events}
-    for event in further_events:
-        if event.row["id"] not in events_by_id or events_by_id[event.row["id"]].likeness < event.likeness:
-            events_by_id[event.row["id"]] = event
-    named_in = [event.row for event in events_by_id.values() if event.likeness >= Likeness.NAME_ONLY]
-    named_in = [*filter(_is_standing, named_in)]
-    events = sorted(events_by_id.values(), key=lambda event: (event_time_ms(event.row), event.row["id"]), reverse=True)
+    events = _add_followed_events(own_events, followed)
+    mentions |= {event.row["id"]: [*mentions_in(event.row["fields"])] for event in events if event.lead}
+    named_in = [event.row for event in events if event.likeness >= Likeness.NAME_ONLY and _is_standing(event.row)]
+    events.sort(key=lambda event: (event_time_ms(event.row), event.row["id"]), reverse=True)
     namesakes = _list_namesakes(subject, [*filter(_is_standing, matches)], mentions)
     own_names = [subject, *(name.subject for name in followed.group.undisputed_names)]
     # Without a year, the records of several namesakes would merge into one false person.
@@ -169,7 +161,7 @@ def _build_dossier(
         events=events,
         named_in=named_in,
         own_records=own_records,
-        facts={name: values for name in _FACT_FIELDS[subject.kind] if (values := _list_values(name, own_records))},
+        facts=_list_facts(subject, own_records, mentions),
         associates=[
             other
             for other in count_associates(named_in, mentions)
@@ -178,6 +170,27 @@ def _build_dossier(
         namesakes=[other for other in namesakes if other not in own_names],
         followed=followed,
     )
+
+
+def _add_followed_events(own_events: Sequence[SubjectEvent], followed: FollowedNames) -> list[SubjectEvent]:
+    """Return the events with those under undisputed other names. A record that has both keeps its surer match."""
+    events = {event.row["id"]: event for event in own_events}
+    for record in (record for record in followed.records if not record.lead.is_disputed):
+        id_, likeness = record.row["id"], min(record.likeness, record.lead.likeness)
+        if id_ not in events or events[id_].likeness < likeness:
+            events[id_] = SubjectEvent(record.row, likeness, record.lead)
+    return [*events.values()]
+
+
+def _list_facts(
+    subject: Subject, own_records: Sequence[SearchMatch], mentions: _Mentions
+) -> dict[str, list[StatedValue]]:
+    """Return the values of each fact. A joined record's name is another name, and so contradicts nothing."""
+    of_name = _select_own_records([subject], own_records, mentions)
+    facts = {
+        name: _list_values(name, of_name if name == "names" else own_records) for name in _FACT_FIELDS[subject.kind]
+    }
+    return {name: values for name, values in facts.items() if values}
 
 
 def _is_standing(match: SearchMatch) -> bool:

@@ -96,6 +96,8 @@ def find_open_person_pairs(search: DiscreetSearch, agency: str) -> OpenPersonPai
     session = search.session
     request = FindRequest(words="type:person", limit=MATCHES_MAX, brief_fields=_COMPARED_FIELDS, **session.purpose())
     matches = send(search.node, request)["hits"]
+    coverage = search.node.coverage
+    coverage.marked = max(coverage.marked, sum(bool(match.get("masked")) for match in matches))
     persons = sorted(filter(is_standing_person, matches), key=lambda person: (person["time_ms"], person["id"]))
     pairs: dict[frozenset[str], LikelyPair] = {}
     is_incomplete = len(matches) == MATCHES_MAX

@@ -2,7 +2,7 @@
 
 from collections.abc import Container, Sequence
 from dataclasses import dataclass, field, replace
-from typing import NotRequired, TypedDict
+from typing import NamedTuple, NotRequired, TypedDict
 
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.name_words import PATRONYMIC
@@ -13,14 +13,17 @@ from node.api.calls.states import StateRow
 from node.app.core.session import Session
 from node.app.reading.case_links import load_cases_with_members
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
+from node.app.reading.linked import load_linked
 from node.app.subjects.identity import Likeness, Subject, has_name_words, read_subject
 from node.app.subjects.linked_records import Lead, LinkedRecord, find_linked_records, keep_best
-from node.app.subjects.person_groups import OtherName, PersonGroup, list_names, load_groups
-from node.app.subjects.person_ties import PersonTie
+from node.app.subjects.person_groups import OtherName, PersonGroup, list_names, load_group_among, load_groups
+from node.app.subjects.person_ties import PersonRow, PersonTie
 from node.client import Node
 from node.text.cut_list import CutList, JsonCut, cut_by_option
 from node.text.i18n import _
-from node.text.notices import Notice
+from node.text.notices import Notice, NoticeKind
+from node.text.record_state import sender_name
+from node.text.summaries import row_text
 
 
 class NameSource(TypedDict):
@@ -54,6 +57,13 @@ class FollowedAnswer(TypedDict):
     is_group_cut: bool
     gaps: list[str]
     cut: NotRequired[JsonCut]
+
+
+class AllMatches(NamedTuple):
+    """Every match of a query, with its links."""
+
+    query: str
+    rows: Sequence[PersonRow]
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,6 +101,16 @@ class FollowedNames:
         gaps = (_("under other names, {gap}").format(gap=gap) for gap in self.gaps)
         return [*self.group.list_notices(), *map(Notice, gaps)]
 
+    def warn_of_alerts(self, subject_text: str) -> list[Notice]:
+        """Return a notice for each alert, for a reader who does not get the list of records."""
+        notices = []
+        for alert in self.alerts:
+            row = alert.row
+            text = f"{subject_text}: {alert.title}: {alert.label}: {row['short']} {sender_name(row)}: {row_text(row)}"
+            kind: NoticeKind = "known" if alert.lead.is_disputed else "wanted"
+            notices.append(Notice(text, is_alarm=True, kind=kind, records=(row["id"],)))
+        return notices
+
     def describe_for_programs(self, limit: int | None) -> FollowedAnswer:
         listed = self.cut(limit)
         answer: FollowedAnswer = {
@@ -105,16 +125,21 @@ class FollowedNames:
         return answer
 
 
-def follow_query(session: Session, node: Node, query: str, *, with_cases: bool = True) -> FollowedNames:
+def follow_query(
+    session: Session, node: Node, query: str, *, with_cases: bool = True, found: AllMatches | None = None
+) -> FollowedNames:
     """Return what is on record under the other names, if the words of a query are a person's name and nothing else.
 
-    The query's filters apply to those records too.
+    The query's filters apply to those records too. `found` saves a request if it is the search for the bare name.
     """
     if (name_query := read_name_query(query)) is None:
         return FollowedNames()
     subject, words, filters = name_query
     with open_discreet_search(session, node) as search:
-        group = load_groups(search, [subject]).get(subject)
+        if found is not None and sorted(found.query.split()) == sorted(subject.name.split()):
+            group = load_group_among(search, subject, found.rows)
+        else:
+            group = load_groups(search, [subject]).get(subject)
         if group is None or not _is_only_a_name(words, group):
             return FollowedNames()
         followed = follow_group(search, group, filters=filters)
@@ -142,10 +167,24 @@ def follow_group(
     return FollowedNames(group, find_linked_records(search, leads, only_alerts=only_alerts, filters=filters))
 
 
+def load_followed_states(session: Session, node: Node, followed: FollowedNames) -> list[tuple[StateRow, NameSource]]:
+    """Return the state of every record under the other names, the alerts first, each with the way to it."""
+    records, states = followed.cut(None).rows, dict[str, StateRow]()
+    with open_discreet_search(session, node) as search:
+        for is_secret in (False, True):
+            if ids := [record.row["id"] for record in records if record.lead.is_secret == is_secret]:
+                states |= {row["id"]: row for row in load_linked(session, search.for_ids(is_secret=is_secret), ids)}
+    return [(states[record.row["id"]], _describe_way(record)) for record in records if record.row["id"] in states]
+
+
 def describe_hit(record: LinkedRecord[EntryView]) -> dict[str, object]:
     """Return the row of a record under another name, with the key "via"."""
+    return {**record.row, "via": _describe_way(record)}
+
+
+def _describe_way(record: LinkedRecord[EntryView]) -> NameSource:
     assert record.lead.name is not None, "only other names are described to programs"
-    return {**record.row, "via": _describe_source(record.lead.name, min(record.likeness, record.lead.likeness))}
+    return _describe_source(record.lead.name, min(record.likeness, record.lead.likeness))
 
 
 def _describe_source(name: OtherName, likeness: Likeness) -> NameSource:

@@ -64,7 +64,7 @@ def describe_words(stated_by: Sequence[str], denied_by: Sequence[str], *, is_dis
 def is_standing_person(row: PersonRow) -> bool:
     """Return whether a row is a readable record of a person that counts and is not retracted."""
     is_person = (row["kind"], row["type"], row["status"]) == ("record", "person", "ok")
-    return is_person and not row.get("masked") and row.get("retracted") is None
+    return is_person and row.get("state") != "gone" and not row.get("masked") and row.get("retracted") is None
 
 
 class TieLoader:

@@ -42,7 +42,8 @@ if TYPE_CHECKING:
     from node.app.subjects.linked_records import LinkedRecord
     from node.app.subjects.other_names import FollowedNames
 
-_MAY_BE_NAME: Final = re.compile(r"[^\W\d]{2}\W*[\s,].*[^\W\d]{2}")  # two words
+_MAY_BE_NAME: Final = re.compile(r"[^\W\d]{2}\W*[\s,].*[^\W\d]{2}")
+_TWO_WORDS: Final = re.compile(r"[^\W\d]+ [^\W\d]+")  # so no year, patronymic or filter hides a person's record
 
 
 def declare(parser: Parser) -> None:
@@ -94,7 +95,7 @@ def find(
             phrase_query=phrase_query,
         )
         causes = _explain_empty(session, node, phrase_query or query, limit) if is_text and not outcome.matches else []
-        followed = None if form == "ids" else _follow_other_names(session, node, query)
+        followed = None if form == "ids" else _follow_other_names(session, node, query, outcome)
         is_listable = outcome.answer.get("total", 0) <= MATCHES_MAX and (outcome.matches or followed is not None)
         linked_alerts: list[LinkedRecord[SearchMatch]] = []
         if is_listable and is_text and sys.stdout.isatty():
@@ -131,9 +132,13 @@ def find(
     return 0 if is_found else session.coverage.empty_status
 
 
-def _follow_other_names(session: TerminalSession, node: Node, query: str) -> "FollowedNames | None":
+def _follow_other_names(
+    session: TerminalSession, node: Node, query: str, outcome: SearchResult
+) -> "FollowedNames | None":
     """Return what the name in a query leads to, or None if it is not the name of a recorded person."""
-    if not _MAY_BE_NAME.search(query):
+    lists_all_records = _TWO_WORDS.fullmatch(query) and not outcome.listed.is_cut
+    has_person = any(match["type"] == "person" for match in outcome.matches)
+    if not _MAY_BE_NAME.search(query) or (lists_all_records and not has_person):
         return None
     from node.app.subjects.other_names import follow_query  # imported late: looking up a plate does not need it
 
