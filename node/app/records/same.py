@@ -58,7 +58,7 @@ def write_any_link(session: Session, id_: str, other: str, relation: str, *, rem
     return write_link(session, id_, other, relation, remove=remove)
 
 
-def _state(session: Session, first: Target, second: Target, relation: str) -> WriteResult:
+def _state(session: Session, first: Target, second: Target, relation: str, *, is_shown: bool = False) -> WriteResult:
     agency = session.key[1].agency
     for record in (first, second):
         if record.cause == "retracted":
@@ -69,7 +69,7 @@ def _state(session: Session, first: Target, second: Target, relation: str) -> Wr
         source, target = _choose_side(session, first, second)
         link: dict[str, Value] = {"to": target.record.hex(), "relation": relation}
         steps.insert(0, read_step(session, replace(source, saw={}), "link", link, source.refs(())))
-    if steps:
+    if steps and not is_shown:
         _show_persons(session, first, second)
     words = {name: _list_agencies(first, second, name) - {agency} for name in PERSON_RELATIONS}
     words[relation].add(agency)
@@ -186,5 +186,5 @@ def answer_person_pairs(session: Session, pairs: Sequence[LikelyPair]) -> WriteR
             break
         if choice < 2:
             first, second = (target_of(session, row["id"], content=True) for row in (pair.own, pair.other))
-            written += _state(session, first, second, (SAME_PERSON, OTHER_PERSON)[choice])
+            written += _state(session, first, second, (SAME_PERSON, OTHER_PERSON)[choice], is_shown=True)
     return written

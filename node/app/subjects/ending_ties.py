@@ -7,11 +7,11 @@ from ledger.records.same_person import OTHER_PERSON, SAME_PERSON
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.request import send
 from node.app.core.session import Session
-from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.reading.purpose import reader
 from node.app.reading.reader import ReadingNode
-from node.app.subjects.likely_pairs import describe_person_record
-from node.app.subjects.person_ties import TieLoader, is_standing_person
+from node.app.subjects.likely_pairs import describe_tie
+from node.app.subjects.person_ties import PersonTie, load_stated_ties
+from node.client import Node
 from node.text.cut_list import cut_list
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
@@ -23,25 +23,24 @@ def describe_ending_ties(session: Session, ids: Sequence[str], *, has_sealed: bo
     try:
         with session.node() as plain_node:
             node = ReadingNode(session, plain_node, opens_key=has_sealed or reader(session) is not None)
-            with open_discreet_search(session, node) as search:
-                return [notice for id_ in ids for notice in _describe_entry(search, id_)]
+            return [notice for id_ in ids for notice in _describe_entry(session, node, id_)]
     except HamkorError as error:  # a broken index must not stop an erasure
         return [Notice(_("not checked for persons who are joined to it: {why}").format(why=notice_of(error).text))]
 
 
-def _describe_entry(search: DiscreetSearch, id_: str) -> Iterator[Notice]:
-    entry = send(search.node, ShowRequest(prefix=id_, is_unshown=True))  # without a purpose, it logs no reading
+def _describe_entry(session: Session, node: Node, id_: str) -> Iterator[Notice]:
+    entry = send(node, ShowRequest(prefix=id_, is_unshown=True))  # without a purpose, it logs no reading
     if entry is None or "gone" in entry or entry["type"] not in ("person", "link"):
         return
-    if entry.get("masked") and (purpose := search.session.purpose()):
-        entry = send(search.node, ShowRequest(prefix=id_, is_unshown=True, **purpose)) or entry
+    if entry.get("masked") and (purpose := session.purpose()):
+        entry = send(node, ShowRequest(prefix=id_, is_unshown=True, **purpose)) or entry
     if entry["type"] == "link":
         yield from _describe_link(entry)
     elif entry.get("masked"):
         text = _("{id} is marked, so it was not checked for persons who are joined to it. Any such tie ends.")
         yield Notice(text.format(id=entry["short"]), _("--why has it checked"))
-    elif is_standing_person(entry):
-        yield from _describe_record(search, entry)
+    elif ties := load_stated_ties(session, node, entry):
+        yield _describe_record(entry, ties)
 
 
 def _describe_link(step: ShowAnswer) -> Iterator[Notice]:
@@ -55,16 +54,13 @@ def _describe_link(step: ShowAnswer) -> Iterator[Notice]:
         yield Notice(text.format(agency=step["author"]["agency"], **ends), is_alarm=True)
 
 
-def _describe_record(search: DiscreetSearch, record: ShowAnswer) -> Iterator[Notice]:
-    ties = [tie for tie in TieLoader(search).list_ties(record, is_secret=search.is_secret(record)) if tie.stated_by]
-    if not ties:
-        return
+def _describe_record(record: ShowAnswer, ties: Sequence[PersonTie]) -> Notice:
     text = _("This ends the ties of {id}. A look-up will no longer lead through it to:").format(id=record["short"])
     listed = cut_list(ties, list_limits.DETAIL_ROWS)
-    lines = [text, *(f"  {describe_person_record(tie.far)} ({tie.text})" for tie in listed.rows), *listed.lines("  ")]
+    lines = [text, *(f"  {describe_tie(tie)}" for tie in listed.rows), *listed.lines("  ")]
     joined = [tie.far["short"] for tie in ties if not tie.is_disputed]
     advice = ""
     if len(joined) > 1:
         command = f"hamkor same {joined[0]} {joined[1]}"
         advice = "\n" + _("To keep the others joined, first join them directly: {command}").format(command=command)
-    yield Notice("\n".join(lines), advice, is_alarm=True, records=tuple(tie.far["id"] for tie in ties))
+    return Notice("\n".join(lines), advice, is_alarm=True, records=tuple(tie.far["id"] for tie in ties))

@@ -16,7 +16,7 @@ from node.app.reading.discreet_search import DiscreetSearch
 from node.app.reading.linked import load_linked
 from node.app.subjects.identity import Likeness
 from node.app.subjects.person_groups import list_names, load_group_of
-from node.app.subjects.person_ties import PersonRow, TieLoader, is_standing_person
+from node.app.subjects.person_ties import PersonRow, PersonTie, TieLoader, is_standing_person
 from node.text.i18n import _
 from node.text.record_state import sender_name
 
@@ -72,6 +72,11 @@ def describe_person(fields: Fields) -> str:
 
 def describe_person_record(record: PersonRow) -> str:
     return f"{record['short']} {sender_name(record)}: {describe_person(record['fields'])}"
+
+
+def describe_tie(tie: PersonTie) -> str:
+    """Return the record at the far end of a tie, and what the agencies say of it."""
+    return f"{describe_person_record(tie.far)} ({tie.text})"
 
 
 def find_likely_twins(search: DiscreetSearch, record: PersonRow, agency: str, *, is_secret: bool) -> list[LikelyPair]:

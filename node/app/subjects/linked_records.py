@@ -167,6 +167,8 @@ def _judge(row: SearchMatch, mentions: Sequence[Mention], lead: Lead) -> Likenes
     target = lead.target
     if lead.name is not None and row["id"] == lead.name.member.record["id"]:
         return Likeness.SAME
+    if lead.is_disputed and row["type"] != "alert":
+        return Likeness.OTHER
     likeness = judge_match(target, row, mentions)
     if likeness == Likeness.SIMILAR:  # a similar number is another vehicle or phone
         is_wanted_person = target.kind == "Person" and row["type"] == "alert"

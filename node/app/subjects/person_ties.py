@@ -9,9 +9,11 @@ from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.calls.states import StateRow
 from node.api.request import send
+from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
-from node.app.reading.discreet_search import DiscreetSearch
+from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.reading.linked import load_linked
+from node.client import Node
 from node.text.i18n import _
 
 PersonRow: TypeAlias = SearchMatch | StateRow | ShowAnswer  # with its links
@@ -65,6 +67,15 @@ def is_standing_person(row: PersonRow) -> bool:
     """Return whether a row is a readable record of a person that counts and is not retracted."""
     is_person = (row["kind"], row["type"], row["status"]) == ("record", "person", "ok")
     return is_person and row.get("state") != "gone" and not row.get("masked") and row.get("retracted") is None
+
+
+def load_stated_ties(session: Session, node: Node, record: PersonRow) -> list[PersonTie]:
+    """Return the ties that some agency states, of a record that `node` has just answered with."""
+    if not is_standing_person(record):
+        return []
+    with open_discreet_search(session, node) as search:
+        ties = TieLoader(search).list_ties(record, is_secret=search.is_secret(record))
+    return [tie for tie in ties if tie.stated_by]
 
 
 class TieLoader:

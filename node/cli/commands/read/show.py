@@ -1,12 +1,14 @@
 """`hamkor show`: show a record's current state, and what happened to it."""
 
+from node.api.calls.records import ShowAnswer
 from node.app.reading.reader import open_reading
 from node.app.records.show import load_entry
 from node.cli.parsing.arguments import Parser, add_id, add_own_key, add_why, runs
-from node.cli.terminal.output import print_json
+from node.cli.terminal.output import hanging_lines, print_json, say_lines
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.entry_page import entry_page
 from node.cli.views.gaps import print_not_found
+from node.client import Node
 from node.system.clock import wall_ms
 from node.text.i18n import _
 
@@ -23,7 +25,8 @@ def show(session: TerminalSession, *, id_: str, all_: bool = False) -> int:
     """Print a record or any other entry. Exit with 1 if it is not here."""
     with open_reading(session) as node:
         outcome = load_entry(session, node, id_)
-    entry = outcome.entry
+        entry = outcome.entry
+        ties = _describe_ties(session, node, entry) if entry and entry["type"] == "person" and not session.json else []
     if entry is None:
         return print_not_found(outcome.notices, as_json=session.json)
     if session.json:
@@ -43,6 +46,17 @@ def show(session: TerminalSession, *, id_: str, all_: bool = False) -> int:
             case_page(session, entry, wall_ms(), all_=all_)
         else:
             record_page(entry, wall_ms())
+            say_lines(line for tie in ties for line in hanging_lines("  ", tie, 4))
     else:
         entry_page(entry)
     return 0
+
+
+def _describe_ties(session: TerminalSession, node: Node, person: ShowAnswer) -> list[str]:
+    """Return a line for each other record of a person, with the agencies that say so."""
+    if not (person.get("links") or person.get("linked_from")):
+        return []
+    from node.app.subjects.likely_pairs import describe_tie  # imported late: few records are of joined persons
+    from node.app.subjects.person_ties import load_stated_ties
+
+    return [*map(describe_tie, load_stated_ties(session, node, person))]

@@ -78,7 +78,7 @@ def test_terminal_also_shows_the_alerts_on_the_vehicles_of_a_joined_record(town)
 
 
 def test_only_an_owners_denial_disputes_a_tie_and_stops_the_walk(town):
-    first, _second, ours, theirs, alert = join(town)
+    first, second, ours, theirs, alert = join(town)
     (third,) = town.names(1)
     further, further_alert = town.person(third, by="Tosheva"), town.alert(third)
     town.ok(f"same {further} {theirs}", "Tosheva")
@@ -87,9 +87,11 @@ def test_only_an_owners_denial_disputes_a_tie_and_stops_the_walk(town):
     assert (found[alert]["disputed"], found[alert]["denied_by"]) == (False, ["sss"])
     assert found[further_alert]["according_to"] == ["mia", "scc"]
     assert "DISPUTED" in town.ok(f"same {theirs} {ours} --no", "Tosheva")
+    assert "DISPUTED: the same person according to mia, but not according to scc, sss" in town.page(theirs)
+    seizure = town.seizure(second)
     found = town.followed(first)
     assert found[alert]["disputed"]
-    assert further_alert not in found
+    assert found.keys().isdisjoint([further_alert, seizure])
     town.ok(f"same {ours} {further}", "Karimov")  # a detour
     assert town.followed(first)[alert]["disputed"]
     town.ok(f"same {ours} {theirs} --remove", "Tosheva")
