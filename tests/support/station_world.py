@@ -15,12 +15,16 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from keys.keyfile import KdfCost, read_owner, rewrite_key_file
+from node.api.submit import run_request
 from node.app.station.folder import station_folder
 from node.cli import main
+from node.client.connection import request
 from node.home import Home
 from node.system.subprocesses import python
 from node.web.station.server import StationServer
-from tests.support.cluster import HANGS_S, seeded
+from protocol.acts import Revoke, encode_act
+from protocol.entry import Place
+from tests.support.cluster import HANGS_S, seeded, sign_run
 from tests.support.page_world import OFFICERS, PASSPHRASE, Reply, Units, Window
 from tests.support.ports import free_ports
 
@@ -70,6 +74,15 @@ def protect_keys(units: Units) -> Units:
     for short, owner in OFFICERS.items():
         rewrite_key_file(units.key(short), seeded(short), PASSPHRASE.encode(), owner, COST)
     return units
+
+
+def revoke(units: Units, officer: str) -> None:
+    """Revoke an officer's key, and make all that it has signed void."""
+    root, node = seeded("test", OFFICERS[officer].agency), units.nodes[officer]
+    head = node.ask("prepare", key=root.public, kind="act")
+    body = encode_act(Revoke(OFFICERS[officer].public, 0, None, "dismissed"))
+    run = sign_run(head["network_id"], root, Place(root.public, head["seq"], head["prev"]), [("act", body)], 3)
+    request(node.home.socket_path, run_request(run))
 
 
 def page_json(*words: object) -> Any:

@@ -65,6 +65,7 @@ class PageCall:
         self.path: str = request.scope["path"]
         self._changes = changes
         self._is_renewal = "x-renewal" in request.headers
+        self._earlier_notices: list[tuple[str, bool]] = []  # that waited when this request began
         self._answers: list[tuple[str, Value]] = []  # the node's, each with its request's name
 
     def begin(self) -> bool:
@@ -74,6 +75,7 @@ class PageCall:
             return False
         passphrase = self.passphrase if ":passphrase" in self.form else None
         self.shift, self.session = shift, PageSession(self.workplace, shift, key, passphrase)
+        self._earlier_notices = [*shift.notices]
         shift.owner = self.session.as_certified(shift.owner)  # the officer may move during a shift
         self.session.node_passphrase = str(self.form.get(":node-passphrase", "")).encode()
         if shift.purpose_address and f"{self.path}/".startswith(f"{shift.purpose_address}/") and not self._is_renewal:
@@ -166,7 +168,7 @@ class PageCall:
         if not self._is_renewal:
             if self.shift.is_download_new:
                 values["download"], self.shift.is_download_new = self.shift.download, False
-            notices, self.shift.notices = self.shift.notices, []
+            notices = self._take_notices()
             self.shift.purpose_address = self.shift.purpose_address if purpose else ""
         rows = [row for op, answer in self._answers for row in content_rows(op, answer) if row["marked"]]
         coverage = self.session.coverage
@@ -192,6 +194,16 @@ class PageCall:
             unreachable=unreachable_units(self.status),
             **values,
         )
+
+    def _take_notices(self) -> list[tuple[str, bool]]:
+        """Return the notices for this screen. The result of a search gets only those of an action that led to it.
+
+        The others were meant for a screen that did not open, or that another window opens. They wait for it.
+        """
+        if self.path.startswith("/found/") and self.path != self.shift.notices_path:
+            return []
+        notices, self.shift.notices, self.shift.notices_path = self.shift.notices, [], ""
+        return notices
 
     def doubts(self) -> list[str]:
         """Return a sentence for each reason to doubt the answers so far."""
@@ -241,6 +253,8 @@ class PageCall:
         if hasattr(self, "session") and self.session.coverage.claim == Claim.ALL:
             doubts = " · ".join(notice.text for notice in explain_doubts(self.session.coverage))
             self.shift.notices += [(doubts, False)] if doubts else []
+        if hasattr(self, "shift") and self.shift.notices != self._earlier_notices:
+            self.shift.notices_path = address.partition("?")[0]
         return JSONResponse({"go": address}) if self.wants_json else RedirectResponse(address, 303)
 
     def problem(self, text: str, status: int, lines: Sequence[str] = ()) -> Response:
@@ -277,11 +291,13 @@ class PageCall:
             alarms.append((translate(stop.told) if isinstance(stop, HamkorError) else str(stop), True))
         self.shift.status_moment = None
         self.shift.sent_forms.add(address(), self.field(":once"))
-        lines = [*self.dialogue.take_lines(), *(notice.text for notice in written.notices if notice.text)]
-        self.shift.notices = [*alarms, *((line, False) for line in lines)]
         if written.ids:
             delivery = delivery_notice(self.session, written)
-            self.shift.notices.insert(0, (delivery.text, delivery.is_alarm))
+            alarms.insert(0, (delivery.text, delivery.is_alarm))
+        outcome = [(notice.text, False) for notice in written.notices if notice.text]
+        if self.field(":stay"):  # the screen may be about another plate, so nothing quotes the record
+            return JSONResponse({"go": address(), "receipt": [*alarms, *outcome]})
+        self.shift.notices = [*alarms, *((line, False) for line in self.dialogue.take_lines()), *outcome]
         return self.go(address())
 
     def _respond_to_stop(self, stop: UnansweredError | NoPassphraseError | HamkorError) -> Response:

@@ -8,7 +8,9 @@ from node.api.calls.records import ShowRequest
 from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix
 from node.app.reading.overlaps import load_overlaps
-from node.app.teamwork.alert_cards import AlertCards, dismiss_cards, load_alert_cards
+from node.app.reading.reader import ReadingNode
+from node.app.teamwork.alert_cards import AlertCards, load_alert_cards
+from node.app.teamwork.alert_memory import dismiss_cards
 from node.app.teamwork.decisions import load_decisions
 from node.app.teamwork.waiting import count_unlisted_duties, is_duty, own_unit, unlisted_work
 from node.client import Node
@@ -33,7 +35,8 @@ def frame(call: PageCall) -> Response:
 def load_cards(call: PageCall, node: Node) -> AlertCards:
     """Load the officer's cards, and note them for the next screens. Read `call.status` before opening `node`."""
     shift, unit = call.shift, own_unit(call.session, call.status)
-    alerts = load_alert_cards(call.session, node, unit, is_shown=not call.part("hidden"))
+    unrecorded = ReadingNode(call.session, node)  # the screen must not count marked alerts that were dismissed
+    alerts = load_alert_cards(call.session, unrecorded, unit, is_shown=not call.part("hidden"))
     if shift.cards_arrived != call.status["arrived"]:
         forget_erased_forms(node, shift.typed)
     shift.cards, shift.cards_arrived = [card.version for card in alerts.cards], call.status["arrived"]

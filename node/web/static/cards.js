@@ -1,12 +1,14 @@
 // The alert cards at the top of every screen. One is open, and each of the others takes a single line.
 const READ_AFTER_MS = 1000; // in view, before the sender is told "read"
 const STEADY_MS = 600; // for which a card that has just opened by itself ignores a finger that was aimed at another
+const CUT_PX_MIN = 4; // letters may reach beyond their line by less
 const stack = document.querySelector("#alarms");
 const modals = [];
 const reported = new Set();
 let knownIds = [];
 let openId = null;
 let openedMs = -STEADY_MS;
+let isUnfolded = false;
 let readTimer;
 
 function reportRead() {
@@ -18,7 +20,15 @@ function reportRead() {
   fetch(`/r/${id}/read`, { method: "POST" }).catch(() => reported.delete(cardId));
 }
 
+// The button that unfolds the open card is offered only if a part of the card is cut off.
+function offerUnfolding() {
+  const parts = [...stack.querySelectorAll("[data-open] :is(.wording, .targets)")];
+  stack.toggleAttribute("data-long", parts.some(part => part.scrollHeight > part.clientHeight + CUT_PX_MIN));
+}
+
 function open(id) {
+  if (id !== openId) isUnfolded = false;
+  stack.toggleAttribute("data-unfolded", isUnfolded);
   for (const card of stack.querySelectorAll(".alarm")) card.toggleAttribute("data-open", card.id === id);
   if (id !== openId) stack.scrollTop = 0;
   if (id !== openId || !readTimer) {
@@ -26,6 +36,7 @@ function open(id) {
     readTimer = setTimeout(() => ((readTimer = null), reportRead()), READ_AFTER_MS);
   }
   openId = id;
+  offerUnfolding();
 }
 
 // Call this after the cards have changed. The newest of those that have come is opened.
@@ -53,6 +64,10 @@ export function showModal(dialog) {
 stack.addEventListener("click", event => {
   const closed = event.target.closest(".alarm:not([data-open])");
   if (closed || performance.now() - openedMs < STEADY_MS) event.preventDefault();
-  if (closed) open(closed.id);
+  if (closed) return open(closed.id);
+  if (!event.target.closest(".unfold")) return;
+  isUnfolded = !isUnfolded;
+  open(openId);
 });
+addEventListener("resize", offerUnfolding);
 showCards();

@@ -17,7 +17,7 @@ function search() {
 }
 
 function answerNext() {
-  const next = document.querySelector("#alarms [data-open] form:last-child button") ?? document.querySelector("#waiting :is([name=answer], .danger)");
+  const next = document.querySelector("#alarms [data-open] .actions > :last-child:is(a), #alarms [data-open] form:last-child button") ?? document.querySelector("#waiting :is([name=answer], .danger)");
   if (next) next.focus();
   else location.assign("/");
 }

@@ -111,13 +111,14 @@ async function send(form, button) {
   }
   if (!form.isConnected) return;
   const action = button?.getAttribute("formaction") ?? form.getAttribute("action");
-  const reply = await run(action, [...textsOf(form, button), [":once", tokens.get(form)]]);
+  const staying = "stay" in form.dataset ? [[":stay", "1"]] : [];
+  const reply = await run(action, [...textsOf(form, button), ...staying, [":once", tokens.get(form)]]);
   if (reply.line) form.dispatchEvent(new CustomEvent("refused", { detail: reply }));
   if (!reply.go || reply.locked) return tokens.delete(form);
   await forget(form);
   if (!("stay" in form.dataset)) return location.assign(reply.go);
   if (form.contains(document.activeElement)) document.activeElement.blur(); // or it would count as in use, and stay
-  tell("signed");
+  tell("signed", reply.receipt);
 }
 
 addEventListener("submit", async event => {

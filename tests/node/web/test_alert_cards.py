@@ -1,16 +1,22 @@
 """An alert reaches each officer of a unit, and what a locked device may learn from its station."""
 
+import json
+import random
 import re
 from collections.abc import Iterator
+from contextlib import suppress
+from hashlib import sha256
 from html import unescape
+from pathlib import Path
 
 import pytest
 
+from keys.errors import HamkorError
 from keys.keyfile import KeyOwner
 from node.web.station.server import StationServer
 from tests.support.cluster import HANGS_S, seeded, until
 from tests.support.page_world import OFFICERS, Units, running_units
-from tests.support.station_world import Device, pair, protect_keys, serving_station
+from tests.support.station_world import Device, pair, protect_keys, revoke, serving_station
 
 pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
 
@@ -68,6 +74,122 @@ def test_card_stays_until_this_officer_dismisses_it(units: Units, phone: Device,
     dismiss_all(phone)
 
 
+def headlines(device: Device) -> list[str]:
+    """Return the targets and the state with which each card begins."""
+    bold_parts = (
+        re.findall("<b[^>]*>(.*?)</b>", part) for part in re.findall("(?s)headline(.*?)<small", cards(device))
+    )
+    return [" ".join(parts) for parts in bold_parts]
+
+
+@pytest.mark.parametrize("options", [(), ("--sealed", "--yes")])
+def test_card_follows_every_change_of_state(units: Units, phone: Device, options: tuple[str, ...]) -> None:
+    alert, versions = send(units, "Stop it", "--target=01A777BC", *options), []
+    units.write("tosheva", "alert", "ack", alert)
+    assert headlines(phone) == []
+    for words, headline in (
+        (("alert", "cancel", alert, "Detained"), "CANCELLED"),
+        (("alert", "cancel", alert, "--undo"), "IN FORCE AGAIN"),
+        (("retract", alert, "A wrong plate"), "RETRACTED"),
+        (("retract", alert, "--undo"), "IN FORCE AGAIN"),
+    ):
+        units.run("karimov", *words)
+        assert headlines(phone) == [f"01A777BC {headline}"]
+        versions += re.findall('id="alarm-(.*?)"', cards(phone))
+        dismiss_all(phone)
+        assert headlines(phone) == []
+    assert len(set(versions)) == 4, "a card that is like an earlier one would not ring"
+    units.run("karimov", "erase", alert, "--reason=entered by mistake", "--yes")
+    assert headlines(phone) == ["NO LONGER IN FORCE"]
+    assert "01A777BC" not in cards(phone) + Path(f"{units.key('tosheva')}.dismissed").read_text()
+    dismiss_all(phone)
+
+
+def test_marked_alert_leads_to_a_purpose_and_returns_when_it_is_retracted(units: Units, phone: Device) -> None:
+    fields = "kind=alert", "status=actual", "to[]=imt-4", "instruction=Stop", "targets[]=01A555BC", "handling.tlp=AMBER"
+    alert = units.write("karimov", "add", "alert", *fields)
+    units.write("tosheva", "alert", "ack", alert)
+    for words in (("A wrong plate",), ("--undo",)):
+        assert headlines(phone) == []
+        units.run("karimov", "retract", alert, *words)
+        assert f'href="/r/{alert[:20]}">State a purpose' in cards(phone)
+        assert not re.search("01A555BC|wrong plate|RETRACTED", cards(phone))
+        dismiss_all(phone)
+    assert 'action="/purpose"' in phone.get(f"/r/{alert[:20]}")
+
+
+def test_what_the_last_release_dismissed_stays_dismissed(units: Units, phone: Device) -> None:
+    standing, retracted = (send(units, "Stop it", f"--target=01A{number}BC") for number in (301, 302))
+    units.run("karimov", "retract", retracted, "A wrong plate")
+    path = Path(f"{units.key('tosheva')}.dismissed")
+    released = {alert: sha256(alert.encode()).hexdigest()[:12] for alert in (standing, retracted)}
+    path.write_text(json.dumps(json.loads(path.read_text()) | released | {"0" * 64: [1], "junk": "x"}))
+    assert headlines(phone) == []
+    units.run("karimov", "retract", standing, "A wrong plate")
+    assert headlines(phone) == ["01A301BC RETRACTED"]
+    dismiss_all(phone)
+
+
+def test_receipt_of_a_card_comes_at_once_and_no_notice_stands_above_another_plate(units: Units, phone: Device) -> None:
+    from_card, from_screen = (send(units, f"Driver shot at patrol {number}") for number in (1, 2))
+    receipt = phone.post(f"/r/{from_card}/step/ack", {":stay": "1"}).json["receipt"]
+    assert receipt
+    assert "patrol" not in str(receipt)
+    assert "in reply to" not in phone.get("/cases")
+    destination = phone.send(f"/r/{from_screen}/step/ack")  # which a lost connection keeps from opening
+    assert "in reply to" not in phone.get(phone.send("/find", {"words": "75K917MA"}))
+    assert "in reply to: Driver shot at patrol 2" in phone.get(destination)
+
+
+def take_in_cards(units: Units, phone: Device, believed: dict[str, set[str]], draw: random.Random) -> bool:
+    """Deal with one card as an officer does, and note which targets it calls wanted. Return False if none waits."""
+    shown = cards(phone).partition('<form class="row apart"')[0].split('<div class="alarm')[1:]
+    if not shown:
+        return False
+    card = draw.choice(shown)
+    names = re.findall('name="card" value="([^"]*)', card)
+    alert, *covered = (name.split()[0] for name in names)
+    believed.update({earlier: set() for earlier in covered})
+    is_over = card.startswith(" over") or "CANCELLATION" in card
+    believed[alert] = set() if is_over else set(re.search('targets text">(.*?)<', card)[1].split(", "))
+    if "/step/ack" in card and draw.random() < 0.6:
+        units.write("tosheva", "alert", "ack", alert)
+    else:
+        phone.send("/dismiss", {"card": names})
+    return True
+
+
+@pytest.mark.parametrize("seed", range(2))
+def test_last_dismissed_cards_agree_with_wanted(units: Units, phone: Device, seed: int) -> None:
+    draw, alerts, believed = random.Random(seed), list[str](), dict[str, set[str]]()
+    dismiss_all(phone)
+    for step in range(30):
+        target = f"{seed % 90 + 10}A{step + 100}BC"
+        if len(alerts) < 2:
+            alerts.append(send(units, "Stop it", f"--target={target}", *draw.choice([(), ("--sealed", "--yes")])))
+        alert = draw.choice(alerts)
+        officer, *words = draw.choice([
+            *[("karimov", "alert", "cancel", alert, "Detained"), ("karimov", "alert", "cancel", alert, "--undo")] * 3,
+            *[("karimov", "retract", alert, "Wrong"), ("karimov", "retract", alert, "--undo")] * 2,
+            ("karimov", "alert", "send", "--update", alert, f"--target={target}", "Another car"),
+            ("karimov", "amend", alert, f"targets[]={target}"),
+            ("karimov", "erase", alert, "--reason=entered by mistake", "--yes"),
+            ("aliyev", "alert", "ack", alert),
+        ])  # fmt: skip
+        with suppress(HamkorError):  # the history is careless
+            written = units.run(officer, *words).get("ids", [])
+            alerts += written[:1] if "Detained" in words or "--update" in words else []
+        if draw.random() < 0.4:
+            take_in_cards(units, phone, believed, draw)
+        elif draw.random() < 0.6:
+            while take_in_cards(units, phone, believed, draw):
+                pass
+            wanted = {(row["alert"], row["written"]) for row in units.run("tosheva", "wanted")["targets"]}
+            told = {(alert, target) for alert, targets in believed.items() for target in targets}
+            assert {row for row in told if row[0] in alerts} == {row for row in wanted if row[0] in alerts}, step
+    dismiss_all(phone)
+
+
 def test_own_acknowledgement_ends_the_card_but_dismissing_signs_nothing(units: Units, phone: Device) -> None:
     alert = send(units, "Stop the Damas")
     dismiss_all(phone)
@@ -109,3 +231,11 @@ def test_typing_about_an_erased_record_is_dropped(units: Units, phone: Device) -
     ids = [kept[:20], erased[:20]]
     until(lambda: phone.post("/typed/gone", {"record": ids}).json["erased"] == ids[1:], HANGS_S, "it is erased")
     assert re.findall("/r/([0-9a-f]+)/correct", phone.get("/")) == [kept[:20]] * 2
+
+
+def test_void_alert_gets_a_card(units: Units, phone: Device) -> None:
+    """It comes last, since it revokes the sender's key."""
+    alert = send(units, "Stop it", "--target=01A909BC")
+    dismiss_all(phone)
+    revoke(units, "karimov")
+    assert f"Alert {alert[:7]} is void" in cards(phone)

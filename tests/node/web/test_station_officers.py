@@ -12,16 +12,12 @@ from xlsxwriter import Workbook
 
 from node.api.calls.records import ShowRequest
 from node.api.request import send
-from node.api.submit import run_request
-from node.client.connection import request
 from node.web.core.signing import PageSession
 from node.web.station.addresses import ALLOWED
 from node.web.station.server import StationServer
-from protocol.acts import Revoke, encode_act
-from protocol.entry import Place
-from tests.support.cluster import HANGS_S, seeded, sign_run, until
+from tests.support.cluster import HANGS_S, until
 from tests.support.page_world import OFFICERS, PLATE, Reply, Units, buttons, running_units
-from tests.support.station_world import Device, logged, pair, protect_keys, serving_station
+from tests.support.station_world import Device, logged, pair, protect_keys, revoke, serving_station
 
 pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
 SEIZURE = {"seized_at": "14.03.2025 22:40", "place": "Termiz", "items": "geroin 2 kg kukun", "vehicles": PLATE}
@@ -182,15 +178,7 @@ def test_every_logged_reading_is_signed_by_its_officer(
 
 
 def test_revocation_locks_without_a_request(units: Units, workers: list[Worker]) -> None:
-    root, node = seeded("test", "mia"), units.nodes["tosheva"]
-    head, act = (
-        node.ask("prepare", key=root.public, kind="act"),
-        Revoke(OFFICERS["karimov"].public, 0, None, "dismissed"),
-    )
-    run = sign_run(
-        head["network_id"], root, Place(root.public, head["seq"], head["prev"]), [("act", encode_act(act))], 3
-    )
-    request(node.home.socket_path, run_request(run))
+    revoke(units, "karimov")
     until(lambda: logged("karimov")[-1] == "locked revoked", HANGS_S, "the key is locked")
     assert workers[1].device.enter().status == 401
     assert logged("karimov")[-1] == "sign-in refused not certified"
