@@ -16,6 +16,7 @@ SEARCH_SCREENS = ("/found/{token}", "/found/{token}/new/{type}", "/links/{token}
 WITHOUT_RECORDS = (
     "/new/{type}",
     "/import",
+    "/pocket",
     "/import/{token}",
     "/r/{id}/file/{token}",
     "/upload/{token}",

@@ -111,6 +111,7 @@ SCREENS = {
 }
 NO_ANSWER = {  # they send a file that an earlier request has prepared, or belong to the first start
     "/{anything:path}", "/start", "/download/{token}", "/upload/{token}", "/import/{token}", "/r/{id}/file/{token}",
+    "/pocket",  # it shows no records
 }  # fmt: skip
 # These describe the node itself and its entries, so they differ between any two nodes that differ at all.
 ABOUT_THE_NODE = {"status: ", "metrics: ", "/network: /network"}

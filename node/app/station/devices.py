@@ -112,7 +112,7 @@ def unpair_by_name(name: str) -> PairedDevice:
             path: device for path, device in (list_devices("code") | list_devices()).items() if device.name == name
         }
         for path in files:
-            delete_durably(path)
+            _delete(path)
     if not files:
         raise UsageError("no device is called {name}", hint=translatable("see: hamkor page --devices"), name=name)
     _path, device = files.popitem()
@@ -124,7 +124,7 @@ def unpair_file(path: Path, why: str) -> None:
     """Remove the device that has this file, if there is one. `why` is for the log."""
     with changing_folder():
         device = read_device(path)
-        delete_durably(path)
+        _delete(path)
     if device is not None:
         device.log("unpaired", why=why)
 
@@ -144,6 +144,11 @@ def list_devices(suffix: str = "device") -> dict[Path, PairedDevice]:
 def device_path(cookie: str) -> Path:
     """Return the file that exists if this cookie is a paired device's."""
     return _path_of(cookie.encode(errors="replace"), "device")
+
+
+def ring_path(device_file: Path) -> Path:
+    """Return the file that exists if this device has set up ringing (`rings.py`)."""
+    return device_file.with_suffix(".ring")
 
 
 def read_device(path: Path) -> PairedDevice | None:
@@ -166,3 +171,8 @@ def _path_of(secret: bytes, suffix: str) -> Path:
 
 def _write(path: Path, device: PairedDevice) -> None:
     replace_file(path, json.dumps(asdict(device)).encode())
+
+
+def _delete(device_file: Path) -> None:
+    delete_durably(device_file)
+    delete_durably(ring_path(device_file))

@@ -239,6 +239,7 @@ class PageCall:
                 name,
                 shift=self.workplace.shift,
                 is_device=self.workplace.is_device,
+                ringer=self.workplace.ringer,
                 changes=self._changes,
                 path=self.path,
                 address=f"{self.path}?{query}" if query else self.path,

@@ -27,7 +27,7 @@ addEventListener("submit", event => {
 });
 
 addEventListener("click", event => {
-  const link = event.target.closest("a[href]:not([download], [href^='#'])");
+  const link = event.target.closest("a[href]:not([download], [href^='#'], [href^='ntfy:'])");
   if (!link || event.defaultPrevented || event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
   leaveIfReached(() => location.assign(link.href));
