@@ -33,10 +33,16 @@ def last_heard(item: "SilentNode | QuietLink") -> str:
 
 
 def moment(time_ms: "Value", now_ms: int) -> str:
-    """Return only the hour and minute of a time that is today, and only the day of any other."""
-    text = when(time_ms)
-    day, _blank, hour = text.partition(" ")
-    return hour if hour and day == when(now_ms)[:10] else day
+    """Return the hour and minute of a time that is today or yesterday, and only the day of any other.
+
+    Midnight is how a day without an hour is stored, so it gets no hour.
+    """
+    day, _blank, hour = when(time_ms).partition(" ")
+    if not hour or (hour == "00:00" and isinstance(time_ms, int) and time_ms % 60_000 == 0):
+        return day
+    if day == when(now_ms)[:10]:
+        return hour
+    return _("yesterday {time}").format(time=hour) if day == when(now_ms - 86_400_000)[:10] else day
 
 
 def shorten_ids(text: str) -> str:

@@ -62,6 +62,11 @@ class Question:
     allowed: str = ""  # the words to choose from, if there is a fixed set
     example: str = ""
     correct: Callable[[str, str], Value] | None = None  # reads a time, given the one that it corrects
+    as_of: Callable[[int], "Question"] | None = None  # for a time: this question, as it reads "now" at another moment
+
+    def line_for(self, text: str, value: Value) -> str:
+        """Return the line to keep for an answer. A time is spelt out, since "now" would mean something else later."""
+        return self.show(value) if self.as_of else text
 
     def describe(self, value: Value) -> str:
         """Return a parsed answer in the reader's words."""
@@ -135,12 +140,8 @@ def questions_of(type_name: str, now_ms: int) -> list[Question]:
     """Return the questions for a record type, in the order in which they are asked."""
     if type_name == "seizure":
         read_item: Callable[[str], Value] = partial(parse_item_with_checks, choose=choose)
-
-        def read_time(text: str, earlier: str = "") -> Value:
-            return time_of(text, now_ms, or_day=True, earlier=earlier)
-
         return [
-            Question("seized_at", noted("When?"), read_time, value_text, needed=True, correct=read_time),
+            _seizure_time_question(now_ms),
             Question("place", noted("Where?"), partial(place_of, choose=choose), place_text, needed=True),
             Question("vehicles", noted("Plate?"), plate_of, many=True, about="plate"),
             Question("suspects", noted("People? (name and year of birth)"), str, many=True, about="name"),
@@ -152,6 +153,14 @@ def questions_of(type_name: str, now_ms: int) -> list[Question]:
     schema = type_schema(type_name)
     photos = Question("photos", noted("Photos?"), photo_of, many=True)
     return [*_derive_questions(type_name, schema, "", now_ms, needed=True), photos]
+
+
+def _seizure_time_question(now_ms: int) -> Question:
+    def read(text: str, earlier: str = "") -> Value:
+        return time_of(text, now_ms, or_day=True, earlier=earlier)
+
+    title, as_of = noted("When?"), _seizure_time_question
+    return Question("seized_at", title, read, value_text, needed=True, correct=read, as_of=as_of)
 
 
 def first_questions(type_name: str, questions: Sequence[Question]) -> list[Question]:
@@ -228,6 +237,7 @@ def _derive_question(
             else _parse_unfitted(kind, text, value)
         )
 
+    is_time = kind in ("time", "date")
     return Question(
         prefix + name,
         question_for(type_name, prefix + name),
@@ -238,7 +248,8 @@ def _derive_question(
         needed=needed,
         allowed=" ".join(codes),
         example=example_of(kind),
-        correct=read if kind in ("time", "date") else None,
+        correct=read if is_time else None,
+        as_of=partial(_derive_question, type_name, schema, name, prefix, needed=needed) if is_time else None,
     )
 
 

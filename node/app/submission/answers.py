@@ -35,12 +35,15 @@ def split_line(question: Question, text: str) -> list[str]:
 
 
 def read_answer(
-    session: Session, type_name: str, question: Question, text: str, earlier: Sequence[Value] = ()
+    session: Session, type_name: str, question: Question, text: str, earlier: Sequence[Value] = (), *, typed_ms: int
 ) -> Value:
     """Parse and check one answer. The first digits of an id become the whole id. Raises HamkorError.
 
     `earlier` holds the values that this answer corrects. Words beside a plate are left to `move_plate_words`.
+    A time such as "now" or "2 days" counts from `typed_ms`.
     """
+    if question.as_of:
+        question = question.as_of(typed_ms)
     text, _words = _split_plate(type_name, question, text)
     if question.name == "record":
         text = resolve_plate_or_phone(session, text)

@@ -27,6 +27,7 @@ from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.prompt import line, yes_or_no
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.form_summary import show_summary
+from node.system.clock import wall_ms
 from node.text.formatting import fit, shorten_ids
 from node.text.i18n import _, noted, translate
 from node.text.labels import code_label
@@ -244,13 +245,14 @@ def _take_reply(
             value = (
                 old_values[old_lines.index(part)]
                 if is_unchanged
-                else read_answer(session, answers.type, question, part, old_values)
+                else read_answer(session, answers.type, question, part, old_values, typed_ms=wall_ms())
             )
         except HamkorError as error:
             _print_rejection(error)
             progress.rejected_text = "; ".join(parts[index:])  # keep the rest of the line too
             return
-        progress.lines.append(str(value) if question.allowed else shorten_ids(part) if picks else part)
+        kept_line = question.line_for(part, value)
+        progress.lines.append(str(value) if question.allowed else shorten_ids(part) if picks else kept_line)
         progress.values.append(value)
         if question.many:  # save each line at once, with the earlier ones that are still to be reviewed
             unreviewed = [old_line for old_line in progress.pending_lines if old_line in old_lines]

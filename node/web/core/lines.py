@@ -1,13 +1,16 @@
 """Parses the lines of a form as `hamkor new` does. A question about a line appears as buttons under it."""
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 from keys.errors import HamkorError
 from node.app.core.session import Session
 from node.app.forms.questions import Answers, Question, questions_of
 from node.app.records.correct import current_answers
 from node.app.submission.answers import read_answer, split_line
+from node.system.clock import wall_ms
 from node.text.notices import notice_of
 from node.text.prompter import prompting
 from node.web.core.dialogue import Dialogue, UnansweredError
@@ -32,7 +35,8 @@ class FormLine:
 def parse_line(session: Session, before: Answers, question: Question, text: str, chosen: str = "") -> FormLine:
     """Parse a line. A text that is in `before` keeps the value that it has there.
 
-    `chosen` holds the tokens of the buttons that were pressed under the line, separated by spaces.
+    `chosen` holds the tokens of the buttons that were pressed under the line, separated by spaces. For a time, it also
+    says when the line was typed (see `typed_time_ms`).
     """
     for old_text, value in zip(before.lines.get(question.name, ()), before.values.get(question.name, ()), strict=False):
         if text and "".join(old_text.splitlines()).strip() == "".join(text.splitlines()):  # an input drops line breaks
@@ -41,12 +45,36 @@ def parse_line(session: Session, before: Answers, question: Question, text: str,
     try:
         with prompting(Dialogue(chosen.split())):
             texts = filter(None, split_line(question, text))
-            parts = [(part, read_answer(session, before.type, question, part, earlier)) for part in texts]
+            read = partial(read_answer, session, before.type, question, typed_ms=typed_time_ms(chosen) or wall_ms())
+            parts = [(part, read(part, earlier)) for part in texts]
     except UnansweredError as unanswered:
         return FormLine(text, unanswered=unanswered)
     except HamkorError as error:
         return FormLine(text, problem=notice_of(error).text)
-    return FormLine(text, parts)
+    return FormLine(text, [(question.line_for(part, value), value) for part, value in parts])
+
+
+def typed_time_ms(chosen: str) -> int | None:
+    """Return when a line was typed, by the token "@MS" that `typed.js` adds; None if it has none.
+
+    A form may reach the page hours later, as after an outage. The token is the browser's estimate of this machine's
+    clock, and so may be ahead of it.
+    """
+    stamps = re.findall(r"@([0-9]{12,13})\b", chosen)
+    return min(int(stamps[-1]), wall_ms()) if stamps else None
+
+
+def spell_out_times(
+    session: Session, type_name: str, questions: Sequence[Question], texts: Mapping[str, list[str]], left_ms: int
+) -> dict[str, list[str]]:
+    """Return a new record's texts with each time as a day and an hour. `left_ms` is when they were last changed."""
+    spelt_out = dict(texts)
+    for question in questions:
+        if question.as_of and len(lines := texts.get(question.name, [])) == 1:
+            chosen = " ".join([f"@{left_ms}", *texts.get(f":{question.name}", ())])
+            line = parse_line(session, Answers(type_name), question, lines[0], chosen)
+            spelt_out[question.name] = [text for text, _value in line.parts] or lines
+    return spelt_out
 
 
 def answers_from(before: Answers, lines: Mapping[str, Sequence[FormLine]]) -> Answers:

@@ -33,18 +33,16 @@ from node.app.submission.readers import EVERY_AGENCY, must_choose_readers, reade
 from node.app.submission.submit import submit_form
 from node.app.writing.addressees import ADDRESSED
 from node.system.clock import wall_ms
-from node.text.formatting import shorten_ids, when
+from node.text.formatting import shorten_ids
 from node.text.i18n import _, noted
 from node.text.notices import Notice
 from node.web.core.form_view import FormLines, parse_lines, refuse_open_line, render_form
-from node.web.core.lines import answers_from, draft_texts, parse_line
+from node.web.core.lines import answers_from, draft_texts, parse_line, spell_out_times
 from node.web.core.rendering import render
 from node.web.core.request import PageCall, Responder
 from node.web.core.unsent import TypedForm
 from node.web.screens.files import listed_uploads, open_uploads
 from protocol.schema import resolve, type_schema
-
-_NOW_MS_MAX: Final = 10 * 60_000
 
 
 class _KnownSubject(NamedTuple):
@@ -65,11 +63,13 @@ def new(call: PageCall) -> Response:
     drafts = {draft.began_ms: draft for draft in list_drafts(call.session, type_name)}
     draft, key = drafts.pop(began_ms, None), _address(type_name, began_ms)
     if key in unsent.forms:
-        texts = _typed_texts(unsent.forms[key])
+        form = unsent.forms[key]
+        texts = spell_out_times(call.session, type_name, questions, form.texts(), form.time_ms)
     elif draft is not None:
         texts = _saved_texts(call, draft, questions)
     else:
         texts = _default_texts(call, Answers(type_name, began_ms=began_ms))
+        texts = spell_out_times(call.session, type_name, questions, texts, wall_ms())
     others = {
         other_ms: summarize_answers(other, questions) or "; ".join(other.not_understood())
         for other_ms, other in drafts.items()
@@ -128,9 +128,12 @@ def read_line(call: PageCall) -> Response:
         original := call.shift.typed.corrections.get(call.field(":seen"))
     ):
         before = current_answers(original.type, original.values, [question])  # it supplies the region or the day
-    line = parse_line(session, before, question, call.field("text"), call.field("chosen"))
+    now_ms, chosen = wall_ms(), call.field("chosen")
+    if call.field("is_fresh"):  # this clock is better than the browser's estimate of it
+        chosen += f" @{now_ms}"
+    line = parse_line(session, before, question, call.field("text"), chosen)
     if line.is_open and not call.field("finished"):
-        return JSONResponse({"html": ""})
+        return JSONResponse({"html": "", "now_ms": now_ms})
     describe = describe_point if question.name in POINT_FIELDS else question.describe
     meanings = [shorten_ids(describe(value)) for _text, value in line.parts]
     lookups = {text: _look_up(call, question.about, text) for text in meanings if question.about}
@@ -141,7 +144,8 @@ def read_line(call: PageCall) -> Response:
         drugs = answer_menu(session, questions["object"], Answers(type_name, values={"record": [line.parts[0][1]]}))
     remarks = [remark for text, _value in line.parts if (remark := describe_plate_words(type_name, question, text))]
     html = render("reading", line=line, meaning="; ".join(meanings), known=lookups, drugs=drugs)
-    return JSONResponse({"html": html, "remarks": remarks})
+    spelt_out = line.parts[0][0] if question.as_of and line.parts else ""
+    return JSONResponse({"html": html, "remarks": remarks, "now_ms": now_ms, "spelt_out": spelt_out})
 
 
 def keep_draft(call: PageCall) -> Response:
@@ -226,14 +230,6 @@ def _default_texts(call: PageCall, empty: Answers) -> dict[str, list[str]]:
         "case": {"status": "open"},
     }.get(empty.type, {})
     return {name: [text] for name, text in (implied_answers(call.session, empty) | defaults).items()}
-
-
-def _typed_texts(form: TypedForm) -> dict[str, list[str]]:
-    """Return the texts of a form that is held in memory. If it was left a while ago, "now" means that time."""
-    texts = form.texts()
-    if texts.get("seized_at") == [_("now")] and wall_ms() - form.time_ms > _NOW_MS_MAX:
-        texts["seized_at"] = [when(form.time_ms)]
-    return texts
 
 
 def _saved_texts(call: PageCall, draft: Answers, questions: Sequence[Question]) -> dict[str, list[str]]:

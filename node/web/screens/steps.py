@@ -37,6 +37,7 @@ from node.app.writing.receivers import list_receivers
 from node.app.writing.target import target_of
 from node.text.i18n import _, noted
 from node.text.labels import label
+from node.web.core.lines import typed_time_ms
 from node.web.core.request import PageCall, Responder
 from node.web.screens.files import attach_uploads
 from node.web.screens.same_person import answer_same
@@ -110,10 +111,23 @@ def _seen(call: PageCall) -> str | None:
 
 def _read_fields(call: PageCall, type_name: str, step: str) -> dict[str, Value]:
     """Return the form's values for the fields in a step's schema. Raises UsageError if a required one is empty."""
-    names = [
-        question.name for question in step_questions(type_name, step) if question.needed or call.field(question.name)
-    ]
-    return {name: call.required(name) for name in names}
+    questions = step_questions(type_name, step)
+    return {
+        question.name: _read_field(call, question)
+        for question in questions
+        if question.needed or call.field(question.name)
+    }
+
+
+def _read_field(call: PageCall, question: Question) -> str:
+    """Return a field's text. A time is spelt out as of when it was typed, which may be long before it is sent."""
+    text, typed_ms = call.required(question.name), typed_time_ms(call.field(f":{question.name}"))
+    return str(question.as_of(typed_ms).read(text)) if question.as_of and typed_ms else text
+
+
+def _delay(call: PageCall, id_: str) -> WriteResult:
+    [question] = (question for question in step_questions("rfi", "delay") if question.name == "until")
+    return delay(call.session, id_, call.required("reason"), until=_read_field(call, question))
 
 
 def _write_other_step(call: PageCall, id_: str) -> WriteResult:
@@ -192,7 +206,7 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     ),
     "reply": _reply,
     "reply-sealed": _reply,
-    "delay": lambda call, id_: delay(call.session, id_, call.required("reason"), until=call.required("until")),
+    "delay": _delay,
     "refuse": lambda call, id_: refuse(call.session, id_, call.required("reason"), seen=_seen(call)),
     "update": lambda call, id_: _follow_alert(call, call.required("instruction"), replaces=id_),
     "cancel": lambda call, id_: _follow_alert(call, call.required("reason"), cancels=id_),

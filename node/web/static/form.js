@@ -2,14 +2,17 @@
 import "./photos.js";
 import "./point.js";
 import { post } from "./send.js";
-import { remember, textsOf } from "./typed.js";
+import { remember, stampTime, textsOf } from "./typed.js";
 
 const READ_AFTER_MS = 250;
 const KEEP_AFTER_MS = 1000;
+const FRESH_MS = 5000; // within which a time that was typed counts from the clock of the page's process
 const TEXTS = ".line > :is(input[type=text], textarea)";
 const form = document.querySelector("#writing");
 const choicesOf = field => field.parentElement.querySelector("[type=hidden]");
+const choicesIn = tokens => tokens.replace(/ ?@\d+/g, "");
 const paragraph = textContent => Object.assign(document.createElement("p"), { textContent }).outerHTML;
+const typedMs = new WeakMap(); // by field
 let readTimer, keepTimer;
 
 function show(field, html) {
@@ -24,11 +27,22 @@ async function read(field, finished) {
   if (!field.isConnected) return null; // the screen was locked
   const text = field.value;
   const chosen = choicesOf(field).value;
-  const fields = { name: field.name, text, chosen, finished: finished ? "1" : "" };
+  const isFresh = "time" in field.dataset && Date.now() - typedMs.get(field) < FRESH_MS;
+  const fields = { name: field.name, text, chosen, finished: finished ? "1" : "", is_fresh: isFresh ? "1" : "" };
   fields[":seen"] = form.elements[":seen"]?.value ?? ""; // names the record that is being corrected
   const reply = text.trim() ? await post(`/new/${form.dataset.type}/line`, new URLSearchParams(fields)).catch(() => ({})) : {};
-  const html = (reply.html ?? "") + (reply.remarks ?? []).map(paragraph).join("");
-  return field.isConnected && field.value === text && choicesOf(field).value === chosen ? show(field, html) : null;
+  if (!field.isConnected || field.value !== text || choicesIn(choicesOf(field).value) !== choicesIn(chosen)) return null;
+  if (isFresh && reply.now_ms && Date.now() - typedMs.get(field) < FRESH_MS) {
+    typedMs.delete(field);
+    stampTime(field, reply.now_ms);
+    remember(form);
+  }
+  if (finished && reply.spelt_out && reply.spelt_out !== text) {
+    field.value = reply.spelt_out; // so that the line itself shows what will be signed
+    remember(form);
+    return show(field, "");
+  }
+  return show(field, (reply.html ?? "") + (reply.remarks ?? []).map(paragraph).join(""));
 }
 
 // Moves on at once, so that no letter of a fast typist is lost, and returns if the line leaves something open.
@@ -80,6 +94,7 @@ form.addEventListener("input", ({ target }) => {
   keepSoon();
   if (!target.matches(TEXTS)) return target.closest(".line") && show(target, "");
   choicesOf(target).value = "";
+  typedMs.set(target, Date.now());
   addEmptyLine(target.parentElement);
   clearTimeout(readTimer);
   readTimer = setTimeout(() => read(target, document.activeElement !== target), READ_AFTER_MS);
@@ -118,4 +133,7 @@ form.addEventListener("traychange", keepSoon);
 form.addEventListener("submit", keep);
 addEventListener("pagehide", keep);
 if (form.elements[":began"]) history.replaceState(null, "", form.dataset.key); // Back and reload return to this very form
-for (const field of form.elements[":began"] ? form.querySelectorAll(TEXTS) : []) if (field.value) read(field, true);
+for (const field of form.querySelectorAll(TEXTS)) {
+  const isTypedTime = "time" in field.dataset && choicesOf(field).value; // a correction's other lines are the record's own
+  if (field.value && (form.elements[":began"] || isTypedTime)) read(field, true);
+}

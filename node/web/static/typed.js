@@ -9,6 +9,7 @@ export const files = new Map(); // by the token that a form's field ":file" hold
 export const tokens = new WeakMap(); // by which a form that is sent twice is signed once
 let reporting = Promise.resolve();
 let nextReport = null;
+let clockOffsetMs = page.now - Date.now(); // by which the page's process is ahead of this browser
 
 export const tell = (name, detail) => document.dispatchEvent(new CustomEvent(name, { detail }));
 export const valuesOf = (fields, wanted) => fields.filter(([name]) => name === wanted).map(([, value]) => value);
@@ -19,6 +20,14 @@ export const unconfirmed = map => [...map].filter(([, one]) => !one.isConfirmed)
 export function textsOf(form, button) {
   const fields = [...new FormData(form)].filter(([, value]) => typeof value === "string");
   return button?.name ? [...fields, [button.name, button.value]] : fields;
+}
+
+// "now" and "2 days" count from when they are typed, so a time's hidden field says when that was.
+// `nowMs` is the time of the page's process, if it has just told it.
+export function stampTime(field, nowMs) {
+  if (nowMs) clockOffsetMs = nowMs - Date.now();
+  const stamp = field.form.elements[`:${field.name}`];
+  stamp.value = `${stamp.value.replace(/ ?@\d+/g, "")} @${Date.now() + clockOffsetMs}`;
 }
 
 export function keepFile(file, token = crypto.randomUUID(), isConfirmed = false) {
@@ -67,12 +76,16 @@ function restore(form, fields) {
     const [text] = valuesOf(fields, field.name);
     if (!text) continue;
     field.value = text;
+    if ("time" in field.dataset) form.elements[`:${field.name}`].value = valuesOf(fields, `:${field.name}`).join(" ");
     field.closest("details")?.setAttribute("open", "");
   }
   remember(form, true);
 }
 
-addEventListener("input", ({ target }) => target.form && "command" in target.form.dataset && remember(target.form));
+addEventListener("input", ({ target }) => {
+  if (target.matches("[data-time]")) stampTime(target);
+  if (target.form && "command" in target.form.dataset) remember(target.form);
+});
 addEventListener("pagehide", reportChanges);
 for (const form of document.querySelectorAll("form[data-continued]")) remember(form, true);
 for (const [action, fields] of Object.entries(JSON.parse(page.typed ?? "{}"))) {

@@ -3,11 +3,12 @@
 import json
 import re
 import sys
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
 
-from keys.errors import BusyError
+from keys.errors import BusyError, UsageError
 from keys.keyfile import KeyOwner, create_key_file
 from keys.signing import SigningKey
 from node.app.core.results import WriteResult
@@ -20,8 +21,11 @@ from node.cli.terminal.editor import Typed
 from node.cli.terminal.prompter import TerminalPrompter
 from node.cli.terminal.session import TerminalSession
 from node.cli.views import questionnaire as questions
+from node.system.clock import wall_ms
 from node.text import i18n
+from node.text.labels import time_text
 from protocol.schema import type_names
+from protocol.zone import written
 from tests.support.cluster import CHEAP
 
 SEIZURE = [
@@ -98,7 +102,8 @@ def test_whatever_was_typed_is_offered_again(desk, typed):
     assert desk.run(*SEIZURE[:typed]) == 130
     assert desk.drafts.stat().st_mode & 0o777 == 0o600
     kept = json.dumps(json.loads(desk.drafts.read_text()), ensure_ascii=False)
-    assert all(json.dumps(said, ensure_ascii=False) in kept for said in SEIZURE[:typed] if said)
+    assert all(json.dumps(said, ensure_ascii=False) in kept for said in SEIZURE[1:typed] if said)
+    assert ' 22:40"' in kept, "a time is kept with its day"
     assert desk.run("") == 130  # go on with it: what is not asked anew stands
     prompts = "".join(prompt for prompt, _typed in desk.prompts[typed + 1 :])
     assert "[Y/n]" in prompts
@@ -290,4 +295,30 @@ def test_back_leads_to_the_line_before(desk):
 
 def test_back_skips_what_the_command_line_has_answered(desk):
     desk.run("22:40", "<", fields=("region=UZ-SU",))
-    assert desk.prompts[-1][1] == "22:40"
+    assert desk.prompts[-1][1].endswith(" 22:40")
+
+
+def test_now_is_when_it_is_typed_also_in_a_draft(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
+    hour_ms = 3_600_000
+    began_ms = wall_ms() // hour_ms * hour_ms - 9 * hour_ms + 60_000
+    monkeypatch.setattr("node.cli.commands.write.form.wall_ms", lambda: began_ms)
+    monkeypatch.setattr(questions, "wall_ms", lambda: began_ms + hour_ms)
+    desk.run("now", "Termiz")
+    [draft] = json.loads(desk.drafts.read_text()).values()
+    assert draft["lines"]["seized_at"] == [written(began_ms + hour_ms)]
+    monkeypatch.setattr(questions, "wall_ms", lambda: began_ms + 3 * hour_ms)
+    desk.run("y", "<", "<", "now", "KEEP", "", "", "opium 3 kg powder", "", "", "", "")
+    assert time_text(desk.sent[0]["seized_at"]) == written(began_ms + 3 * hour_ms)
+
+
+@pytest.mark.parametrize("type_name", type_names())
+def test_spelt_out_time_means_the_same_a_year_later(type_name: str) -> None:
+    now_ms = wall_ms() // 60_000 * 60_000
+    for question in (question for question in questions_of(type_name, 0) if question.as_of):
+        understood = {}
+        for text in ("now", "today", "kecha", "22:40", "вчера 23:47", "2 days", "tomorrow", "1984"):
+            with suppress(UsageError):
+                understood[text] = question.as_of(now_ms).read(text)
+        assert understood, question.name
+        for text, value in understood.items():
+            assert question.as_of(now_ms + 400 * 86_400_000).read(question.line_for(text, value)) == value, text

@@ -11,6 +11,9 @@ import pytest
 from keys.errors import BusyError
 from keys.keyfile import COSTS, KeyOwner, create_key_file
 from ledger.search.language.selectors import plates
+from node.system.clock import wall_ms
+from node.text.formatting import when
+from node.text.labels import time_text
 from tests.support.cluster import seeded, until
 from tests.support.page_world import Units, Window, buttons, form_inputs, running_units, serving
 
@@ -294,3 +297,31 @@ def test_a_record_that_is_signed_and_kept_closes_its_form(units: Units, window: 
     assert "Do NOT enter it again" in screen
     assert "are now stored" in screen
     until(lambda: len(units.run("tosheva", "find", "Burgut")["hits"]) == 1, 20, "the record is found")
+
+
+def test_time_counts_from_when_it_was_typed(units: Units, window: Window) -> None:
+    typed_ms = wall_ms() - 3 * 3_600_000
+    assert re.fullmatch(r"[-\d]{10} \d\d:\d\d", form_inputs(window.get("/new/seizure"))["seized_at"][0])
+    typed = {"seized_at": "now", ":seized_at": f" @{typed_ms}", "place": "Termiz", "items": "opium 3 kg powder"}
+    line = window.post("/new/seizure/line", {"name": "seized_at", "text": "now", "chosen": f"@{typed_ms}"}).json
+    assert line["spelt_out"] == when(typed_ms)
+    owner, address = re.search('data-owner="(.*?)"', window.get("/"))[1], "/new/seizure?draft=12"
+    window.post("/typed", {":owner": owner, ":key": address, ":back": address, **typed})
+    assert form_inputs(window.get(address))["seized_at"] == [when(typed_ms)]
+    record = window.send("/new/seizure", typed | {":began": 12}).removeprefix("/r/")
+    assert time_text(units.run("tosheva", "show", record)["fields"]["seized_at"]) == when(typed_ms)
+
+    question = units.write("karimov", "rfi", "new", "--to=imt-4", "Whose is the lorry?")
+    window.send(f"/r/{question}/step/delay", {"reason": "archive", "until": "2 days", ":until": f"@{typed_ms}"})
+    [delay] = (step for step in units.run("tosheva", "show", question)["steps"] if step["type"] == "delay")
+    assert time_text(delay["fields"]["until"]) == when(typed_ms + 2 * 86_400_000)
+
+
+def test_yesterdays_events_have_their_hour_unless_none_was_given(units: Units, window: Window) -> None:
+    for day in ("yesterday 23:47", "yesterday"):
+        fields = f"seized_at={day}", "region=UZ-SU", "items=opium 1 kg powder", "vehicles=75K917MA"
+        units.write("karimov", "add", "seizure", *fields)
+    yesterday = when(wall_ms() - 86_400_000)[:10]
+    story = window.get(window.send("/find", {"words": "75K917MA"}))
+    assert re.findall("<time>(.*?)</time>", story)[:2] == ["yesterday 23:47", yesterday]
+    assert "<small>yesterday 23:47</small>" in window.get("/?all=1")
