@@ -194,6 +194,44 @@ def test_card_is_above_a_dialog_and_only_the_open_one_is_read(units: Units, offi
     officer.click("#viewer button", "Back")
 
 
+def test_watch_rings_until_the_card_is_touched(units: Units, officer: Officer, kind: str) -> None:
+    if kind != "phone":
+        pytest.skip("it waits for the rings, and only a phone is on watch")
+    officer.go("location.assign('/')")
+    officer.do("run", "void (navigator.audioSession = {})")  # as Safari has it
+    officer.do("run", "document.querySelector('#waiting [data-watch=on]').click()")
+    assert officer.do("run", "navigator.audioSession.type") == "playback"
+    units.write("karimov", "alert", "send", "--to=imt-4", "--target=30X555AA", "A lorry with onions. " * 30)
+    officer.see("#alarms .targets", "30X555AA")
+    officer.go("location.assign('/cases')")  # the ringing outlasts a screen
+    officer.do("run", "void (window.buzzes = 0, navigator.vibrate = () => ++buzzes)")
+    until(lambda: officer.do("run", "buzzes") > 0, HANGS_S, "it rings again")
+    officer.click("#alarms .unfold")
+    count = officer.do("run", "buzzes")
+    assert officer.do("run", "new Promise(resolve => setTimeout(() => resolve(buzzes), 6000))") == count
+    assert officer.do("faults") == []
+    officer.click("#alarms .danger")
+    assert "onions" not in officer.see("#receipts p")
+    for address in ("/map", "/pocket"):
+        officer.go(f"location.assign({address!r})")
+        assert officer.do("faults") == []
+
+
+def test_form_takes_the_phones_position_and_spells_out_a_time(officer: Officer, kind: str) -> None:
+    if kind != "phone":
+        pytest.skip("only a phone has a position")
+    officer.go("location.assign('/new/intel')")
+    position = "{ coords: { latitude: 38.2712, longitude: 67.95, accuracy: 12.3 } }"
+    officer.do("run", f"void (navigator.geolocation.getCurrentPosition = found => found({position}))")
+    officer.click("#writing summary")
+    officer.click("[data-locate]")
+    officer.see(".reading", "4 km from Denov")
+    assert officer.value("[name=position]") == "38.27120, 67.95000"
+    officer.fill("[name=activity_at]", "yesterday 23:47")
+    officer.do("press", "Tab")
+    until(lambda: officer.value("[name=activity_at]").startswith("20"), HANGS_S, "the day is spelt out")
+
+
 def test_restart_of_the_station_loses_no_text_reader_or_photo(
     units: Units, station: Station, officer: Officer, tmp_path: Path
 ) -> None:

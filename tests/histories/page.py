@@ -10,9 +10,9 @@ from tests.support.page_world import serving_officer
 
 # These screens show only what records say now. The others also show corrections, remarks and proposals.
 CURRENT_SCREENS = ("/custody", "/cases", "/picture", "/picture/preview", "/picture/report", "/network", "/review")
-OTHER_SCREENS = ("/", "/frame", "/board", "/handover")
-RECORD_SCREENS = ("/r/{id}", "/r/{id}/correct", "/r/{id}/update", "/r/{id}/paper", "/r/{id}/new/{type}")
-SEARCH_SCREENS = ("/found/{token}", "/found/{token}/new/{type}", "/links/{token}")
+OTHER_SCREENS = ("/", "/frame", "/board", "/handover", "/map")
+RECORD_SCREENS = ("/r/{id}", "/r/{id}/correct", "/r/{id}/update", "/r/{id}/paper", "/r/{id}/new/{type}", "/r/{id}/map")
+SEARCH_SCREENS = ("/found/{token}", "/found/{token}/new/{type}", "/links/{token}", "/found/{token}/map")
 WITHOUT_RECORDS = (
     "/new/{type}",
     "/import",
@@ -72,7 +72,7 @@ def _check_subject(outputs, window, read, word):
     """Look a person or plate up, which may have been corrected away, and draw its chart."""
     address = window.send("/find", {"words": word})
     token = re.search(r"/found/([^/?]+)", address)[1]
-    for path in (address, f"/found/{token}?list=1", f"/found/{token}/new/alert"):
+    for path in (address, f"/found/{token}?list=1", f"/found/{token}/new/alert", f"/found/{token}/map"):
         read(path)
     chart = read(window.send("/links", {"entity": f"{'Person' if ' ' in word else 'Vehicle'}:{word}"}))
     has_label = "retracted" in chart.lower()

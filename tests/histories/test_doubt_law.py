@@ -94,6 +94,9 @@ COMMANDS = {
 SCREENS = {
     "/found/{token}": ["/found/{plate}", "/found/{word}", "/found/{all}"],
     "/found/{token}/new/{type}": ["/found/{plate}/new/alert"],
+    "/found/{token}/map": ["/found/{plate}/map"],
+    "/r/{id}/map": ["/r/{case}/map"],
+    "/map": ["/map"],
     "/links/{token}": ["/links/{chart}"],
     "/new/{type}": ["/new/alert"],
     "/r/{id}": ["/r/{case}", "/r/{hidden}", "/r/{seen}"],

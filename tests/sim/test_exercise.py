@@ -11,6 +11,7 @@ from typing import TextIO
 
 import pytest
 
+from node.api.row_state import is_in_force
 from node.app.network.local_nodes import until
 from node.cli import main
 from node.cli.parsing.arguments import Parser
@@ -58,6 +59,8 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
     assert "Every node has both comments" in story
     seat, search = (line for line in next_steps.splitlines() if line.startswith("   . ") or " find " in line)
     subprocess.run(["sh", "-ec", f"{seat}\n{search}"], cwd=ROOT, capture_output=True, check=True)
+    alerts = subprocess.check_output([*command[:3], "--home", kept / "oct", "alert", "list", "--json"], cwd=ROOT)
+    assert not any(map(is_in_force, json.loads(alerts)["rows"])), "the story says that the search is over"
     shown = json.loads(done.stdout)
     assert set(shown) == {
         "nodes", "entries", "records", "conflicts", "same", "roots", "converged", "audit", "seconds",

@@ -187,6 +187,11 @@ def is_kind(word: str) -> bool:
     return _KINDS.get(word) in ("oblast", "gorod", "rayon")
 
 
+def means_region(word: str) -> bool:
+    """Return True if a folded word only means "region"."""
+    return _KINDS.get(word) == "oblast"
+
+
 @lru_cache(1 << 12)
 def concept_token(concept: str) -> str:
     """Return the token that stands for a concept in the search index. It is not a word that people write."""

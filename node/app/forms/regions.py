@@ -44,7 +44,7 @@ def find_regions(place: str) -> list[str]:
     if (region := region_of(last_part)) and (region != UNKNOWN_REGION or last_part == place):
         return [region]
     known_codes = set(region_codes())
-    candidates = [codes for names in _places_named(place) if (codes := _regions_of(names) & known_codes)]
+    candidates = [codes for names in list_places_named(place) if (codes := _regions_of(names) & known_codes)]
     return sorted(set.intersection(*candidates) or set.union(*candidates)) if candidates else []
 
 
@@ -62,7 +62,7 @@ def _regions_of(names: Sequence[str]) -> set[str]:
     return {name.partition("/")[0] for name in names}
 
 
-def _places_named(place: str) -> list[Sequence[str]]:
+def list_places_named(place: str) -> list[Sequence[str]]:
     """Return, for each name in a text, the gazetteer's concepts that it may stand for."""
     candidates: list[Sequence[str]] = []
     for part in place.split(","):

@@ -174,5 +174,4 @@ def _write(path: Path, device: PairedDevice) -> None:
 
 
 def _delete(device_file: Path) -> None:
-    delete_durably(device_file)
-    delete_durably(ring_path(device_file))
+    delete_durably(device_file, ring_path(device_file))

@@ -19,11 +19,12 @@ class PointMap(NamedTuple):
 
 
 def draw_point_map() -> PointMap:
-    regions = [" ".join("{:g},{:g}".format(*_project(*point)) for point in outline) for outline in region_outlines()]
-    towns = [(town.name, *_project(float(town.longitude), float(town.latitude))) for town in list_towns()]
-    (west, north), (east, south) = _project(55.7, 45.8), _project(73.5, 36.9)
+    regions = [" ".join("{:g},{:g}".format(*project(*point)) for point in outline) for outline in region_outlines()]
+    towns = [(town.name, *project(float(town.longitude), float(town.latitude))) for town in list_towns()]
+    (west, north), (east, south) = project(55.7, 45.8), project(73.5, 36.9)
     return PointMap(f"{west:g} {north:g} {east - west:g} {south - north:g}", _NARROWING, regions, towns)
 
 
-def _project(longitude: float, latitude: float) -> tuple[float, float]:
+def project(longitude: float, latitude: float) -> tuple[float, float]:
+    """Return a point in the units of `PointMap`."""
     return round(longitude * _NARROWING * 100, 1), round(-latitude * 100, 1)

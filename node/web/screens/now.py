@@ -1,9 +1,12 @@
 """The first screen: what needs this unit, and what came since the officer last looked."""
 
-from typing import Final
+from collections import Counter
+from collections.abc import Sequence
+from typing import Final, NamedTuple
 
 from starlette.responses import Response
 
+from node.api.calls.news import IMPORTED_ROWS_MIN, NewsGroup
 from node.api.calls.seizures import StatsRequest
 from node.api.request import send
 from node.app.core.interaction import notify
@@ -12,13 +15,14 @@ from node.app.forms.points import describe_vicinity
 from node.app.reading.lapsing_alerts import warn_of_lapsing_alerts
 from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.teamwork.decisions import load_decisions
-from node.app.teamwork.inbox import load_inbox, mark_read
+from node.app.teamwork.inbox import InboxRow, load_inbox, mark_read
 from node.app.teamwork.news import reader_list_notices
 from node.app.teamwork.waiting import ScreenLimits, count_unlisted_duties
 from node.system.clock import wall_ms
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
 from node.text.labels import type_label
+from node.text.record_state import has_ended, listed_time_ms, sender_name
 from node.web.core.request import PageCall, Responder
 from node.web.core.unsent import TypedForm
 from node.web.screens.alarms import load_cards
@@ -26,6 +30,13 @@ from node.web.screens.hit_cards import hit_cards, mark_hits_seen
 from node.web.screens.picture import figures
 from protocol import list_limits
 from protocol.limits import SEQ_MAX
+
+
+class ImportLine(NamedTuple):
+    unit: str
+    file_name: str
+    record_count: int
+    time_ms: int  # 0 if the node has only counted its records
 
 
 def now(call: PageCall) -> Response:
@@ -57,7 +68,9 @@ def now(call: PageCall) -> Response:
     call.shift.waiting_unlisted = count_unlisted_duties(inbox.unlisted_work)
     others = [*(row for row in settled if not row["steps"]), *(row for _name, row in inbox.watched), *inbox.others]
     shown_others = others[: None if call.part("all") else len(others) - len(inbox.others) + list_limits.PAGE_NEWS]
-    work = inbox.unlisted_work
+    work, news = inbox.unlisted_work, _list_news(shown_others, inbox.groups, is_brief=limits is not None)
+    unlisted_count = len(others) - len(shown_others) + inbox.unlisted
+    unlisted_count += sum(group["count"] for group in inbox.groups if not _is_imported(group))
     return call.screen(
         "now",
         alert_cards=cards,
@@ -76,7 +89,7 @@ def now(call: PageCall) -> Response:
         awaited=cut_list(
             inbox.awaited, limits.own if limits else None, unlisted=work["awaited_alerts"] + work["awaited_questions"]
         ),
-        others=CutList(shown_others, len(others) + inbox.unlisted + sum(group["count"] for group in inbox.groups)),
+        others=CutList(news, len(news) + unlisted_count),
     )
 
 
@@ -88,6 +101,32 @@ def mark_seen(call: PageCall) -> Response:
         mark_hits_seen(call, node)
     mark_read(call.session, status, inbox, up_to=call.number("cursor"))
     return call.go("/")
+
+
+def _list_news(rows: Sequence[InboxRow], groups: Sequence[NewsGroup], *, is_brief: bool) -> list[InboxRow | ImportLine]:
+    """Return the lines under "New", the latest first. With `is_brief`, the new records of an import are one line."""
+    lines: list[tuple[int, InboxRow | ImportLine]] = []
+    imported: dict[tuple[str, str], list[InboxRow]] = {}
+    counts = Counter[tuple[str, str]]()
+    for group in filter(_is_imported, groups):
+        counts[sender_name(group), group["import_file"]] += group["count"]
+    for row in rows:
+        if is_brief and (file_name := row.get("import_file")) and not (row["steps"] or has_ended(row)):
+            imported.setdefault((sender_name(row), str(file_name)), []).append(row)
+        else:
+            lines.append((listed_time_ms(row), row))
+    for origin in {**imported, **counts}:
+        own_rows = imported.get(origin, [])
+        if len(own_rows) < IMPORTED_ROWS_MIN and not counts[origin]:
+            lines += [(listed_time_ms(row), row) for row in own_rows]
+        else:
+            time_ms = max((row["time_ms"] for row in own_rows), default=0)
+            lines.append((time_ms, ImportLine(*origin, len(own_rows) + counts[origin], time_ms)))
+    return [line for _time_ms, line in sorted(lines, key=lambda line: -line[0])]
+
+
+def _is_imported(group: NewsGroup) -> bool:
+    return bool(group["import_file"]) and not group["cause"]
 
 
 def _screen_limits() -> ScreenLimits:

@@ -1,5 +1,33 @@
 // The map on which a point is picked. A first click shows the surroundings, and a second one picks the point.
+const POSITION_WAIT_MS = 60_000; // without the internet, a phone is slow to find its satellites
 const NEAR_DEGREES = 1.2; // of latitude, that the closer view shows
+
+function fill(field, text) {
+  field.value = text;
+  for (const type of ["input", "change"]) field.dispatchEvent(new Event(type, { bubbles: true }));
+}
+
+// "Use my position". Under the place, it first fetches the position's own question from among the folded ones.
+for (const button of document.querySelectorAll("[data-locate]")) {
+  button.addEventListener("click", () => {
+    const field = button.form.elements[button.dataset.locate];
+    const question = field.closest(".question");
+    if (!question.contains(button)) {
+      button.closest(".question").after(question);
+      button.parentElement.remove();
+    }
+    const { dataset: texts, lastElementChild: status } = question.querySelector(".locate");
+    const before = field.value;
+    const found = ({ coords }) => {
+      const isWanted = field.isConnected && field.value === before; // the officer may have typed a point meanwhile
+      if (isWanted) fill(field, `${coords.latitude.toFixed(5)}, ${coords.longitude.toFixed(5)}`);
+      status.textContent = isWanted ? texts.found.replace("{metres}", Math.ceil(coords.accuracy)) : "";
+    };
+    status.textContent = texts.waiting;
+    const options = { enableHighAccuracy: true, timeout: POSITION_WAIT_MS };
+    navigator.geolocation.getCurrentPosition(found, () => (status.textContent = texts.failed), options);
+  });
+}
 
 for (const map of document.querySelectorAll(".point-map svg")) {
   const field = map.closest(".question").querySelector("[type=text]");
@@ -23,7 +51,6 @@ for (const map of document.querySelectorAll(".point-map svg")) {
     const height = NEAR_DEGREES * 100;
     if (back.hidden) return show([x - (height * aspect) / 2, y - height / 2, height * aspect, height].join(" "));
     pin.setAttribute("d", `M${x} ${y}h0`);
-    field.value = `${(-y / 100).toFixed(4)}, ${(x / 100 / narrowing).toFixed(4)}`;
-    for (const type of ["input", "change"]) field.dispatchEvent(new Event(type, { bubbles: true }));
+    fill(field, `${(-y / 100).toFixed(4)}, ${(x / 100 / narrowing).toFixed(4)}`);
   });
 }

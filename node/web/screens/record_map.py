@@ -1,0 +1,109 @@
+"""The map of a plate, phone or person, of a case, and of the last 24 hours."""
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple
+
+from starlette.responses import Response
+
+from node.api.calls.rows import EntryView
+from node.api.incomplete import Claim
+from node.app.analysis.dossier import load_dossier
+from node.app.analysis.places import LAST_DAY_WORDS, MapLine, find_last_day, list_map_lines
+from node.app.cases.case_file import load_case_file
+from node.app.cases.listing import case_title
+from node.app.reading.freshness import check_freshness
+from node.app.reading.linked import load_linked
+from node.app.records.show import load_entry
+from node.app.subjects.events import RecordEvent, describe_event
+from node.text.cut_list import CutList
+from node.text.i18n import _
+from node.web.core.record_map import draw_record_map
+from node.web.core.request import PageCall, Responder
+from protocol import list_limits
+
+
+class ShownLine(NamedTuple):
+    line: MapLine
+    number: int  # 0 if it has no point of its own
+    event: RecordEvent | None  # None for an import
+    caveat: str
+
+
+def subject_map(call: PageCall) -> Response:
+    """Show the records of the plate, phone or person that a search names."""
+    words, back = call.shift.searches.get(call.part("token")) or "", f"/found/{call.part('token')}"
+    with call.reading() as node:
+        dossier = load_dossier(call.session, node, words)
+        check_freshness(call.session, node)
+    if dossier is None:
+        return call.go(back)
+    caveats = {event.row["id"]: event.caveat for event in dossier.events}
+    lines = list_map_lines(event.row for event in dossier.events)
+    return _show_map(call, lines, caveats, heading=dossier.subject.text, back=back, words=words)
+
+
+def case_map(call: PageCall) -> Response:
+    """Show the records of a case. The screen of any other record says why it has no map."""
+    back = f"/r/{call.part('id')}"
+    with call.reading() as node:
+        case = load_entry(call.session, node, call.part("id"), asks_purpose=False).entry
+        if case is None or case["type"] != "case" or case.get("masked") or "summary" not in case:
+            return call.go(back)
+        case_file = load_case_file(call.session, node, case)
+    caveats = dict.fromkeys(case_file.by_name_ids, _("name only"))
+    lines = list_map_lines(case_file.records)
+    return _show_map(call, lines, caveats, heading=case_title(case), back=back, remarks=case_file.gaps, tab="/cases")
+
+
+def last_day_map(call: PageCall) -> Response:
+    """Show what has happened in the last 24 hours."""
+    with call.reading() as node:
+        rows, unlisted_count = find_last_day(call.session, node)
+        check_freshness(call.session, node)
+    lines, remarks = list_map_lines(rows, joins_imports=True), [CutList(rows, len(rows) + unlisted_count).sentence]
+    values = {"heading": _("The last 24 hours"), "back": "/", "remarks": [*filter(None, remarks)], "tab": "/"}
+    return _show_map(call, lines, {}, is_brief=True, last_day_words=LAST_DAY_WORDS, **values)
+
+
+def _show_map(
+    call: PageCall, lines: Sequence[MapLine], caveats: Mapping[str, str], *, is_brief: bool = False, **values: object
+) -> Response:
+    """Show one page of the lines, by default the latest. With `is_brief`, their rows lack the texts."""
+    single_ids = [line.rows[0]["id"] for line in lines if not line.import_file and line.places[0]]
+    numbers = {id_: number for number, id_ in enumerate(single_ids, 1)}
+    page = int(call.part("page")) if re.fullmatch("[0-9]{1,6}", call.part("page")) else 0
+    page = min(page, max(0, len(lines) - 1) // list_limits.PAGE_MAP_LINES)
+    end = len(lines) - page * list_limits.PAGE_MAP_LINES
+    start = max(0, end - list_limits.PAGE_MAP_LINES)
+    rows: dict[str, EntryView] = {line.rows[0]["id"]: line.rows[0] for line in lines[start:end] if not line.import_file}
+    if is_brief:
+        with call.reading() as node:
+            rows = {row["id"]: row for row in load_linked(call.session, node, rows)}
+    shown = []
+    for line in lines[start:end]:
+        id_ = line.rows[0]["id"]
+        if line.import_file:
+            shown.append(ShownLine(line, 0, None, ""))
+        elif id_ in rows:  # or it was erased just now
+            shown.append(ShownLine(line, numbers.get(id_, 0), describe_event(rows[id_]), caveats.get(id_, "")))
+    numbered = {row.number: row.line.places[0] for row in shown if row.line.places[0] and row.number}
+    imported = [pair for row in shown if row.event is None for pair in zip(row.line.rows, row.line.places, strict=True)]
+    call.session.coverage.claims(Claim.ALL)  # the screen counts the records that it cannot place
+    return call.screen(
+        "record_map",
+        renews=sum(len(line.rows) for line in lines) <= list_limits.PAGE_MAP_RENEWED,
+        drawing=draw_record_map(numbered, [(row["id"], place) for row, place in imported if place]),
+        lines=CutList(shown, len(shown) + len(lines) - (end - start)),
+        unplaced_count=sum(place is None for line in lines for place in line.places),
+        page=page,
+        has_earlier=start > 0,
+        **values,
+    )
+
+
+ADDRESSES: Final[dict[str, Responder]] = {
+    "GET /map": last_day_map,
+    "GET /found/{token}/map": subject_map,
+    "GET /r/{id}/map": case_map,
+}

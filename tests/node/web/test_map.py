@@ -1,0 +1,121 @@
+"""Records on the map: where each is put, and the screens of a plate, a case and the last 24 hours."""
+
+import re
+from collections.abc import Iterator
+from itertools import combinations
+
+import pytest
+
+from node.app.analysis.places import MapPlace, find_place
+from node.app.forms.points import list_towns
+from node.reports.map import MAP_REGIONS
+from node.system.clock import wall_ms
+from node.web.core.record_map import HEIGHT_PX, WIDTH_PX, draw_record_map
+from protocol import list_limits
+from protocol.zone import written
+from tests.support.page_world import Units, Window, running_units, serving
+
+POINT = {"latitude": "38.27", "longitude": "67.90"}
+
+
+@pytest.mark.parametrize(
+    ("fields", "expected"),
+    [
+        ({"position": POINT, "place": "Termiz", "region": "UZ-SU"}, "position the centre of Denov"),
+        ({"area": {"point": POINT}}, "position the centre of Denov"),
+        ({"place": "Boysun posti", "region": "UZ-SU"}, "town Boysun"),
+        ({"place": "в Термезе"}, "town Termiz"),
+        ({"address": "Termiz, A. Navoiy ko‘chasi 12", "region": "UZ-SU"}, "town Termiz"),
+        ({"place": "Jizzaxda", "region": "UZ-JI"}, "town Jizzax"),
+        ({"place": "Samarqand, Urgut", "region": "UZ-SA"}, "town Urgut"),
+        ({"place": "Самаркандская область", "region": "UZ-SA"}, "region Samar"),
+        ({"place": "Toshkent", "region": "UZ-TO"}, "region T"),
+        ({"place": "Termiz-Denov yo‘li", "region": "UZ-SU"}, "region Surxondaryo"),
+        ({"place": "Termiz, Denov", "region": "UZ-SU"}, "region Surxondaryo"),
+        ({"place": "Termiz", "region": "UZ-SA"}, "region Samar"),
+        ({"position": {"latitude": "x"}, "place": 7, "region": "UZ-SU"}, "region Surxondaryo"),
+        ({"position": {"latitude": "4.6", "longitude": "-74.1"}, "region": "UZ-SU"}, ""),
+        ({"place": "nowhere", "region": "TJ-DU"}, ""),
+        ({"region": ["UZ-SU"], "area": "x"}, ""),
+    ],
+)
+def test_record_is_placed_by_position_then_town_then_region(fields: dict[str, object], expected: str) -> None:
+    place = find_place(fields)
+    assert f"{place.source} {place.name}".startswith(expected) if expected else place is None
+
+
+def test_every_town_and_region_has_its_place() -> None:
+    for town in list_towns():
+        assert {find_place({"place": name, "region": town.region}).name for name in town.names} == {town.name}
+    assert all(find_place({"region": code}) for code in MAP_REGIONS)
+
+
+@pytest.mark.parametrize("spread", [0, 0.01, 0.15])
+def test_no_number_covers_another_or_leaves_the_map(spread: float) -> None:
+    numbers = range(list_limits.PAGE_MAP_LINES)
+    places = {number: MapPlace("town", 38 + number % 7 * spread, 60 + number * spread, "") for number in numbers}
+    labels = [pin.label for pin in draw_record_map(places, []).pins]
+    assert all(10 < x < WIDTH_PX - 10 and 10 < y < HEIGHT_PX - 10 for x, y in labels)
+    assert all(max(abs(a[0] - b[0]), abs(a[1] - b[1])) > 22 for a, b in combinations(labels, 2))
+
+
+@pytest.fixture
+def night(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Units, Window]]:
+    with running_units(tmp_path_factory.mktemp("map"), 1) as units, serving(units) as served:
+        served.window.enter()
+        yield units, served.window
+
+
+def pins(screen: str) -> list[tuple[str, str, str]]:
+    return re.findall(r'class="pin (\w+)" id="pin-(\d+)" href="/r/(\w+)"', screen)
+
+
+@pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
+def test_points_are_numbered_in_order_of_time(night: tuple[Units, Window], monkeypatch: pytest.MonkeyPatch) -> None:
+    units, window = night
+
+    def seize(hours: int, *fields: str) -> str:
+        common = "region=UZ-SU", f"items=opium {hours} kg powder", "vehicles=75K917MA"
+        at = written(wall_ms() - hours * 3_600_000)
+        return units.write("karimov", "add", "seizure", f"seized_at={at}", *common, *fields)[:20]
+
+    by_town, old = seize(5, "place=Boysun"), seize(100, "place=Termiz")
+    by_position = seize(9, "position.latitude=38.3", "position.longitude=67.9")
+    sealed, retracted = seize(2, "--to=imt-4", "--yes"), seize(3, "place=Denov")
+    marked = seize(4, "place=Sherobod", "handling.tlp=AMBER")
+    units.write("karimov", "retract", retracted, "A mistake")
+    units.write("karimov", "add", "vehicle", "plate=75K917MA")
+    table = units.folder / "cars.csv"
+    table.write_text("plate\n" + "".join(f"01A{number}BC\n" for number in range(100, 130)))
+    units.run("karimov", "import", str(table), "--type=vehicle", "--yes")
+    entries = units.run("tosheva", "status")["records"]
+
+    plate_map = window.get(
+        re.search('id="map" href="(.*?)"', window.get(window.send("/find", {"words": "75K917MA"})))[1]
+    )
+    expected = [("town", old), ("position", by_position), ("town", by_town), ("region", sealed)]
+    assert pins(plate_map) == [(source, str(number), id_) for number, (source, id_) in enumerate(expected, 1)]
+    assert "Records that are not on the map: 2" in plate_map
+    assert "by the town: Boysun" in plate_map
+
+    last_day = window.get("/map")
+    assert [id_ for _source, _number, id_ in pins(last_day)] == [by_position, by_town, sealed]
+    assert (last_day.count("oct imported cars.csv; records: 30"), "01A100BC" in last_day) == (1, False)
+    assert ('action="/purpose"' in last_day, "Sherobod" in last_day) == (True, False)
+    assert marked in window.get(window.send("/purpose", {"why": "case 7", ":back": "/map"}))
+    assert units.run("tosheva", "status")["records"] == entries, "nothing that is derived is signed"
+
+    news = window.get("/").partition('id="news"')[2]
+    assert (news.count("oct imported cars.csv; records: 30"), "01A129BC" in news) == (1, False)
+    assert "01A129BC" in window.get("/?all=1")
+
+    case = units.write("tosheva", "add", "case", "title=Onions", "status=open")
+    for record in (by_town, old):
+        units.write("tosheva", "link", record, case, "--relation=part_of")
+    assert [id_ for *_rest, id_ in pins(window.get(f"/r/{case}/map"))] == [old, by_town]
+    monkeypatch.setattr(list_limits, "PAGE_MAP_LINES", 1)
+    latest, earlier = (window.get(f"/r/{case}/map?page={page}") for page in ("x", "99"))
+    assert (pins(latest), pins(earlier)) == ([("town", "2", by_town)], [("town", "1", old)])
+    assert "shown: 1 of 2" in latest
