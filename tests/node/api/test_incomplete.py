@@ -79,7 +79,7 @@ def test_answer_without_a_count_of_its_own_keeps_its_shape():
     assert with_lacking("show", {}, coming=None) == with_missing("show", {}, 0, "") == {}
 
 
-@pytest.mark.parametrize(("op", "is_doubted"), [("find", True), ("record", False), ("status", False), ("hits", False)])
+@pytest.mark.parametrize(("op", "is_doubted"), [("find", True), ("record", False), ("status", False), ("watch", False)])
 def test_only_what_a_person_reads_from_the_ledger_is_doubted(op, is_doubted):
     assert isinstance(with_lacking(op, {}, coming=NOTES["coming"]), Partial) == is_doubted
     assert depends_on_coming(op) == is_doubted
@@ -118,3 +118,8 @@ def test_status_describes_gaps_without_being_doubted_for_them():
     coverage = doubting("masked")
     coverage.add_answer("status", dict(ANSWERS["not_heard"]))
     assert list(coverage.reasons()) == ["masked"]
+
+
+def test_list_of_members_needs_no_index_and_an_empty_answer_stays_empty():
+    assert not depends_on_coming("who")
+    assert with_lacking("wanted", None, coming=NOTES["coming"]).value is None
