@@ -237,11 +237,12 @@ def test_of_two_cutoffs_at_one_seq_the_smaller_id_counts_as_at_the_nodes(last_id
     assert judgement.cutoffs[officer].id == b"a" * 32
 
 
-def test_keys_certified_by_an_admin_of_two_agencies_are_no_strangers():
-    world = World({})
-    for agency in ("mia", "iib"):
-        world.log(agency).certify("admin", "admin", agency)
-        world.log("admin").certify(f"officer of {agency}", "officer", agency)
+def test_keys_certified_by_an_admin_who_has_other_ranks_too_are_no_strangers():
+    world, numbers = World({}), range(12)
+    for number in numbers:
+        for agency, rank in (("mia", "admin"), ("mia", "officer"), ("iib", "officer")):
+            world.log(agency).certify(f"admin {number}", rank, agency)
+        world.log(f"admin {number}").certify(f"officer {number}", "officer", "mia")
     entries = [entry for log in world.logs.values() for entry in log.entries()]
     named = ever_named(CHARTER, [HeldAct(entry.key, entry.seq, entry.id, (), entry.body) for entry in entries])
-    assert named >= {key("officer of mia").public, key("officer of iib").public}
+    assert named >= {key(f"officer {number}").public for number in numbers}

@@ -15,7 +15,7 @@ from protocol.acts import Certify, encode_act
 from protocol.body import encode_step
 from sim.machines.founding import key_of
 from tests.support.changing_ledger import ChangingLedger
-from tests.support.news_world import MINE, NAME, OTHER, World, record
+from tests.support.news_world import MINE, NAME, OTHER, ROOT, World, record
 
 
 class Exhibit:
@@ -109,3 +109,16 @@ def test_receiver_still_awaits_an_exhibit_that_its_own_registrar_erases() -> Non
     world.step(world.mia, record, "give", to="scc")
     steps = step_operations(world.ledger, world.index.steps_of(record))
     assert len(list_custodies(document, steps, receivers, None)) == 2
+
+
+@pytest.mark.parametrize(("for_unit", "new_holder"), [("hq", "imt-4"), ("elsewhere", "hq")])
+def test_coordinator_hands_on_only_for_the_unit_that_holds_the_exhibit(
+    exhibit: Exhibit, for_unit: str, new_holder: str
+) -> None:
+    coordinator = key_of(NAME, "coordinator")
+    for key, unit, roles in ((coordinator, "post", ("coordinator",)), (OTHER, "away", ())):  # nobody is left at hq
+        certificate = Certify(key.public, "officer", "a name", "scc", unit, roles)
+        exhibit.world.write(ROOT, ("act", encode_act(certificate)), hour=1)
+    give = encode_step(exhibit.id, "give", {"to": "imt-4", "for_unit": for_unit})
+    exhibit.take(MINE, exhibit.world.write(coordinator, ("step", give), hour=2)[0].hex())
+    assert holder(exhibit.row()) == new_holder

@@ -299,3 +299,12 @@ def test_proposal_merges_the_words_of_its_drugs_only_together_with_the_drugs() -
     proposal = history.amend(agency="scc", **with_words(item("a", 1), item("b", 2)))
     history.amend(**with_words(item("a", 1), item("c", 3)))
     assert history.with_proposal(proposal).keys() == {ITEMS}
+
+
+@pytest.mark.parametrize("number", range(4))
+def test_of_several_removals_a_conflict_names_the_one_with_the_smallest_id(number: int) -> None:
+    history = History(number, suspects=["Karimov Olim", "B"])
+    removals = [history.amend(suspects=["B"]) for _ in range(4)]
+    history.amend(suspects=["Karimov Olimjon", "B"])
+    elements = history.document().merged["suspects"].elements
+    assert [option.op for _path, options in elements for option in options if option.value is None] == [min(removals)]

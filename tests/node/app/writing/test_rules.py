@@ -284,3 +284,20 @@ def test_difference_that_a_form_has_shown_is_not_shown_again_before_signing(town
         show_difference(session, target, values)
         preview(session, [read_step(session, target, "amend", {"set": values})])
     assert "".join(capsys.readouterr()).count("Old") == 2
+
+
+def test_addressee_outside_a_reader_list_is_let_in_once_the_writer_agrees(town):
+    town.ok("readers shamol --add Saidov --yes", "Karimov")
+    asked = in_person(town, "add rfi to=scc-hq urgency=urgent question=Whosetruck --to shamol")
+    assert "added to the readers" in asked
+    assert len(town.json("find Whosetruck", "Tosheva")["hits"]) == 1
+
+
+def test_import_that_corrects_a_row_does_not_compare_it_with_other_units_reports_again(town):
+    seize(town, "Tosheva", "2015-05-01 10:00")
+    Path("key.toml").write_text('[options]\nkey = "no"\n')
+    for month in ("06", "05"):
+        Path("rows.csv").write_text(f"no;Дата;Область;Вид;Вес, кг\n7;2015-{month}-01 10:00;Сурхандарья;героин;5\n")
+        imported = town.ok("import rows.csv --map key.toml --source register --yes", "Karimov")
+    assert "corrected: 1" in imported
+    assert TWIN not in imported
