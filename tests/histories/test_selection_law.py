@@ -12,7 +12,6 @@ import re
 import time
 from collections import Counter
 from contextlib import chdir, contextmanager, nullcontext
-from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from itertools import pairwise
 from pathlib import Path
@@ -21,16 +20,21 @@ from unittest.mock import patch
 import pytest
 from python_calamine import CalamineWorkbook
 
+import hamkor
+from ledger.search.reviews import day_of
 from node.app.tables.export_formats import FORMATS
+from node.system.clock import wall_ms
+from tests.histories.officers import PASSPHRASE
 from tests.histories.protected_history import OTHER, UNITS
 from tests.histories.shifts import running, unlocked
+from tests.support.past import DAY_MS
 from tests.support.sealed_town import Town
 
 DRUGS = ("heroin", "opium", "cocaine")
 PLACES = ("Boysun", "Termiz", "Denov", "Xiva", "Urganch")
 FILTERS = ("region:UZ-SU", "agency:mia", "since:2026-03-03", "substance:opium", "region:UZ-XO until:2026-03-02")
 PURPOSE = "--why 'case 7'"
-_LATER_NS = 120 * 86_400 * 10**9
+_AGE_NS = 120 * DAY_MS * 10**6
 # The keys of `export --json` that count records which `stats` has and the file lacks.
 _LEFT_OUT = ("left_out", "sealed_left_out", "plain_left_out", "unreviewed_left_out")
 
@@ -41,20 +45,23 @@ class SeizureHistory:
     def __init__(self, seed, count):
         self.draw, self.town, self.lines = random.Random(seed), Town(), []
         self.owners, self.overdue, self.erased = {}, set(), set()
+        self.overdue_share = 0.25 if seed % 3 else 0  # without any, a table has no excuse to differ
         self.town.found()
         for _ in range(count):
             self.seize()
         for record in self.draw.sample([*self.owners], count):
-            self.draw.choice([self.correct, self.comment, self.comment, self.retract, self.erase])(record)
+            self.draw.choice([self.correct, self.comment, self.comment, self.retract])(record)
+        self.erase(self.draw.choice([record for record, owner in self.owners.items() if owner == "Karimov"]))
 
     def write(self, line, officer):
         """Type a command. It may be refused, for instance if it would reveal a sealed record."""
         status, out, err = self.town.run(f"{line} --json", officer)
         self.lines.append(f"{officer}: {line}: {status} {out[:80]} {err[-200:] if status else ''}")
+        assert status in (0, 2), self.lines[-1]
         return json.loads(out) if status == 0 else None
 
     def report(self, officer):
-        draw, is_overdue = self.draw, self.draw.random() < 0.25
+        draw, is_overdue = self.draw, self.draw.random() < self.overdue_share
         only_karimov = "--to Karimov" if officer == "Tosheva" else "handling.tlp=RED --to Tosheva"
         fields = [
             f"seized_at=2026-03-0{draw.randint(1, 4)}T1{len(self.owners) % 10}:00 place={draw.choice(PLACES)}",
@@ -66,7 +73,7 @@ class SeizureHistory:
             ),
             "position.latitude=38.41 position.longitude=67.96" * (draw.random() < 0.9),
             f"vehicles=01Z{len(self.owners):03}ZZ",
-            f"handling.review_at={datetime.now(UTC) + timedelta(days=3):%F}" * is_overdue,
+            f"handling.review_at={day_of(wall_ms() + 3 * DAY_MS)}" * is_overdue,
             draw.choice(["", "", "handling.tlp=AMBER", "--to mia-hq,scc-hq", only_karimov]),
         ]
         written = self.write(f"add seizure {' '.join(fields)} --yes", officer)
@@ -96,9 +103,9 @@ class SeizureHistory:
         self.write(f"retract {record} mistaken --keep-text", self.owners[record])
 
     def erase(self, record):
-        officer = self.owners[record]
-        if all(self.write(f"erase {record} --reason unfounded --yes", key) for key in (officer, UNITS[officer][:3])):
-            self.erased.add(record)
+        for key in ("Karimov", "mia"):
+            assert self.write(f"erase {record} --reason unfounded --yes", key), self.lines[-1]
+        self.erased.add(record)
 
     def read(self, line):
         status, out, err = self.town.run(f"{line} --key Karimov.key --json")
@@ -107,9 +114,10 @@ class SeizureHistory:
 
 
 @contextmanager
-def when_reviews_are_overdue():
+def some_months_ago():
+    """Turn the clock back for writing. For reading, the node's other processes would keep the real time."""
     now_ns = time.time_ns
-    with patch.object(time, "time_ns", lambda: now_ns() + _LATER_NS):
+    with patch.object(time, "time_ns", lambda: now_ns() - _AGE_NS):
         yield
 
 
@@ -218,6 +226,16 @@ def compare_feed(history, purpose, statistics):
     yield from compare(f"the feed {purpose}", totals, statistics, sum(row["cause"] == "unreviewed" for row in rows))
 
 
+def compare_library(query, purpose, statistics):
+    client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE, why="case 7" if purpose else "")
+    words = query.replace("'", "")
+    rows, name = client.find(f"type:seizure {words}"), f"the library, {query} {purpose}"
+    totals = add_up([items_of(row["fields"]) for row in list_counting(rows, "status")], query)
+    yield from compare(name, totals, statistics, rows.doubts.get("unreviewed", 0))
+    grams = {row["key"]: row["mass_g"] for row in client.stats(words)}
+    yield from compare(f"{name}, its statistics", +Counter(seizures=statistics["seizures"], **grams), statistics, 0)
+
+
 def list_differences(history, queries):
     """Every format gets some of the queries, and the two ways to select get them all."""
     other_formats = [format_ for format_ in FORMATS if format_ not in ("jsonl", "unodc")]
@@ -227,6 +245,7 @@ def list_differences(history, queries):
         for format_ in ("jsonl", "unodc", other_formats[number % len(other_formats)]):
             for sealed in ("--sealed", ""):
                 yield from compare_table(history, query, f"{purpose} {sealed}", format_, statistics)
+        yield from compare_library(query, purpose, statistics)
         if not query:
             yield from compare_feed(history, purpose, statistics)
 
@@ -246,14 +265,11 @@ def test_every_output_adds_up_to_the_statistics_or_says_why_not(seed, tmp_path):
     if seed == 1:  # continuous integration has little time
         queries = queries[1:4] + queries[6:9]
     with chdir(tmp_path):
-        with patch.dict("os.environ", HAMKOR_WHY="case 7"):
+        with patch.dict("os.environ", HAMKOR_WHY="case 7"), some_months_ago():
             history = SeizureHistory(seed, 6)
-        with (
-            when_reviews_are_overdue(),
-            running("mia-hq") if is_running else nullcontext(),
-            unlocked("Karimov", has_cache=is_running),
-        ):
+        with running("mia-hq") if is_running else nullcontext(), unlocked("Karimov", has_cache=is_running):
             differences = [*list_differences(history, queries)]
             (whole,) = history.read(f"export whole.jsonl --sealed {PURPOSE}")
     assert not differences, "\n".join([*history.lines, *differences])
-    assert whole["unreviewed_left_out"] == len(history.overdue - history.erased), history.lines
+    assert whole["unreviewed_left_out"] == len(history.overdue - history.erased), "\n".join(history.lines)
+    assert any(re.match(r"\w+: same .*: 0 ", line) for line in history.lines), "no seizure is joint"

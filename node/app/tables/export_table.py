@@ -1,6 +1,5 @@
 """Exports the current state of records to a file. `export_formats.py` lists the formats."""
 
-from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import chain
@@ -18,8 +17,10 @@ from node.app.reading.store import damage_notices
 from node.app.records.empty_answer import explain_empty_figures, explain_empty_search
 from node.app.records.find import read_search
 from node.app.records.selection import (
+    RowRemarks,
     SealedOmissions,
     count_sealed_omissions,
+    describe_alike,
     fetch_states,
     keep_listed,
     select_by_id,
@@ -77,10 +78,10 @@ def export_records(
             if not sealed:
                 omissions = count_sealed_omissions(session, node, words, counted=counted)
         sealed_states = [*fetch_states(node, selection.sealed, session.purpose())]
-    counts, exercise = Counter[str](), session.home.charter().exercise or ""
+    remarks, exercise = RowRemarks(), session.home.charter().exercise or ""
 
-    def make_rows(states: Iterable[ExportedState], state_counts: Counter[str]) -> Rows:
-        return (export_row(state, exercise) for state in keep_listed(states, selection, state_counts, counted=counted))
+    def make_rows(states: Iterable[ExportedState], row_remarks: RowRemarks) -> Rows:
+        return (export_row(state, exercise) for state in keep_listed(states, selection, row_remarks, counted=counted))
 
     with source.reading(selection) as read_states:
         options = ExportOptions(
@@ -88,19 +89,19 @@ def export_records(
             is_workbook=file.suffix.lower() == ".xlsx",
             with_state=not released,
             substances=parse_query(words, wall_ms()).substances,
-            look_up=lambda ids: make_rows(read_states(map(bytes.fromhex, ids), False), Counter()),  # noqa: FBT003
+            look_up=lambda ids: make_rows(read_states(map(bytes.fromhex, ids), False), RowRemarks()),  # noqa: FBT003
         )
         mode = 0o600 if selection.marked or sealed_states else 0o666
         try:
             with written_file(file, mode=mode) as stream, progress(_("records")) as bar:
                 plain_states = read_states(count_on(bar, selection.plain, len(selection.plain)), True)  # noqa: FBT003
-                table = export_format.write(make_rows(chain(plain_states, sealed_states), counts), stream, options)
+                table = export_format.write(make_rows(chain(plain_states, sealed_states), remarks), stream, options)
         except OSError as error:
             raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
-    session.coverage.unreviewed += counts["unreviewed"]
+    session.coverage.unreviewed += remarks.unreviewed
     if export_format.lists_masked:
-        session.coverage.masked = counts["masked"]
-    notices = [*table.notices, *_describe_differences(omissions, counts["alike"], has_sealed=bool(sealed_states))]
+        session.coverage.masked = remarks.masked
+    notices = [*table.notices, *_describe_differences(omissions, remarks.alike, has_sealed=bool(sealed_states))]
     if words != query_text or (words and not table.records):
         notices.insert(0, query_notice(words, wall_ms()))
     if words and not (selection.plain or selection.sealed or omissions.sealed or omissions.plain):
@@ -109,7 +110,7 @@ def export_records(
         records=table.records,
         without_position=table.without_position,
         sealed_omissions=omissions,
-        alike=counts["alike"],
+        alike=len(remarks.alike),
         notices=tuple(notices),
         warnings=tuple(damage_notices(source.damage, file)),
         is_store_damaged=bool(source.damage),
@@ -123,12 +124,9 @@ def _explain_empty(session: Session, words: str, *, counted: bool, sealed: bool)
         return explain_empty_search(session, node, words, limit=MATCHES_MAX, earlier=False, plain=not sealed)
 
 
-def _describe_differences(omissions: SealedOmissions, alike_count: int, *, has_sealed: bool) -> list[Notice]:
+def _describe_differences(omissions: SealedOmissions, alike: Sequence[str], *, has_sealed: bool) -> list[Notice]:
     """Say why the file does not add up to the statistics, and that it holds sealed records if it does."""
-    notices = []
-    if alike_count:
-        text = _("seizures that match only by a similar spelling, and are not in the statistics: {count}")
-        notices.append(Notice(text.format(count=alike_count)))
+    notices = [describe_alike(alike)] if alike else []
     if omissions.sealed:
         text = _("sealed records left out: {count}")
         notices.append(Notice(text.format(count=omissions.sealed), _("--sealed includes them")))

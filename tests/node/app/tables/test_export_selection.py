@@ -11,6 +11,7 @@ from types import SimpleNamespace
 
 import pytest
 
+import hamkor
 from tests.histories.officers import PASSPHRASE
 from tests.support.page_world import serving_officer
 from tests.support.sealed_town import Town
@@ -106,6 +107,14 @@ def test_export_says_what_statistics_do_not_count(ids: SimpleNamespace) -> None:
     assert (exported, said["alike"], Town().json("stats Raximov")["rows"]) == ({ids.commented}, 1, [])
     exported, said = export("type:seizure")
     assert (ids.marked in exported, said["alike"], said["coverage"]["masked"]) == (True, 0, 1)
+
+
+def test_program_gets_the_same_selection_and_is_told_the_same(ids: SimpleNamespace) -> None:
+    client = hamkor.Client("mia-hq")
+    assert {row["id"] for row in client.find("Boysun")} == {ids.counted, ids.second}
+    assert {row["id"] for row in client.find("Denov in March 2026")} == {ids.commented}
+    assert client.find("region:UZ-BU").doubts["unreviewed"] == 1
+    assert [notice.records for notice in client.find("Raximov").notices if notice.kind == "alike"] == [(ids.commented,)]
 
 
 @pytest.mark.usefixtures("ids")
