@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from node.api.table import SEALED_QUESTIONS, TABLE, Joins, Scope
+from node.api.table import SEALED_QUESTIONS, TABLE, Joins, SealedScope
 from tests.support.catalogues import parsed, walked
 from tests.support.paths import ROOT
 
@@ -66,4 +66,4 @@ def test_no_code_checks_the_name_of_a_request() -> None:
 
 def test_only_requests_that_merge_sealed_records_say_how() -> None:
     unmerged = [row for row in TABLE.values() if not row.join]
-    assert {(row.joins, row.scope, row.counts_unread) for row in unmerged} == {(Joins.NONE, Scope.ALL, True)}
+    assert {(row.joins, row.scope, row.counts_unread) for row in unmerged} == {(Joins.NONE, SealedScope.ALL, True)}
