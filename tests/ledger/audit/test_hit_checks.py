@@ -251,3 +251,30 @@ def test_agency_that_was_removed_has_no_desk() -> None:
     case.decide(Remove("sss", (Cutoff(root, head.size - 1, head.id),)), "mia", "scc", "ncdc")
     report: Any = case.audit()
     assert [row["agency"] for row in report.sealed["desks"]] == ["mia", "scc"]
+
+
+def test_second_node_of_a_desk_is_not_blamed_for_a_target_that_only_the_first_knew() -> None:
+    class TwoNodes(Case):
+        def put(self, code: str, name: str, readers: Circles, body: HitBody) -> EntryId:
+            is_taken_over = code == "scc" and code in self.twists and isinstance(body, AnswerBody)
+            return super().put(code, "second" if is_taken_over else name, readers, body)
+
+    case = TwoNodes()
+    second = case.key("scc", "second")
+    case.act(case.key("scc"), Certify(second.public, "node", "scc second", "scc", "scc-desk", ()))
+    case.write(second, [("note", b"\x80", ())] * 50)  # so that its seqs are above those of the first
+    case.twists["scc"] = proofs(bytes(4))
+    case.ask("mia", ONCE, "a stop", "01A777BC")
+    report = case.audit("scc", "duty")
+    assert report.faults == ()
+    assert any("asks about the watched target" in text for text in said(report.notes))
+
+
+def test_desk_that_has_asked_twice_is_not_blamed_for_an_answer_that_may_be_to_the_other_question() -> None:
+    case = Case()
+    case.twists["mia"] = masks(b"\x00")
+    case.ask("mia", ONCE, "a stop", "01A777BC")
+    node = case.key("mia", "node").public
+    question = next(paper for paper in case.papers if (paper.author, paper.kind) == (node, "question"))
+    case.seal(case.key("mia", "node"), definition(question.readers), contents(question.kind, (), question.body))
+    assert case.audit("mia", "duty").faults == ()

@@ -9,6 +9,7 @@ import pytest
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.teamwork.alert_cards import load_alert_cards
+from node.app.teamwork.alert_memory import dismiss_cards
 from node.system import clock
 from tests.support.sealed_town import Town
 
@@ -22,17 +23,29 @@ def town(tmp_path_factory):
         yield Town()
 
 
-def list_cards(officer):
-    """Return the ids of the alerts for which an officer of mia-hq has a card."""
+def list_cards(officer, *, dismiss=False):
+    """Return the cards of an officer of mia-hq, by the id of the alert."""
     reading, writing = os.pipe()
     os.write(writing, b"a long pass phrase 1\n")
     os.close(writing)
     session = Session(home_option=Path("mia-hq"), key_option=Path(f"{officer}.key"), passphrase_fd=reading)
     try:
         with open_reading(session) as node:
-            return {card.row["id"] for card in load_alert_cards(session, node, "mia-hq").cards}
+            cards = load_alert_cards(session, node, "mia-hq").cards
+        if dismiss:
+            dismiss_cards(session, [name for card in cards for name in card.names])
     finally:
         os.close(reading)
+    return {card.row["id"]: card for card in cards}
+
+
+def cancel(town, alert):
+    return town.json(f"alert cancel {alert} found", "Tosheva")["ids"][0]
+
+
+def let_a_week_pass(monkeypatch):
+    later_ms = clock.machine_ms() + 8 * DAY_MS
+    monkeypatch.setattr(clock, "machine_ms", lambda: later_ms)
 
 
 def send(town, plate):
@@ -41,12 +54,11 @@ def send(town, plate):
 
 def test_officer_back_from_leave_gets_an_old_alert_in_force_but_not_an_old_cancellation(town, monkeypatch):
     in_force, cancelled = send(town, "01A111BC"), send(town, "01A222BC")
-    cancellation = town.json(f"alert cancel {cancelled} found", "Tosheva")["ids"][0]
+    cancellation = cancel(town, cancelled)
     for alert in (in_force, cancellation):
         town.ok(f"alert ack {alert}", "Karimov")
-    today_ms = clock.machine_ms()
-    monkeypatch.setattr(clock, "machine_ms", lambda: today_ms + 8 * DAY_MS)
-    assert list_cards("Saidov") == {in_force}
+    let_a_week_pass(monkeypatch)
+    assert list_cards("Saidov").keys() & {in_force, cancelled, cancellation} == {in_force}
 
 
 def test_alert_that_a_colleague_has_acknowledged_is_still_a_card_for_the_others(town):
@@ -59,3 +71,57 @@ def test_alert_that_a_colleague_has_acknowledged_is_still_a_card_for_the_others(
 def test_writer_gets_no_card_for_their_own_alert_but_a_teammate_does(town):
     alert = town.json("alert send --to scc-hq --target 01A444BC Stop", "Karimov")["ids"][0]
     assert (alert in list_cards("Karimov"), alert in list_cards("Saidov")) == (False, True)
+
+
+def test_dismissed_card_comes_back_when_its_text_changes(town):
+    alert = town.json("alert send --to scc-hq --target 01A555BC Stop", "Karimov")["ids"][0]
+    list_cards("Saidov", dismiss=True)
+    assert alert not in list_cards("Saidov")
+    town.ok(f"fix {alert} instruction=Follow", "Karimov")
+    assert alert in list_cards("Saidov")
+
+
+def test_cancellation_names_the_plate_even_to_an_officer_who_never_saw_the_alert(town):
+    cancellation = cancel(town, send(town, "01A666BC"))
+    card = list_cards("Saidov")[cancellation]
+    assert (card.targets, card.ends_search) == (["01A666BC"], True)
+
+
+def test_officer_who_knew_an_alert_is_told_that_it_was_retracted(town):
+    alert = send(town, "01A777BC")
+    list_cards("Karimov", dismiss=True)
+    town.ok("alert send --to scc-hq Own", "Karimov")  # which is remembered without a card
+    list_cards("Karimov")
+    town.ok(f"retract {alert} mistake", "Tosheva")
+    assert list_cards("Karimov")[alert].cause == "retracted"
+
+
+def test_cancellation_stands_for_the_alert_until_it_is_old_and_then_the_alert_says_that_it_ended(town, monkeypatch):
+    alerts = [send(town, f"01A88{number}BC") for number in range(2)]
+    list_cards("Saidov", dismiss=True)
+    cancellations = [cancel(town, alert) for alert in alerts]
+    cards = list_cards("Saidov")
+    assert [[covered.row["id"] for covered in cards[one].covered] for one in cancellations] == [alerts[:1], alerts[1:]]
+    assert cards.keys().isdisjoint(alerts)
+    for cancellation in cancellations:
+        town.ok(f"alert ack {cancellation}", "Karimov")
+    let_a_week_pass(monkeypatch)
+    assert list_cards("Saidov").keys() & {*alerts, *cancellations} == {*alerts}
+
+
+@pytest.mark.parametrize("is_acknowledged", [False, True])
+def test_marked_cancellation_does_not_hide_which_alert_has_ended(town, is_acknowledged):
+    alert = send(town, "01A999BC")
+    if is_acknowledged:
+        town.ok(f"alert ack {alert}", "Karimov")
+    list_cards("Saidov", dismiss=True)
+    link = f"links[0].to={alert} links[0].relation=cancels"
+    town.ok(f"add alert kind=cancel status=actual to=mia-hq instruction=Over handling.tlp=AMBER {link}", "Tosheva")
+    assert list_cards("Saidov")[alert].cause == "cancelled"
+
+
+def test_retracted_cancellation_gets_no_card_of_its_own(town):
+    cancellation = cancel(town, send(town, "01B111BC"))
+    assert cancellation in list_cards("Saidov")
+    town.ok(f"retract {cancellation} mistake", "Tosheva")
+    assert cancellation not in list_cards("Saidov")
