@@ -13,6 +13,7 @@ from ledger.entries.eraser import goes_with, is_erased, text_state, void_texts, 
 from ledger.entries.versions import versions
 from ledger.records.custody_tags import PLAIN_SECRET
 from ledger.records.view import short_id
+from ledger.search.marked_records import record_marks
 from node.requests.views.key_lookup import best_matching_keys, key_name_error
 from node.requests.views.order_tags import make_chain_tags, make_custody_tags
 from node.requests.views.rows import author_row, reader_row, writer_row
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
     from ledger.search.index import Index
     from node.api.calls.erasures import (
         ErasureAnswer,
+        LinkingRecord,
         LostNode,
         NodeErasureState,
         PastReading,
@@ -64,10 +66,7 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
         "state": text.state,
         "words": _order_rows(ledger, text),
         "steps": len(search.steps_of(entry.id)),
-        "links": [
-            {"id": source.hex(), "short": short_id(ledger, source), "relation": relation}
-            for source, relation in search.links_to(entry.id)
-        ],
+        "links": _list_unmarked_links(ledger, search, entry.id),
         "steps_by_others": _count_steps_by_others(ledger, search, entry),
         "read_by": list(_past_readings(ledger, search, entry)),
         "nodes": list(_node_states(ledger, search, text, me)),
@@ -77,6 +76,17 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
         "custody_tags": make_custody_tags(ledger, search, entry.id, key, PLAIN_SECRET),
         "chain_tags": make_chain_tags(ledger, search, entry.id, PLAIN_SECRET),
     }
+
+
+def _list_unmarked_links(ledger: Ledger, search: Index, record: EntryId) -> list[LinkingRecord]:
+    """Return the links to a record. Those of marked records are their content, and this answer is not logged."""
+    links = search.links_to(record)
+    marks = record_marks(ledger, search, [source for source, _relation in links])
+    return [
+        {"id": source.hex(), "short": short_id(ledger, source), "relation": relation}
+        for source, relation in links
+        if not marks[source]
+    ]
 
 
 def _count_steps_by_others(ledger: Ledger, search: Index, entry: Entry) -> dict[str, int]:

@@ -10,6 +10,10 @@ from unittest.mock import patch
 
 import pytest
 
+from node.api.calls.erasures import ErasureRequest
+from node.api.request import send
+from node.client import open_node
+from node.home import open_home
 from tests.histories.answers import _at_terminal
 from tests.histories.shifts import running
 from tests.node.app.reading.test_private_search import overhearing
@@ -31,6 +35,8 @@ def read_as_outsider(town, names, records):
     town.carry("mia-hq", "imt-4")
     answers = [town.json(f"find {name}", "Aliyev", "imt-4") for name in names]
     answers = [{key: answer.get(key) for key in ("hits", "total", "followed")} for answer in answers]
+    with open_node(open_home(Path("imt-4"))) as node:
+        answers += [send(node, ErasureRequest(prefix=record))["links"] for record in records]
     return [*answers, *(town.json(f"show {record}", "Aliyev", "imt-4") for record in records)]
 
 
