@@ -17,6 +17,7 @@ MDN_NAMES = {
 }
 OPTIONAL = {
     "wakeLock", "released", "vibrate",  # `watch.js` checks for them, and says if the screen may switch off
+    "audioSession",  # only Safari has it, and needs it
     "field-sizing", "resize", "resize: vertical", "user-select",  # a text box scrolls instead; the last is prefixed
     "movementX", "movementY",  # of the mouse
     "lost", "node", "page", "path", "size", "token", "watch",  # our own names, which some new interface has too
