@@ -163,8 +163,14 @@ def rebuild_alert_end(entry: Entry) -> bytes | None:
 
 
 def time_ref(time_ms: int) -> EntryId:
-    """Return the ref by which the header of an alert's end repeats the time in its body. It names no entry."""
+    """Return the ref by which a header carries the time of an alert's end, or of a reading. It names no entry."""
     return EntryId(time_ms.to_bytes(32, "big"))
+
+
+def consulted_ms(refs: Iterable[EntryId], header_ms: int) -> int:
+    """Return when the reading in a consultation or search took place: at its time ref, or else at its header's time."""
+    times_ms = (int.from_bytes(ref, "big") for ref in refs if ref.startswith(bytes(24)))
+    return written_ms(next(times_ms, None), header_ms)
 
 
 def with_acts(body: bytes, acts: Iterable[EntryId]) -> bytes:
@@ -196,6 +202,8 @@ def written_ms(said_ms: int | None, header_ms: int) -> int:
 
 def time_of(entry: Entry | Facts) -> int:
     """Return when an entry was written, as `written_ms` does, parsing the body only if it may contain a time."""
+    if entry.kind in ("consultation", "search"):
+        return consulted_ms(entry.refs, entry.time_ms)
     if entry.kind not in ("record", "step") or entry.space is not None or TIME_NAME not in (entry.body or b""):
         return entry.time_ms
     try:

@@ -96,6 +96,7 @@ async def run(
         ledger.room = open_quota(home, storage, projection, signer.public)
         driver = Driver(home, ledger, projection, signer, Random(entropy(16)), clock_is_right=clock_is_right)
         driver.own.met = take_met_note(home) and not ledger.awaited  # a stick came while the node was stopped
+        driver.own.pace.is_unlimited = driver.own.met
         gc.collect()
         gc.freeze()  # spares each garbage collection 100,000 permanent objects
         gc.set_threshold(_GC_OBJECTS)

@@ -4,6 +4,7 @@ import json
 import logging
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from pathlib import Path
 from shutil import disk_usage
 from typing import Final, NamedTuple
 
@@ -20,8 +21,10 @@ from ledger.entries.disk_quota import (
 )
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import Projection
+from ledger.storage import Storage
 from ledger.storage.lmdb_store import measure_index
 from node.home.layout import Home
+from node.home.write_check import why_unwritable
 from node.text.i18n import noted
 
 log = logging.getLogger("hamkor")
@@ -84,15 +87,7 @@ class BoundedIndex(Projection):
         return self._is_stuck or any(room.batch_bytes <= 0 for room in self._measure_rooms())
 
     def _measure_rooms(self) -> Iterator[_Room]:
-        """Yield the room on the disk, and then that within `store_mib_max` if it is set."""
-        disk = disk_usage(self._path.parent)
-        free_bytes = max(0, disk.free - self._measure_log())  # the log has yet to be copied into the file
-        batch_bytes = compute_index_room(disk.total - free_bytes, free_bytes)
-        yield _Room(batch_bytes, compute_alert_room(self._store_bytes, disk.free), _DISK_IS_FULL)
-        if self._size_bytes_max:
-            free_bytes = max(0, self._size_bytes_max - self._store_bytes - measure_index(self._path))
-            batch_bytes = compute_index_room(self._store_bytes, free_bytes)
-            yield _Room(batch_bytes, compute_alert_room(self._store_bytes, free_bytes), _QUOTA_IS_REACHED)
+        return _measure_rooms(self._path, self._store_bytes, self._size_bytes_max)
 
     def _check_room(self, size_bytes: int, *, is_in_turn: bool) -> None:
         merge_bytes = min(_MERGE_BYTES, measure_index(self._path) // 2) if is_in_turn else 0
@@ -105,18 +100,39 @@ class BoundedIndex(Projection):
         needed_bytes = 2 * measure_index(self._path)  # a wipe has a working copy, and its result
         return all(needed_bytes < room.batch_bytes for room in self._measure_rooms())
 
-    def _measure_log(self) -> int:
-        try:
-            return self._path.with_name(f"{self._path.name}-wal").stat().st_size
-        except OSError:  # there is none
-            return 0
-
     def _shrink_log(self) -> None:
         """Empty SQLite's log, which otherwise keeps its greatest size, if it takes much of the room that is left."""
-        log_bytes = self._measure_log()
+        log_bytes = _measure_log(self._path)
         if log_bytes and any(8 * log_bytes > room.batch_bytes for room in self._measure_rooms()):
             with suppress(StorageError):  # the next batch reports it
                 self.empty_log()
+
+
+def _measure_rooms(index_path: Path, store_bytes: int, size_bytes_max: int | None) -> Iterator[_Room]:
+    """Yield the room on the disk, and then that within `store_mib_max` if it is set."""
+    disk = disk_usage(index_path.parent)
+    free_bytes = max(0, disk.free - _measure_log(index_path))  # the log has yet to be copied into the file
+    batch_bytes = compute_index_room(disk.total - free_bytes, free_bytes)
+    yield _Room(batch_bytes, compute_alert_room(store_bytes, disk.free), _DISK_IS_FULL)
+    if size_bytes_max:
+        free_bytes = max(0, size_bytes_max - store_bytes - measure_index(index_path))
+        batch_bytes = compute_index_room(store_bytes, free_bytes)
+        yield _Room(batch_bytes, compute_alert_room(store_bytes, free_bytes), _QUOTA_IS_REACHED)
+
+
+def _measure_log(index_path: Path) -> int:
+    try:
+        return index_path.with_name(f"{index_path.name}-wal").stat().st_size
+    except OSError:  # there is none
+        return 0
+
+
+def measure_spare_room(home: Home, storage: Storage) -> tuple[int, int]:
+    """Return the bytes that are free beyond what is reserved for entries and the index, and beyond that for acts."""
+    if why_unwritable(home.path):
+        return 0, 0
+    rooms = list(_measure_rooms(home.search_path, storage.size_bytes(), home.settings.store_bytes_max()))
+    return min(room.batch_bytes for room in rooms), min(room.alert_bytes for room in rooms)
 
 
 def open_quota(home: Home, disk: Disk, index: Projection, me: PublicKey | None) -> DiskQuota:

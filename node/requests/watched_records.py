@@ -33,7 +33,7 @@ class WatchedRecords:
     """The records that one watch has reported. `has_purpose` says whether its reader sees marked records."""
 
     def __init__(self, *, has_purpose: bool) -> None:
-        self._has_purpose = has_purpose
+        self.has_purpose = has_purpose
         self._snapshots: dict[bytes, _Snapshot] = {}
         self._ending_alerts: set[bytes] = set()  # that have ended a watched alert, or may have
 
@@ -96,7 +96,7 @@ class WatchedRecords:
         match["reason"] = match.get("reason") or match.get("retracted") or ""
         if now.cause != before.cause:
             match["change"] = now.cause or "restored"
-            if successor is not None and not match["reason"] and (self._has_purpose or not successor["marked"]):
+            if successor is not None and not match["reason"] and (self.has_purpose or not successor["marked"]):
                 match["reason"] = successor["text"]
         elif now.field_hashes is None:
             match["change"] = "marked"
@@ -110,7 +110,7 @@ class WatchedRecords:
         field_hashes = None
         if cause_of_absence and cause_of_absence not in _TIMED_CAUSES:
             cause = cause_of_absence
-        elif match["marked"] and not self._has_purpose:
+        elif match["marked"] and not self.has_purpose:
             cause = public_cause_in(match)
         else:
             cause = cause_in(match)

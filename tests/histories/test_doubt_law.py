@@ -319,6 +319,10 @@ def give_no_purpose(_world: World, patch: Patch) -> None:
     patch.delenv("HAMKOR_WHY")
 
 
+def leave_no_room_to_log(_world: World, patch: Patch) -> None:
+    patch.setattr(offline, "measure_spare_room", lambda *_: (0, 0))
+
+
 def close_overdue(_world: World, patch: Patch) -> None:
     patch.setattr(Term.__new__, "__defaults__", (90,))
 
@@ -364,6 +368,7 @@ CASES = {
     "locked": Case("for the officer", lock_officer, LOCKED),
     "masked": Case("marked", give_no_purpose, MARKED, exempt=READINGS),
     "marked": Case("marked", give_no_purpose, MARKED, exempt=READINGS),
+    "unlogged": Case("marked", leave_no_room_to_log, "no room to log|no_room_to_log|unlogged", exempt=READINGS),
     "unreviewed": Case("plain", close_overdue, "until they are reviewed|overdue|closed|unreviewed", days_later=100),
     "sealed": Case(
         "for the officer",

@@ -13,6 +13,7 @@ from node.api.calls.rows import (
     LinkRow,
     SilentNode,
     StoreDamage,
+    UnloggedRecords,
     WrongClock,
 )
 from node.api.request import NodeRequest
@@ -49,6 +50,7 @@ class _FeedAnswer(TypedDict):
     not_searched: NotRequired[int]  # entries that the index lacks
     coming: NotRequired[IncomingEntries]
     held_back: NotRequired[list[HeldLog]]
+    no_room_to_log: NotRequired[UnloggedRecords]
     damaged: NotRequired[StoreDamage]
     clock: NotRequired[WrongClock]
 

@@ -42,7 +42,8 @@ class LoggedReading(ReadingRow):
 
 class ConsultationsAnswer(SealedCoverage):
     rows: list[LoggedReading]  # newest first
-    pending: list[ReadingRow]  # in this node's journal, and not entries yet
+    pending: list[ReadingRow]  # in this node's journal, and not entries yet; the latest, oldest first
+    pending_total: NotRequired[int]  # if those are not all
     total: int
     is_known: NotRequired[bool]  # with `about`: it names an entry or a key
 
@@ -78,6 +79,7 @@ class ConsultRequest(NodeRequest[int | SignatureWanted]):
     op = "consult"
     records: Sequence[bytes]
     searched: bool = False  # log it even if none of them is here
+    is_export: bool = False  # they leave in a bundle or a backup, which must work on a nearly full disk too
     officer: bytes | None = None
     sign: bool = False  # the officer will sign the reading
 

@@ -217,6 +217,12 @@ class StoreDamage(TypedDict):
     skipped: int  # entries that the search index lacks for that reason; 0 if they were indexed before the damage
 
 
+class UnloggedRecords(TypedDict):
+    """The node ignored a request's purpose, because its disk has no room to log the reading."""
+
+    count: int  # marked records that the answer leaves out or masks
+
+
 class WrongClock(TypedDict):
     """The note that the ledger or the linked nodes contradict the clock by which an answer was computed."""
 

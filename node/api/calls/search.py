@@ -13,6 +13,7 @@ from node.api.calls.rows import (
     SealedCoverage,
     SilentNode,
     StoreDamage,
+    UnloggedRecords,
     WrongClock,
 )
 from node.api.request import NodeRequest, StreamRequest
@@ -63,6 +64,7 @@ class FindAnswer(SealedCoverage):
     not_searched: NotRequired[int]  # entries that the index lacks
     coming: NotRequired[IncomingEntries]
     held_back: NotRequired[list[HeldLog]]
+    no_room_to_log: NotRequired[UnloggedRecords]
     damaged: NotRequired[StoreDamage]
     clock: NotRequired[WrongClock]
     # Only within the node, for "watch": how far alerts were searched, and both cursors of the decrypted entries.

@@ -14,6 +14,7 @@ from node.api.calls.rows import (
     SealedCoverage,
     SilentNode,
     StoreDamage,
+    UnloggedRecords,
     WrongClock,
 )
 from node.api.request import NodeRequest
@@ -76,6 +77,7 @@ class StatsAnswer(SealedCoverage):
     not_searched: NotRequired[int]  # entries that the index lacks
     coming: NotRequired[IncomingEntries]
     held_back: NotRequired[list[HeldLog]]
+    no_room_to_log: NotRequired[UnloggedRecords]
     damaged: NotRequired[StoreDamage]
     clock: NotRequired[WrongClock]
     # Only with `twins`:

@@ -93,6 +93,14 @@ class VoidRecords(TypedDict):
     unexamined: int  # further void entries, which may be records too
 
 
+class WaitingReadings(TypedDict):
+    """The readings of marked records that are in the node's journal, and not entries yet."""
+
+    count: int  # of the entries that they will become
+    size_bytes: int
+    room_bytes: int  # for more of them. At 0, no marked record is shown
+
+
 class LedgerStatus(TypedDict):
     """The facts that follow from a ledger and its index alone."""
 
@@ -143,6 +151,7 @@ class StatusAnswer(LedgerStatus):
     failed_services: NotRequired[list[SentenceParts]]  # why parts of it had to restart lately
     projected: NotRequired[int]  # arrivals that the index has
     offline: NotRequired[bool]
+    readings: NotRequired[WaitingReadings | None]  # None if none wait and there is room
     unlinked: NotRequired[list[str]]  # the agencies with which it does not link
     cut_off_ms: NotRequired[int | None]  # since when it has had no link, if that is more than a day ago
     refused_by: NotRequired[list[str]]  # if it has no link: the nodes that answer, and turn its key away

@@ -103,7 +103,7 @@ def replace_node_key(session: Session, *, no_passphrase: bool, kdf: str) -> Reke
     sync_folder(home.path)
     if old_signer is not None:
         with _open_ledger(home) as ledger:
-            ReadingJournal(home.journal_path, ledger, signer.public, unseal=old_signer.unseal).next()
+            ReadingJournal(home.journal_path, ledger, signer.public, unseal=old_signer.unseal).follow_new_key()
     return RekeyResult(card, home.key_path, home.card_path, old_card.key, last)
 
 

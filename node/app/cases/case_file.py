@@ -66,7 +66,8 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
     records = load_linked(session, node, ids)
     unreviewed_count = node.coverage.unreviewed
     node.coverage.claims(Claim.MATCHES)
-    if not session.purpose():  # the link from a marked member is hidden too, so have a search count the marked records
+    # The link from a marked member is hidden too, so have a search count the marked records.
+    if not session.purpose() or node.coverage.no_room_to_log is not None:
         send(node, FindRequest(words=f"type:case {case['id']}", limit=1))
     standing = [row for row in records if not (row["retracted"] or row.get("masked"))]
     seizures = [row for row in standing if row["type"] == "seizure"]

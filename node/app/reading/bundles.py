@@ -21,6 +21,7 @@ from node.client import open_node
 from node.client.offline import up_to_date
 from node.home import Home
 from node.home.lost_store import renew
+from node.home.write_check import why_unwritable
 from node.text.i18n import _, translate
 from node.text.notices import Notice
 from protocol.container import pack_file, unpack_file
@@ -82,10 +83,12 @@ def log_marked_export(session: Session, logs: Mapping[PublicKey, int]) -> None:
             summary = _("a bundle; marked records in it: {count}").format(count=len(marked))
             why = session.purpose().get("why")
             purpose = session.purpose(f"{summary}: {why}" if why else summary)
-            request = ConsultRequest(records=marked[:CONSULTED_MAX], **purpose)
+            request = ConsultRequest(records=marked[:CONSULTED_MAX], is_export=True, **purpose)
             with open_node(home) as node:
                 ask(session, node, request.op, request.fields())
-    except StorageError as error:  # the export goes on, to save what is left of a damaged home
+    except LocalError as error:  # the export goes on, to save what is left of a damaged or full home
+        if not isinstance(error, StorageError) and not why_unwritable(home.path):
+            raise
         notify(Notice(_("the export of this bundle was not logged: {why}").format(why=translate(error.told))))
 
 

@@ -15,7 +15,7 @@ from node.daemon.health_watch import own_clock
 from node.engine.link_choice import is_metered
 from node.home.last_seen import cut_off_ms
 from node.home.layout import why_settings_are_invalid
-from node.requests.status.handler import IndexFacts, failed_parts, ledger_status
+from node.requests.status.handler import IndexFacts, failed_parts, find_waiting_readings, ledger_status
 from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
 from node.system.clock import now, wall_ms
@@ -52,6 +52,7 @@ def running_status(
             *_failed_part("peers", _why_proxy_fails(driver)),
             *_failed_part("settings", why_settings_are_invalid(driver.home)),
         ],
+        "readings": find_waiting_readings(sources),
         "disagreements": disagreements(driver),
         "clock": own_clock(driver),
         "cut_off_ms": _cut_off_ms(driver),

@@ -16,7 +16,6 @@ from node.requests.backend import Backend, SendItems, count_unopened, count_unse
 from node.requests.dispatch import fault_notes
 from node.requests.views.rows import held_log_rows
 from node.requests.watched_records import WatchedRecords
-from protocol.codec import Value
 from protocol.limits import SEQ_MAX
 
 _LAG_S: Final = 5.0  # how long the index may lag, or a log be held back, before watchers are warned
@@ -46,7 +45,8 @@ class MatchStream:
     def __init__(self, node: WatchedNode, indexing: Indexing, raw_request: Request, send_items: SendItems) -> None:
         self._node, self._indexing, self._send_items = node, indexing, send_items
         self._request = WatchRequest.parse(raw_request)
-        self._search: dict[str, Value] = {**raw_request, "op": "find"}
+        self._asked_search: Request = {**raw_request, "op": "find"}
+        self._search: Request = self._asked_search  # without its purpose, while the disk has no room to log readings
         self._watched = WatchedRecords(has_purpose=bool(self._request.why))
         self._unchecked: set[bytes] = set()  # watched records that may have changed
         self._basis = self._read_basis()
@@ -81,6 +81,8 @@ class MatchStream:
         desk = self._node.desk
         notes = fault_notes(desk, desk.index.progress(desk.ledger).skipped)
         notes |= {"marked_left_out": self._marked_left_out} if self._marked_left_out else {}
+        if self._search is not self._asked_search:
+            notes["no_room_to_log"] = {"count": self._marked_left_out}
         faults = {*notes, *(log["key"] for log in held_log_rows(desk.ledger))}
         if faults - known:
             lag = {"missing": self._indexing.missing(), "why": self._indexing.trouble()}
@@ -98,6 +100,8 @@ class MatchStream:
     async def _send_news(self) -> bool:
         """Send the matches and changes since the last call. Return whether the index has advanced since then."""
         basis, arrived = self._read_basis(), self._node.desk.ledger.arrival()
+        self._search = self._node.desk.disclosure.without_purpose_if_full(self._asked_search)
+        self._watched.has_purpose = bool(self._search.get("why"))
         answer = await self._search_news(MATCHES_MAX)
         plain = self._plain.advance(answer["cursor"], answer["alerts_cursor"])
         opened = answer.get("sealed_alerts_cursor", self._sealed.alerts)

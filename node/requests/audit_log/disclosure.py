@@ -4,12 +4,13 @@ A request gives its purpose in "why", and may name "officer" (a key) and "comman
 Requests with the same "reading" are logged together.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, Protocol, cast
 
 from keys.errors import FormatError, LocalError, UsageError
 from keys.signing import PublicKey, Signature
+from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
 from ledger.search.index import Index
 from ledger.search.marked_records import late_marks
@@ -17,7 +18,7 @@ from node.api.arguments import Request, ids_in
 from node.api.masking import content_rows, drop_links, hide_or_collect, pop_counted_records, record_id_of
 from node.api.signed_reading import check_purpose
 from node.api.table import spec_of
-from node.requests.audit_log.journal import JournalLine
+from node.requests.audit_log.journal import JournalLine, ReadingJournal
 from node.system.clock import wall_ms
 from protocol.body import Consultation, encode_consultation, encode_search
 from protocol.charter import CONTROL
@@ -50,8 +51,8 @@ class Readings(Protocol):
     def end(self, reading: str) -> None:
         """Take note that the command of a reading has ended."""
 
-    def pending(self) -> Sequence[JournalLine]:
-        """Return the readings that have not become entries yet."""
+    def list_pending(self) -> Iterable[JournalLine]:
+        """Yield the readings that have not become entries yet."""
 
     def marks(self, records: Collection[EntryId]) -> Mapping[EntryId, str]:
         """In a view of the past, return the marks that these records have by now. Otherwise return none."""
@@ -67,6 +68,19 @@ class Disclosure:
         self._journal = journal
         self._read_in_exercise: set[EntryId] = set()  # the plain records shown since the node started
         self._unsigned: dict[int, Value] = {}  # the answers that are held back, by the time of their statement
+
+    def has_room(self) -> bool:
+        """Return whether the disk has room to log another reading. Only a home's own journal can lack it."""
+        return not isinstance(self._journal, ReadingJournal) or self._journal.has_room()
+
+    def without_purpose_if_full(self, request: Request) -> Request:
+        """Return the request, or if its reading could not be logged, one that leaves the marked records out.
+
+        This is decided before the look-up. Otherwise a refusal would reveal, unlogged, how much had matched.
+        """
+        if not request.get("why") or self.has_room():
+            return request
+        return {name: argument for name, argument in request.items() if name not in ("why", "sign")}
 
     def disclose(self, request: Request, answer: Value, *, follows: bool = False) -> Value:
         """Release an answer: first log who reads its marked records, or else hide them.
@@ -99,10 +113,10 @@ class Disclosure:
 
         The new lines replace the earlier ones, unless those are full or would lose a signature or gain a false one.
         """
-        lines = self.notes(request, records, own=own)
-        reading, read = str(request.get("reading") or "")[:_READING_CHARS_MAX], lines[0].read
+        reading = str(request.get("reading") or "")[:_READING_CHARS_MAX]
         if not reading or self._journal is None:
-            return lines
+            return self.notes(request, records, own=own)
+        read = self.notes(request, ())[0].read
         officer = request.get("officer") if request.get("sign") is True else None
         earlier = [
             line
@@ -147,7 +161,12 @@ class Disclosure:
         stored_ids = {entry.id for entry_id in ids if (entry := self._ledger.entry(entry_id)) is not None}
         if not stored_ids and request.get("searched") is not True:
             return 0
-        return self.note(request, len(stored_ids), self._add_to_reading(request, stored_ids))
+        return self.note(
+            request,
+            len(stored_ids),
+            self._add_to_reading(request, stored_ids),
+            uses_reserve=request.get("is_export") is True,
+        )
 
     def signed(self, request: Request) -> Value:
         """Log a signed reading. Return the answer that was held back for it, and the reading as it was signed.
@@ -162,12 +181,19 @@ class Disclosure:
         read = self._journal.signed(time_ms, Signature(signature))
         return {"answer": answer, "read": read}
 
-    def note(self, request: Request, answer: Value, notes: Sequence[JournalLine]) -> Value:
-        """Log readings and return the answer. If the caller can sign, return a request for the signature instead."""
+    def note(
+        self, request: Request, answer: Value, notes: Sequence[JournalLine], *, uses_reserve: bool = False
+    ) -> Value:
+        """Log readings and return the answer. If the caller can sign, return a request for the signature instead.
+
+        With `uses_reserve`, they are logged even if the disk has only its reserved space left.
+        """
         if self._journal is None:
             raise LocalError("readings of marked records cannot be logged on this node, so the records are not shown")
         if not notes:
             return answer
+        if not uses_reserve and not self.has_room():
+            raise no_room_error()
         officer = request.get("officer")
         if request.get("sign") is True and isinstance(officer, bytes):
             statement = self._journal.to_sign(notes, PublicKey(officer))
@@ -199,6 +225,13 @@ class Disclosure:
             raise UsageError("the purpose cannot be recorded: {error}", error=error) from None
         now_ms = wall_ms()
         return [JournalLine(now_ms, read, own=own and not records) for read in reads]
+
+
+def no_room_error() -> LocalError:
+    return LocalError(
+        "marked records cannot be shown, because the disk has no room to log who reads them",
+        hint=translatable("see hamkor status"),
+    )
 
 
 def _records_of(lines: Sequence[JournalLine]) -> set[EntryId]:

@@ -1,5 +1,6 @@
 """Answers the requests that list and log who reads marked records."""
 
+from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
@@ -24,7 +25,7 @@ from node.requests.views.key_lookup import standings_named
 from node.requests.views.periods import period_ms
 from node.requests.views.rows import entry_row, reader_row, writer_row
 from node.requests.views.sources import Sources
-from protocol.body import Consultation, parse_consultation, parse_search
+from protocol.body import Consultation, parse_consultation, parse_search, time_of
 from protocol.entry import Entry, EntryId
 from protocol.limits import SEQ_MAX
 from protocol.reading_signature import is_signed, parse_reading
@@ -49,18 +50,28 @@ def consultations(sources: Sources, request: ConsultationsRequest) -> Consultati
     ids = sources.index.consultations(record, officers, about, since_ms, until_ms, SEQ_MAX)
     entries = filter(None, map(sources.ledger.entry, ids[: request.limit]))
     rows = [row for entry in entries if (row := logged_reading(sources, entry)) is not None]
-    pending = pending_readings(sources, lambda note: since_ms <= note.time_ms < until_ms and is_about(note.read))
+    pending, pending_total = pending_readings(
+        sources, lambda note: since_ms <= note.time_ms < until_ms and is_about(note.read), request.limit
+    )
     total = len(ids) if len(ids) > request.limit else len(rows)
     answer: ConsultationsAnswer = {"rows": rows, "pending": pending, "total": total}
+    if pending_total > len(pending):
+        answer["pending_total"] = pending_total
     if about:
         answer["is_known"] = bool(record or officers or (_is_id(about) and sources.ledger.ids_with(about.lower())))
     return answer
 
 
-def pending_readings(sources: Sources, is_wanted: Callable[[JournalLine], bool]) -> list[ReadingRow]:
-    """Return those of the readings in the journal that are wanted. They are not entries yet."""
-    notes = filter(is_wanted, sources.journal.pending() if sources.journal is not None else ())
-    return [_reading_row(sources, note.read, note.time_ms, signed=note.read.signed is not None) for note in notes]
+def pending_readings(
+    sources: Sources, is_wanted: Callable[[JournalLine], bool], limit: int | None = None
+) -> tuple[list[ReadingRow], int]:
+    """Return the latest of the wanted readings in the journal, which are not entries yet, and how many are wanted."""
+    notes, total = deque[JournalLine](maxlen=limit), 0
+    for note in filter(is_wanted, sources.journal.list_pending() if sources.journal is not None else ()):
+        notes.append(note)
+        total += 1
+    rows = [_reading_row(sources, note.read, note.time_ms, signed=note.read.signed is not None) for note in notes]
+    return rows, total
 
 
 def _is_id(word: str) -> bool:
@@ -82,7 +93,7 @@ def logged_reading(sources: Sources, entry: Entry) -> LoggedReading | None:
     if standing is not None and standing.rank != "node" and reading.officer != entry.key:
         return None
     row: LoggedReading = {
-        **_reading_row(sources, reading, entry.time_ms, signed=_is_signed(sources, entry, reading)),
+        **_reading_row(sources, reading, time_of(entry), signed=_is_signed(sources, entry, reading)),
         "id": entry.id.hex(),
         "short": short_id(ledger, entry.id),
         "node": writer_row(ledger, entry.key, entry.id),

@@ -132,6 +132,30 @@ def _explain_failed_parts(answer: StatusAnswer) -> _Lines:
         yield _("PROBLEM"), Notice(f"{part_name}: {reason.text}", reason.advice)
 
 
+def _is_short_of_room_for_readings(answer: StatusAnswer) -> bool:
+    """Return whether half of the room for waiting readings is used, so that as much time is left as has passed."""
+    readings = answer["readings"]
+    return readings is not None and readings["room_bytes"] <= readings["size_bytes"]
+
+
+def _explain_room_for_readings(answer: StatusAnswer) -> _Lines:
+    readings = answer["readings"]
+    if readings is None or not _is_short_of_room_for_readings(answer):
+        return
+    if readings["room_bytes"]:
+        text = _("readings of marked records that wait to be signed take {size} MB, and {room} MB are left for more")
+        text = text.format(size=megabytes(readings["size_bytes"], 1), room=megabytes(readings["room_bytes"], 1))
+    else:
+        text = _("marked records cannot be shown, because the disk has no room to log who reads them")
+    advice = _("connect this node to another one, free some disk space, or raise store_mib_max in hamkor.toml")
+    yield _("SPACE"), Notice(text, advice)
+
+
+def _explain_waiting_readings(answer: StatusAnswer) -> _Lines:
+    if answer["readings"] is not None and (count := answer["readings"]["count"]):
+        yield _("readings"), _("not yet written to the node's log") + f": {count}"
+
+
 def _explain_failed_services(answer: StatusAnswer) -> _Lines:
     for reason in answer["failed_services"]:
         yield _("PROBLEM"), notice_of(deserialize_message(reason) or str(reason))
@@ -284,6 +308,12 @@ FACTS: Final = (
     StatusFact("failure", alarm=True, always_fails=True, trouble=_value_line(noted("FAILURE"), "{failure}")),
     StatusFact("crowded", alarm=True, always_fails=True, trouble=_explain_full_disk),
     StatusFact("unwell", alarm=True, always_fails=True, trouble=_explain_failed_parts),
+    StatusFact(
+        "readings",
+        alarm=_is_short_of_room_for_readings,
+        trouble=_explain_room_for_readings,
+        detail=_explain_waiting_readings,
+    ),
     StatusFact("failed_services", alarm=True, trouble=_explain_failed_services),
     StatusFact("acts_unknown", alarm=True, always_fails=True, trouble=_explain_unknown_acts),
     StatusFact("disagreements", alarm=True, always_fails=True, trouble=_unless_outdated(disagreeing_nodes)),

@@ -4,16 +4,17 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple, cast
 
-from keys.errors import StorageError
+from keys.errors import LocalError, StorageError
 from keys.signing import PublicKey
 from keys.translatable import translatable, with_advice
 from ledger.entries.capped_logs import find_capped_logs
 from ledger.entries.what_if import not_for_all
 from node.api.calls.checkpoints import CheckpointStatus
-from node.api.calls.status import CappedLogRow, FailedPart, LedgerStatus, StatusAnswer, VoidRecords
+from node.api.calls.status import CappedLogRow, FailedPart, LedgerStatus, StatusAnswer, VoidRecords, WaitingReadings
 from node.home import Home
 from node.home.health import list_failed_parts, why_cannot_sign
 from node.home.write_check import why_unwritable
+from node.requests.audit_log.journal import ReadingJournal
 from node.requests.status.void_records import find_void_records
 from node.requests.views.clocks import clock_view
 from node.requests.views.rows import author_row, held_log_rows
@@ -91,6 +92,7 @@ def stopped_status(sources: Sources, home: Home, *, indexed: bool = True, index_
         "running": False,
         "peers": 0,
         "unwell": failed_parts(sources, home, index_trouble),
+        "readings": find_waiting_readings(sources),
         "disagreements": [],
         "clock": clock_view(sources.ledger, sources.me, wall_ms(), {}),
     }
@@ -107,12 +109,34 @@ def failed_parts(
     why_not_signing = ("" if awaited else why_cannot_sign(home, sources.ledger, sources.me)) or signing_failure
     parts = list_failed_parts(
         index_trouble or _describe_skipped(sources),
-        why_not_signing,
+        why_not_signing or _why_journal_fails(sources),
         bad_addresses,
         disk=why_unwritable(home.path),
         awaited=awaited,
     )
     return cast("list[FailedPart]", parts)
+
+
+def find_waiting_readings(sources: Sources) -> WaitingReadings | None:
+    """Return what waits in the journal of readings; None if nothing does and there is room, or if it is unreadable."""
+    if not isinstance(sources.journal, ReadingJournal):
+        return None
+    try:
+        backlog = sources.journal.backlog()
+    except LocalError:  # `failed_parts` reports it
+        return None
+    if backlog.room_bytes is None or (backlog.room_bytes and not backlog.lines):
+        return None
+    return {"count": backlog.lines, "size_bytes": backlog.size_bytes, "room_bytes": backlog.room_bytes}
+
+
+def _why_journal_fails(sources: Sources) -> str:
+    try:
+        if isinstance(sources.journal, ReadingJournal):
+            sources.journal.has_lines()
+    except LocalError as error:
+        return error.told
+    return ""
 
 
 def _describe_skipped(sources: Sources) -> str:

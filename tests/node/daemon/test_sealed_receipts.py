@@ -10,13 +10,16 @@ import pytest
 from keys.keyfile import load_key_file
 from ledger.entries.ledger import load
 from node.home import open_home
-from node.requests.audit_log.journal import ReadingJournal
+from node.requests.audit_log.journal import JournalLine, ReadingJournal
+from protocol.body import Consultation
+from protocol.limits import CLOCK_CARRIED_MS
 from tests.histories.shifts import running
 from tests.support.cluster import until
 from tests.support.sealed_town import town
 
 __all__ = ["town"]
 COUNT = 20
+BACKLOG = 12  # lines of 500 records: several windows
 
 
 def ask_many(town):
@@ -46,18 +49,30 @@ def test_receipts_in_quick_succession_share_the_keys_that_the_first_one_made(tow
     assert count_own_kinds(home, key)["keys"] <= 4
 
 
-def test_queueing_receipts_decrypts_each_pending_line_once_and_adds_none_twice(town):
-    receipts = [(record, "receipt") for record in ask_many(town)]
+@pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
+def test_receipts_go_before_a_backlog_whose_readings_keep_their_times(town):
+    sealed_ids = ask_many(town)
+    plain = town.json("add rfi to=mia-hq question=Who urgency=routine", "Tosheva")["ids"][0]
+    town.carry("mia-hq", "scc-hq")
     home = open_home(Path("mia-hq").resolve())
     key, _owner = load_key_file(home.key_path, b"")
-    boxes = []
-
-    def unseal(box):
-        boxes.append(box)
-        return key.unseal(box)
-
+    records = tuple(sorted([bytes.fromhex(plain), *(number.to_bytes(32, "little") for number in range(1, 500))]))
     with closing(home.open_store()) as storage:
-        journal = ReadingJournal(home.journal_path, load(storage), key.public, unseal=unseal)
-        journal.add_receipts(receipts[:15])
-        journal.add_receipts(receipts[10:])
-        assert (journal.sealed(), len(boxes)) == (COUNT, 15)
+        ledger = load(storage)
+        read_ms = ledger.charter.founded_ms
+        journal = ReadingJournal(home.journal_path, ledger, key.public)
+        journal.add([JournalLine(read_ms, Consultation(records, "stats", None, "post", "patrol"))] * BACKLOG)
+        journal.add([JournalLine(read_ms, Consultation((sealed_ids[0],), "show", None, "post", "sealed"))] * 2)
+        journal.add_steps(sealed_ids[0], ["read"])
+    with running("scc-hq") as addresses, running("mia-hq", peers=addresses):
+        until(lambda: not home.journal_path.exists() and count_own_kinds(home, key)["sealed"], 90, "all", poll_s=0.5)
+        rows = town.json("consultations")["rows"]
+    with closing(home.open_store(readonly=True)) as storage:
+        kinds = [arrived.entry.kind for arrived in load(storage).log_entries(key.public)]
+    before = Counter(kinds[: kinds.index("consultation")])
+    assert (before["sealed"], before["step"]) == (COUNT, 1)
+    assert (kinds.count("consultation"), kinds.count("sealed")) == (BACKLOG, COUNT + 3)
+    assert Counter(row["why"] for row in rows if row["user"] == "post") == {"patrol": BACKLOG, "sealed": 2}
+    assert all(0 <= row["time_ms"] - read_ms < CLOCK_CARRIED_MS for row in rows if row["user"] == "post")

@@ -1,8 +1,12 @@
 """The journal of consultations: each line becomes exactly one entry, whatever dies when; what is damaged is told."""
 
+import os
+from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from random import Random
+from typing import Any
 
 import pytest
 
@@ -12,13 +16,17 @@ from ledger.entries.ledger import Ledger, create
 from ledger.records.handling import handling_level
 from node.api.masking import content_rows, hide, record_id_of
 from node.requests.audit_log import journal as consulted
+from node.requests.audit_log import journal_file
 from node.requests.audit_log.journal import JournalLine, ReadingJournal
-from node.requests.audit_log.journal_copy import copied
+from node.requests.audit_log.journal_copy import copied, copy
+from node.requests.audit_log.journal_file import JournalFile, Tally
+from node.requests.audit_log.journal_lines import decode_line, encode_line, note_fields
 from protocol.acts import Certify, encode_act
 from protocol.body import Consultation, encode_consultation, parse_consultation
 from protocol.codec import Value
 from protocol.entry import EntryId, Place
-from protocol.frame import Run, sign_run
+from protocol.frame import Draft, Run, sign_run
+from protocol.limits import CONSULTED_MAX
 from sim.machines.disk import MemoryStorage
 from sim.machines.founding import found, key_of
 
@@ -142,14 +150,15 @@ def test_line_that_comes_while_an_empty_journal_is_looked_at_stays(
 ) -> None:
     ledger = a_ledger()
     looking, adding = (ReadingJournal(tmp_path / "journal", ledger, NODE.public, copies=False) for _ in range(2))
-    read = looking._parse
+    load = JournalFile.load
 
-    def read_slowly(raw: bytes) -> object:
-        monkeypatch.undo()
-        adding.add([noted(0)])
-        return read(raw)
+    def load_slowly(file: JournalFile, update: Callable[[Tally], Tally]) -> bool:
+        if not file.exists and next(looks):  # the last look decides whether to delete the file
+            adding.add([noted(0)])
+        return load(file, update)
 
-    monkeypatch.setattr(looking, "_parse", read_slowly)
+    looks = iter([False, False, True])
+    monkeypatch.setattr(JournalFile, "load", load_slowly)
     assert looking.next() is None
     assert looking.next() == noted(0)
 
@@ -195,14 +204,132 @@ def test_damage_before_the_last_line_is_told_and_nothing_is_added(tmp_path: Path
                 act()
 
 
-def test_journal_is_bounded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(consulted, "BYTES_MAX", 2000)
-    journal = ReadingJournal(tmp_path / "journal", a_ledger(), NODE.public)
-    with pytest.raises(LocalError, match="no room for more"):  # noqa: PT012  # one of them does not fit
-        for at in range(20):
-            journal.add([noted(at)])
-    assert 0 < len(journal.pending()) < 20
-    assert (tmp_path / "journal").stat().st_size <= 2000
+def large(number: int, reading: str = "", replaces: tuple[int, ...] = ()) -> JournalLine:
+    records = tuple(EntryId(at.to_bytes(32, "big")) for at in range(CONSULTED_MAX))
+    read = Consultation(records, "stats", None, "account", f"why {number}")
+    return JournalLine(number, read, reading=reading, replaces=replaces)
+
+
+def test_a_command_reads_as_little_of_a_long_journal_as_of_a_short_one(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ledger, read_bytes, costs = a_ledger(), [0], []
+
+    def counting(read: Callable[..., Any]) -> Callable[..., Any]:
+        def read_and_count(*arguments: object) -> Any:
+            content = read(*arguments)
+            read_bytes[0] += len(content) if isinstance(content, bytes) else sum(map(len, content))
+            return content
+
+        return read_and_count
+
+    monkeypatch.setattr(os, "pread", counting(os.pread))
+    monkeypatch.setattr(journal_file, "read_rows", counting(journal_file.read_rows))
+    for number in range(40):  # each in a process of its own, as at a stopped node
+        journal, read_bytes[0] = ReadingJournal(tmp_path / "journal", ledger, NODE.public), 0
+        assert journal.open_lines(f"command {number}") == []
+        journal.add([large(number, f"command {number}")] * 4)
+        costs.append(read_bytes[0])
+    assert (tmp_path / "journal").stat().st_size > consulted.BYTES_MAX
+    assert costs[-1] < 1.1 * costs[2]
+    assert [note.time_ms for note in journal.list_pending()] == sorted([*range(40)] * 4)
+
+
+def test_journal_stops_at_the_reserved_space_and_grants_a_little_for_alerts(tmp_path: Path) -> None:
+    path, free = tmp_path / "journal", {"spare": 1_000_000, "alerts": 1}
+    journal = ReadingJournal(
+        path,
+        a_ledger(),
+        NODE.public,
+        measure_room=lambda: (free["spare"] - (2 * path.stat().st_size if path.exists() else 0), free["alerts"]),
+    )
+    while journal.has_room():
+        journal.add([large(0)])
+    assert 250_000 <= path.stat().st_size < 300_000  # file, copy, entries and index
+    free["alerts"] = 100_000_000
+    assert journal.has_room()
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_each_line_is_one_entry_among_other_sealed_entries_and_replacements(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int
+) -> None:
+    monkeypatch.setattr(journal_file, "PAGE_BYTES", 1000)
+    monkeypatch.setattr(journal_file, "_BACKWARD_BYTES", 100)
+    monkeypatch.setattr(os, "fsync", lambda _: None)
+    rng, path, ledger, expected = Random(seed), tmp_path / "journal", a_ledger(), []
+    journal = ReadingJournal(path, ledger, NODE.public)
+
+    def sign(drafts: list[Draft], space: bytes | None) -> None:
+        log = ledger.log(NODE.public)
+        place = log.next if log is not None else Place(NODE.public, 0, None)
+        journal.count_from(place.seq + (len(drafts) if space else 0))
+        if rng.random() < 0.7:  # otherwise the node dies before it has signed
+            run, _ids = sign_run(NODE, ledger.network_id, place, drafts, 1, [space] * len(drafts))
+            ledger.apply(ledger.commit([(run,)]))
+
+    def sign_lines() -> bool:
+        if notes := journal.next_lines(rng.randint(1, 1000)):
+            sign([(consulted.KIND, encode_consultation(note.read), ()) for note in notes], None)
+        return bool(notes)
+
+    for number in range(60):
+        match rng.choice(["add", "replace", "lines", "receipt", "restart", "delete"]):
+            case "add":
+                journal.add([noted(number)])
+                expected.append(f"why {number}")
+            case "replace":
+                journal.add([replace(noted(200), reading=f"{number}")] * 2)
+                journal.add([noted(number + 100)])  # another command's
+                replaces = tuple({line.added_ns for line in journal.open_lines(f"{number}")})
+                journal.add([replace(noted(number), reading=f"{number}", replaces=replaces)])
+                expected += [f"why {number + 100}", f"why {number}"]
+            case "lines":
+                sign_lines()
+            case "receipt":
+                sign([("sealed", bytes(300), ())] * 2, bytes(32))
+            case "restart":
+                journal = ReadingJournal(path, ledger, NODE.public, copies=False)  # which waits for no open line
+                sign_lines()
+                journal = ReadingJournal(path, ledger, NODE.public)
+            case "delete" if journal.has_lines():
+                path.unlink()
+        assert Node(path, ledger).written() + [note.read.why for note in journal.pending()] == expected
+    journal = ReadingJournal(path, ledger, NODE.public, copies=False)
+    while sign_lines():
+        continue
+    assert Node(path, ledger).written() == expected
+
+
+@pytest.mark.parametrize("has_file", [True, False])
+def test_journal_of_version_0_5_is_continued(tmp_path: Path, has_file: bool) -> None:
+    node, path = Node(tmp_path / "journal", a_ledger()), tmp_path / "journal"
+    lines = [
+        encode_line({"key": NODE.public.hex(), "seq": 0}),
+        encode_line(note_fields(noted(0))),
+        encode_line(note_fields(noted(9)) | {"reading": "one", "added_ns": 5, "replaces": []}),
+        encode_line(note_fields(noted(1))),
+        encode_line(note_fields(noted(2)) | {"reading": "one", "added_ns": 6, "replaces": [5]}),
+    ]
+    copy(node.ledger.storage, lines[:3] if has_file else lines)
+    if has_file:
+        path.write_bytes(b"".join(lines))
+    node.write_next()
+    assert [note.read.why for note in node.journal.pending()] == ["why 1", "why 2"]
+    node.journal.add([noted(3)])
+    while node.write_next():
+        continue
+    assert node.written() == ["why 0", "why 1", "why 2", "why 3"]
+
+
+def test_line_that_is_rewritten_in_the_file_is_logged_as_it_was(tmp_path: Path) -> None:
+    node, path = Node(tmp_path / "journal", a_ledger()), tmp_path / "journal"
+    node.journal.add([noted(0), noted(1)])
+    first, second, third = path.read_bytes().splitlines(keepends=True)
+    path.write_bytes(first + encode_line(decode_line(second) | {"why": "why 7"}) + third)
+    while node.write_next():
+        continue
+    assert node.written() == ["why 0", "why 1"]
 
 
 def test_journal_that_cannot_be_written_shows_nothing(tmp_path: Path) -> None:

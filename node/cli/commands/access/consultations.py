@@ -62,7 +62,8 @@ def consultations(
         print_json(answer)
         return status
     print_readings(answer)
-    print_cut_notice(cut_by_option(answer["rows"], answer.get("total", 0), LIMIT_MAX))
+    total = answer.get("total", 0) + answer.get("pending_total", len(answer["pending"]))
+    print_cut_notice(cut_by_option([*answer["pending"], *answer["rows"]], total, LIMIT_MAX))
     if status:
         note(_("this node knows of no consultations"))
     return status

@@ -107,7 +107,7 @@ def _print_period(session: TerminalSession, key: str, period: TimeLimits, limit:
     answer = ask_what_key_did(session, key, period, limit=limit, cursor=cursor)
     readings = answer["readings"]
     session.coverage.claims(Claim.ALL)
-    reading_count = readings["total"] + len(readings["pending"])
+    reading_count = readings["total"] + readings.get("pending_total", len(readings["pending"]))
     if session.json:
         print_json(answer)
     else:
