@@ -122,7 +122,7 @@ def test_page_says_what_its_export_lacks() -> None:
     with serving_officer("mia-hq", "Karimov", PASSPHRASE) as served:
         address = served.window.send("/find", {"words": "type:seizure"})
         before = unescape(served.window.request("GET", address).text)
-        served.window.send(f"{address}/export", {"format": "csv"})
+        served.window.send(f"{address}/export", {"format": "csv", ":back": address})
         text = unescape(served.window.request("GET", address).text)
     assert "sealed records left out: 1" in text
     doubt = "hidden from searches until they are reviewed: 2"
