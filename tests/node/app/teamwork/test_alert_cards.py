@@ -10,6 +10,7 @@ from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.teamwork.alert_cards import load_alert_cards
 from node.app.teamwork.alert_memory import dismiss_cards
+from node.client.connection import borrow_node
 from node.system import clock
 from tests.support.sealed_town import Town
 
@@ -125,3 +126,43 @@ def test_retracted_cancellation_gets_no_card_of_its_own(town):
     assert cancellation in list_cards("Saidov")
     town.ok(f"retract {cancellation} mistake", "Tosheva")
     assert cancellation not in list_cards("Saidov")
+
+
+def cancel_for_others(town, alert, by, options=""):
+    """Write a cancellation that is not sent to mia-hq, which therefore must still acknowledge the alert."""
+    link = f"links[0].to={alert} links[0].relation=cancels"
+    return town.json(f"add alert kind=cancel status=actual to=scc-hq instruction=Over {link} {options}", by)["ids"][0]
+
+
+def test_ended_alert_that_the_unit_must_still_acknowledge_has_a_card_of_its_own(town):
+    alert = town.json("alert send --to mia-hq --target 01B222BC Stop", "Karimov")["ids"][0]
+    cancellation = cancel_for_others(town, alert, "Karimov")
+    cards = list_cards("Saidov")
+    assert cancellation in cards
+    assert (cards[alert].cause, cards[alert].is_owed) == ("cancelled", True)
+
+
+def test_alert_that_had_ended_before_the_officer_saw_it_goes_once_a_colleague_acknowledges_it(town):
+    alert = send(town, "01B333BC")
+    cancel_for_others(town, alert, "Tosheva", "--to scc-hq,mia-hq --yes")
+    assert list_cards("Saidov")[alert].cause == "cancelled"
+    town.ok(f"alert ack {alert}", "Karimov")
+    assert alert not in list_cards("Saidov")
+
+
+def test_dismissal_holds_for_a_card_that_came_together_with_the_officers_own_alert(town):
+    alert = send(town, "01B444BC")
+    town.ok("alert send --to scc-hq Own", "Saidov")
+    assert alert in list_cards("Saidov", dismiss=True)
+    assert alert not in list_cards("Saidov")
+
+
+def test_page_and_phone_say_which_alert_has_ended_although_its_cancellation_is_sealed(town):
+    alert = send(town, "01B555BC")
+    list_cards("Saidov", dismiss=True)
+    town.ok(f"alert cancel {alert} found --sealed --yes", "Tosheva")
+    assert list_cards("Saidov")[alert].targets == ["01B555BC"]
+    session = Session(home_option=Path("mia-hq"), key_option=Path("Saidov.key"))
+    with borrow_node(session.home) as node:
+        cards = load_alert_cards(session, node, "mia-hq", is_shown=False, has_key=False).cards
+    assert [card.cause for card in cards if card.row["id"] == alert] == ["cancelled"]
