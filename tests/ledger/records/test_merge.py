@@ -305,6 +305,8 @@ def test_proposal_merges_the_words_of_its_drugs_only_together_with_the_drugs() -
 def test_of_several_removals_a_conflict_names_the_one_with_the_smallest_id(number: int) -> None:
     history = History(number, suspects=["Karimov Olim", "B"])
     removals = [history.amend(suspects=["B"]) for _ in range(4)]
+    for removal in removals:  # or the replay would meet the removals in the order of their ids
+        history.amend(removal, suspects=["B", "C"])
     history.amend(suspects=["Karimov Olimjon", "B"])
     elements = history.document().merged["suspects"].elements
     assert [option.op for _path, options in elements for option in options if option.value is None] == [min(removals)]

@@ -219,3 +219,17 @@ def test_an_imported_exhibit_of_a_sealed_seizure_is_not_imported_twice(town):
         ("1", True),
         ("2", False),
     ]
+
+
+def test_reader_who_has_no_key_yet_is_told_so_when_they_build_on_a_sealed_record(town):
+    seizure = add_example(town, "seizure", "--to mia-hq --yes")
+    town.hire("Newcomer", "mia", "mia-hq")
+    assert "decrypt" in town.refused(f"add evidence exhibit_no=1 object=Zarbof record={seizure} --yes", "Newcomer")
+
+
+def test_desk_watches_the_plate_of_a_sealed_alert_again_when_its_cancellation_is_undone(town):
+    town.ok("desk --unit mia-hq --phone +998712000000 --yes", "mia")
+    fields = "kind=alert status=actual to=mia-hq instruction=Stop targets=70B111AA"
+    alert = town.json(f"add alert {fields} --to mia-hq --hit --yes", "Karimov")["ids"][0]
+    assert "no longer watches: 70B111AA" in town.ok(f"alert cancel {alert} Found --yes", "Karimov")
+    assert "now watches: 70B111AA" in town.ok(f"alert cancel {alert} --undo", "Karimov")

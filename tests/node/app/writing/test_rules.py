@@ -13,9 +13,9 @@ from ledger.entries.ledger import load
 from node.app.core.session import Session
 from node.app.writing.change import apply_step, is_retraction_settled
 from node.app.writing.duplicates import seizure_text
-from node.app.writing.path import preview, show_difference
+from node.app.writing.path import WriteBatch, preview, show_difference
 from node.app.writing.protection import _mark_to_pass_on
-from node.app.writing.read import read_step
+from node.app.writing.read import read_record, read_step
 from node.app.writing.rules.addressed import AddressedRules
 from node.app.writing.target import target_of
 from node.home import open_home
@@ -301,3 +301,14 @@ def test_import_that_corrects_a_row_does_not_compare_it_with_other_units_reports
         imported = town.ok("import rows.csv --map key.toml --source register --yes", "Karimov")
     assert "corrected: 1" in imported
     assert TWIN not in imported
+
+
+def test_limit_on_look_ups_holds_for_a_whole_command_and_not_for_each_of_its_parts(town, session, capsys):
+    plates, batch = ("01Z701ZZ", "01Z702ZZ"), WriteBatch(lookups_left=1)
+    for plate in plates:
+        write(town, f"add vehicle plate={plate}", "Tosheva")
+    with prompting(Agreeing()):
+        for plate in plates:
+            preview(session, [read_record(session, "vehicle", {"plate": plate})], batch)
+    output = "".join(capsys.readouterr())
+    assert [plate in output for plate in plates] == [True, False]
