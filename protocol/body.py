@@ -36,6 +36,7 @@ SALT_BYTES: Final = 16
 _SALT_NAME: Final = b"\xa5_salt\xc4\x10"  # the encoded name, and the prefix of a 16-byte string
 # the encoded name: a body that does not contain it need not be decoded to find its time
 TIME_NAME: Final = b"\xa7time_ms"
+CORRECTING_STEPS: Final = ("amend", "accept")  # they give new values for fields of their record, in `set`
 END_CAUSES: Final = ("cancelled", "replaced")  # the values of `cause` in a step `end`
 _END_BODY: Final = re.compile(
     rb"[\x83\x84]\xa6fields\x81\xa5cause(\xa9cancelled|\xa8replaced)\xa6record\xc4\x20.{32}\xa4step\xa3end"

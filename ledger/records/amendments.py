@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from ledger.records.document import FIELD, Operation, fold_steps
+from protocol.body import CORRECTING_STEPS
 from protocol.entry import EntryId
 from protocol.limits import REFS_MAX
 
@@ -24,7 +25,7 @@ def current_amendments(type_name: str, agency: str, steps: Sequence[Operation]) 
 
     They are the steps whose values are in a content field now. A response has room for REFS_MAX - 1 of them.
     """
-    amendments = {step.id: step for step in steps if step.step in ("amend", "accept") and step.agency == agency}
+    amendments = {step.id: step for step in steps if step.step in CORRECTING_STEPS and step.agency == agency}
     if not amendments:
         return []
     content_slots = [FIELD + name for name in CONTENT_FIELDS.get(type_name, ())]

@@ -22,6 +22,7 @@ from typing import Final, NamedTuple
 from keys.errors import IndexBehindError
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
+from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.document import FIELD, LINK, Document, changes
 from ledger.records.handling import document_mark
 from ledger.records.view import author_view
@@ -32,7 +33,7 @@ from protocol.entry import Entry, EntryId
 from protocol.release import RELEASE
 
 # For each type of record, the links along which one record decides about the state of another.
-_DECIDING_RELATIONS: Final = {"alert": ("cancels", "updates"), "seizure": (SAME_EVENT,)}
+_DECIDING_RELATIONS: Final = {"alert": ENDING_RELATIONS, "seizure": (SAME_EVENT,)}
 
 
 class Position(NamedTuple):

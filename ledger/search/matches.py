@@ -10,6 +10,7 @@ from ledger.search.index import Hit, Index
 from ledger.search.one_name import NameCheck
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
+from protocol.body import CORRECTING_STEPS
 from protocol.codec import Value
 from protocol.entry import EntryId
 
@@ -90,7 +91,7 @@ def _find_mixed_now(
         fields = document.fields()
         if check.mixes_names(fields):
             steps = step_operations(ledger, index.steps_of(document.record))
-            remarks = [dict(step.fields) for step in steps if step.step not in ("amend", "accept")]
+            remarks = [dict(step.fields) for step in steps if step.step not in CORRECTING_STEPS]
             if not remarks or check.mixes_names(fields, [*remarks]):
                 yield document.record, bool(steps)
 

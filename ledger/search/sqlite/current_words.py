@@ -14,9 +14,10 @@ from ledger.records.withdrawals import find_withdrawn
 from ledger.search.operations import step_operations
 from ledger.search.sqlite.additions import with_additions
 from ledger.search.sqlite.index_rows import record_words
+from protocol.body import CORRECTING_STEPS
 from protocol.codec import Value
 
-_SETTING_STEPS: Final = ("amend", "accept", "tag")  # they say nothing but the values that they set
+_SETTING_STEPS: Final = (*CORRECTING_STEPS, "tag")  # they say nothing but the values that they set
 REWRITING_STEPS: Final = (*_SETTING_STEPS, *REPORTING_STEPS)
 SCHEMA: Final = """
 CREATE TABLE rewritten (doc INTEGER PRIMARY KEY, step INTEGER NOT NULL) STRICT;

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from keys.errors import UsageError
+from ledger.records.causes import ENDING_RELATIONS
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.seizures import SeizureBrief, SeizureQuestionsAnswer, SeizureQuestionsRequest
@@ -69,7 +70,7 @@ def removable_links(record: ShowAnswer, agency: str) -> set[tuple[str, str]]:
     return {
         (link["relation"], link["to"])
         for link in record["links"]
-        if (is_own or agency in link["by"]) and link["relation"] not in ("cancels", "updates")
+        if (is_own or agency in link["by"]) and link["relation"] not in ENDING_RELATIONS
     }
 
 

@@ -13,9 +13,10 @@ from node.app.core.session import Session
 from node.app.merging.list_edits import unsettled_error
 from node.app.writing.path import write_changes, write_step
 from node.app.writing.read import read_correction
-from node.app.writing.target import CORRECTING_STEPS, Target, target_of
+from node.app.writing.target import Target, target_of
 from node.text.labels import label
 from node.text.prompter import shows_codes
+from protocol.body import CORRECTING_STEPS
 from protocol.codec import Value
 
 

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Final
 
 from ledger.records.document import FIELD, REPORTING_STEPS, RETRACTED, Document, Operation, SlotValue, changes
 from node.app.core.plain_text_rules import Readers, is_sealed
-from node.app.writing.target import CORRECTING_STEPS, Target
-from protocol.body import parse_step
+from node.app.writing.target import Target
+from protocol.body import CORRECTING_STEPS, parse_step
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.frame import Draft

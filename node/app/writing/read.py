@@ -27,13 +27,13 @@ from node.text.i18n import translate
 from node.text.labels import type_label
 from node.text.notices import Notice
 from node.text.prompter import shows_codes
-from protocol.body import encode_record, encode_step
+from protocol.body import CORRECTING_STEPS, encode_record, encode_step
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.frame import Draft
 from protocol.schema import Problem, record_problems, resolve, step_problems, type_names, type_schema
 
-_SEEING_STEPS: Final = ("amend", "accept", "retract", "review", "give")  # with removals, they state what they saw
+_SEEING_STEPS: Final = (*CORRECTING_STEPS, "retract", "review", "give")  # with removals, they state what they saw
 _OWN_COMMANDS: Final = {"tags": "tag", "links": "link"}  # a new record has them as fields, but later they are steps
 
 

@@ -14,6 +14,7 @@ from node.app.core.session import Session
 from node.app.writing.change import RecordChange
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
+from protocol.body import CORRECTING_STEPS
 from protocol.entry import EntryId
 
 if TYPE_CHECKING:
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
     from protocol.compartment import Definition
 
 _FINDING_STEPS: Final = ("attach", "comment")  # steps whose writer may have no other copy
-_CHANGING_STEPS: Final = ("amend", "accept", "retract")  # steps after which a record may name other targets
+_CHANGING_STEPS: Final = (*CORRECTING_STEPS, "retract")  # steps after which a record may name other targets
 _WARNED_KEY: Final = "warned of erasure"  # in the officer's "seen" file
 
 

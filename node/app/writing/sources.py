@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from keys.errors import UsageError
+from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.field_values import names
 from ledger.records.imported import IMPORT_FIELDS
 from ledger.records.same_person import PERSON_RELATIONS
@@ -19,7 +20,7 @@ from protocol.entry import EntryId
 if TYPE_CHECKING:
     from node.client.sealed_access import DecryptedView
 
-_SOURCE_RELATIONS: Final = ("cancels", "updates", WRITTEN_AGAIN, *PERSON_RELATIONS)
+_SOURCE_RELATIONS: Final = (*ENDING_RELATIONS, WRITTEN_AGAIN, *PERSON_RELATIONS)
 _HASH_FIELDS: Final = IMPORT_FIELDS | {"sha256", "chunks", "key"}  # they look like ids, and are none
 _ID: Final = re.compile(r"(?<!\+)\b[0-9a-f]{7,64}\b")  # no output shows fewer digits, and + begins a phone number
 

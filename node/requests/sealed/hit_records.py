@@ -15,7 +15,7 @@ from ledger.hits.record_targets import RecordVersion, mark_of_reason, read_histo
 from node.api.calls.records import RecordAnswer
 from node.api.row_state import cause_in
 from node.requests.sealed.index import DecryptedIndex
-from protocol.body import parse_record, parse_step
+from protocol.body import CORRECTING_STEPS, parse_record, parse_step
 from protocol.entry import EntryId
 from protocol.hit import Selector
 
@@ -127,6 +127,6 @@ def _list_versions(thread: Sequence[Arrived]) -> list[RecordVersion]:
             step, last = parse_step(entry.body or b""), versions[-1]._replace(time_ms=entry.time_ms)
             if step.step == "retract":
                 versions.append(last._replace(is_retracted=not step.fields.get("undo")))
-            elif step.step in ("amend", "accept") and isinstance(changed := step.fields.get("set"), dict):
+            elif step.step in CORRECTING_STEPS and isinstance(changed := step.fields.get("set"), dict):
                 versions.append(last._replace(fields={**last.fields, **changed}))
     return versions

@@ -6,7 +6,7 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from ledger.records.causes import alert_is_in_force
+from ledger.records.causes import ENDING_RELATIONS, alert_is_in_force
 from ledger.records.field_values import expiry_ms, names
 from node.app.reading.returning import ask_what_returns
 from node.app.writing.change import RecordChange
@@ -19,7 +19,6 @@ from node.text.notices import Notice
 from node.text.record_state import stays_ended_notice
 from protocol.entry import EntryId
 
-_ENDING_RELATIONS: Final = ("cancels", "updates")
 _REACH_FIELDS: Final = ("targets", "to", "valid_until")  # they say what is wanted, by whom and for how long
 
 
@@ -84,7 +83,7 @@ class AlertRules(AddressedRules):
         if self.agency != later.agency or later.values.get("kind") == "alert":
             return False
         if change.step == "link":
-            return "remove" in change.fields and change.fields.get("relation") in _ENDING_RELATIONS
+            return "remove" in change.fields and change.fields.get("relation") in ENDING_RELATIONS
         return "kind" in change.assigned or (change.step == "retract" and "undo" not in change.fields)
 
     def follow_up(self, signed: Sequence[tuple[RecordChange, EntryId]]) -> Iterator[Notice]:

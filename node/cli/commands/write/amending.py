@@ -11,12 +11,13 @@ from node.app.merging.list_edits import assigned_names
 from node.app.records.correct import read_form_correction
 from node.app.writing.path import write_changes
 from node.app.writing.read import read_correction
-from node.app.writing.target import CORRECTING_STEPS, shown_target, target_of
+from node.app.writing.target import shown_target, target_of
 from node.cli.terminal.editor import edited_fields, editor_hints, typed
 from node.cli.terminal.output import note
 from node.cli.terminal.session import TerminalSession
 from node.text.changes import dropped
 from node.text.i18n import _
+from protocol.body import CORRECTING_STEPS
 from protocol.schema import type_names
 
 
