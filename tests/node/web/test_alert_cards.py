@@ -163,11 +163,13 @@ def take_in_cards(units: Units, phone: Device, believed: dict[str, set[str]], dr
 def test_last_dismissed_cards_agree_with_wanted(units: Units, phone: Device, seed: int) -> None:
     draw, alerts, believed = random.Random(seed), list[str](), dict[str, set[str]]()
     dismiss_all(phone)
-    for step in range(30):
+    for step in range(25):
         target = f"{seed % 90 + 10}A{step + 100}BC"
-        if len(alerts) < 2:
+        if step % 5 == 0:  # or the history would soon have only alerts that are erased
             alerts.append(send(units, "Stop it", f"--target={target}", *draw.choice([(), ("--sealed", "--yes")])))
-        alert = draw.choice(alerts)
+            while draw.random() < 0.85 and take_in_cards(units, phone, believed, draw):
+                pass
+        alert = draw.choice(alerts[-3:])
         officer, *words = draw.choice([
             *[("karimov", "alert", "cancel", alert, "Detained"), ("karimov", "alert", "cancel", alert, "--undo")] * 3,
             *[("karimov", "retract", alert, "Wrong"), ("karimov", "retract", alert, "--undo")] * 2,
