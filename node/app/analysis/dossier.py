@@ -27,7 +27,7 @@ from node.app.subjects.identity import (
     mentions_in,
     read_subject,
 )
-from node.app.subjects.linked_records import Lead, LinkedRecord
+from node.app.subjects.linked_records import LinkedRecord, SubjectLead
 from node.app.subjects.other_names import AllMatches, FollowedNames, follow_query
 from node.client import Node
 from node.text.labels import code_label
@@ -55,7 +55,7 @@ class StatedValue(NamedTuple):
 class SubjectEvent:
     row: SearchMatch
     likeness: Likeness
-    lead: Lead | None = None  # if the record has another name of the person
+    lead: SubjectLead | None = None  # if the record has another name of the person
 
     @cached_property
     def event(self) -> RecordEvent:

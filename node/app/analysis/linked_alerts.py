@@ -8,7 +8,7 @@ from node.app.analysis.dossier import Dossier
 from node.app.core.session import Session
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.subjects.identity import Likeness, Subject, mentions_in
-from node.app.subjects.linked_records import Lead, LinkedRecord, find_linked_records, keep_best
+from node.app.subjects.linked_records import LinkedRecord, SubjectLead, find_linked_records, keep_best
 from node.app.subjects.person_groups import load_groups
 from node.client import Node
 
@@ -22,7 +22,7 @@ def find_linked_alerts(session: Session, node: Node, dossier: Dossier) -> list[L
     return [alert for alert in keep_best([*dossier.followed.alerts, *alerts]) if alert.row["id"] not in own_ids]
 
 
-def _list_associates(search: DiscreetSearch, dossier: Dossier) -> list[Lead]:
+def _list_associates(search: DiscreetSearch, dossier: Dossier) -> list[SubjectLead]:
     """Return a person's vehicles and phones, or the people of a vehicle or a phone."""
     is_person = dossier.subject.kind == "Person"
     targets = [other.subject for other in dossier.associates if (other.subject.kind == "Person") != is_person]
@@ -33,7 +33,7 @@ def _list_associates(search: DiscreetSearch, dossier: Dossier) -> list[Lead]:
     known_to_node = {*targets} if len(known_rows) == len(dossier.named_in) else _list_subjects(known_rows)
     certain = _list_subjects(dossier.certain)
     return [
-        Lead(
+        SubjectLead(
             target,
             Likeness.SAME if target in certain else Likeness.NAME_ONLY,
             is_secret=target not in known_to_node,
@@ -43,11 +43,11 @@ def _list_associates(search: DiscreetSearch, dossier: Dossier) -> list[Lead]:
     ]
 
 
-def _list_their_names(search: DiscreetSearch, leads: list[Lead]) -> list[Lead]:
+def _list_their_names(search: DiscreetSearch, leads: list[SubjectLead]) -> list[SubjectLead]:
     """Return the other names of the people among the associates."""
     groups = load_groups(search, (lead.target for lead in leads), {lead.target for lead in leads if lead.is_secret})
     return [
-        replace(Lead.to_name(name), likeness=min(lead.likeness, name.member.likeness), associate=lead.target)
+        replace(SubjectLead.to_name(name), likeness=min(lead.likeness, name.member.likeness), associate=lead.target)
         for lead in leads
         if lead.target in groups
         for name in groups[lead.target].names

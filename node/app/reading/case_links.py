@@ -7,20 +7,20 @@ from node.api.calls.search import FindRequest, SearchMatch
 from node.api.calls.states import StateRow
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
-from node.app.reading.linked import RecordReader, load_linked
+from node.app.reading.linked import RecordLookup, load_linked
 
 PART_OF: Final = "part_of"
 INCLUDES: Final = "includes"
 _BATCH_RECORDS: Final = 200  # whose cases one search finds
 
 
-def load_cases_of(session: Session, node: RecordReader, records: Sequence[SearchMatch]) -> list[StateRow]:
+def load_cases_of(session: Session, node: RecordLookup, records: Sequence[SearchMatch]) -> list[StateRow]:
     """Return the standing cases that these records are in, whichever end has the link. They must have their links."""
     return [case for case, _member_ids in load_cases_with_members(session, node, records)]
 
 
 def load_cases_with_members(
-    session: Session, node: RecordReader, records: Sequence[SearchMatch]
+    session: Session, node: RecordLookup, records: Sequence[SearchMatch]
 ) -> list[tuple[StateRow, set[str]]]:
     """Return what `load_cases_of` does, each case with the ids of those of the records that are in it."""
     members_by_case: dict[str, set[str]] = {}

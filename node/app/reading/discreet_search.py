@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from node.api.calls.rows import RecordRow
 from node.app.core.session import Session
-from node.app.reading.linked import RecordReader, load_linked
+from node.app.reading.linked import RecordLookup, load_linked
 from node.app.reading.purpose import reader
 from node.app.reading.reader import ReadingNode, fetch_officer_sealed_facts
 from node.client import Node
@@ -41,7 +41,7 @@ class DiscreetSearch:
             load_linked(self.session, self.node, [row["id"]])
         return self.is_secret(row)
 
-    def for_words(self, *, is_secret: bool = False) -> RecordReader:
+    def for_words(self, *, is_secret: bool = False) -> RecordLookup:
         """Return what to ask about a name or a number. A stopped node is this process, and so learns nothing."""
         if not self.node.running or not (is_secret or self._is_all_secret):
             return self.node
@@ -51,7 +51,7 @@ class DiscreetSearch:
             self._private = self._at_end.enter_context(open_private_search(self.session, self.node))
         return self._private
 
-    def for_ids(self, *, is_secret: bool = False) -> RecordReader:
+    def for_ids(self, *, is_secret: bool = False) -> RecordLookup:
         """Return what to ask about ids. They name nobody, so the node gets them if only it has the plain records."""
         if self.lacks_plain_records(is_secret=is_secret):
             return self.node

@@ -11,13 +11,13 @@ from node.api.request import RequestTarget, send
 from node.app.core.session import Session
 
 
-class RecordReader(RequestTarget, Protocol):
+class RecordLookup(RequestTarget, Protocol):
     """What answers requests about records: a node, or a search that bypasses it."""
 
     coverage: Coverage
 
 
-def load_linked(session: Session, node: RecordReader, ids: Iterable[str]) -> list[StateRow]:
+def load_linked(session: Session, node: RecordLookup, ids: Iterable[str]) -> list[StateRow]:
     """Return the readable records with these ids. An id that is malformed is skipped."""
     records = [bytes.fromhex(id_) for id_ in dict.fromkeys(ids) if re.fullmatch("[0-9a-f]{64}", id_)]
     batches = (records[start : start + LIMIT_MAX] for start in range(0, len(records), LIMIT_MAX))

@@ -11,7 +11,7 @@ from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch
-from node.app.reading.linked import RecordReader
+from node.app.reading.linked import RecordLookup
 from node.app.subjects.identity import Likeness, Mention, Subject, describe_likeness, judge_match, mentions_in
 from node.app.subjects.person_groups import OtherName
 from node.text.i18n import _
@@ -25,7 +25,7 @@ _Row_co = TypeVar("_Row_co", bound=EntryView, covariant=True)
 
 
 @dataclass(frozen=True, slots=True)
-class Lead:
+class SubjectLead:
     """A plate, phone or person to which the subject of a look-up leads."""
 
     target: Subject
@@ -35,7 +35,7 @@ class Lead:
     associate: Subject | None = None  # the plate, phone or person that records name together with the subject
 
     @classmethod
-    def to_name(cls, name: OtherName) -> "Lead":
+    def to_name(cls, name: OtherName) -> "SubjectLead":
         return cls(name.subject, name.member.likeness, name.member.is_secret, name)
 
     @property
@@ -55,7 +55,7 @@ class LinkedRecord(Generic[_Row_co]):
     """A record about the target of a lead."""
 
     row: _Row_co
-    lead: Lead
+    lead: SubjectLead
     likeness: Likeness  # of the record and the target
 
     @property
@@ -94,7 +94,7 @@ class LinkedRecord(Generic[_Row_co]):
 
 
 def find_linked_records(
-    search: DiscreetSearch, leads: Sequence[Lead], *, only_alerts: bool = False, filters: str = ""
+    search: DiscreetSearch, leads: Sequence[SubjectLead], *, only_alerts: bool = False, filters: str = ""
 ) -> list[LinkedRecord[SearchMatch]]:
     """Return the standing records about these targets, each once: the undisputed, certain and latest ones first.
 
@@ -124,7 +124,7 @@ def keep_best(records: Iterable[LinkedRecord[_Row_co]]) -> list[LinkedRecord[_Ro
 
 
 def _find_candidates(
-    search: DiscreetSearch, leads: Sequence[Lead], filters: str, *, only_alerts: bool
+    search: DiscreetSearch, leads: Sequence[SubjectLead], filters: str, *, only_alerts: bool
 ) -> list[SearchMatch]:
     """Return the records that have the words of some target. The leads are either all secret, or none is."""
     purpose, is_secret = search.session.purpose(), leads[0].is_secret
@@ -138,7 +138,7 @@ def _find_candidates(
     return rows
 
 
-def _find_latest(search: DiscreetSearch, node: RecordReader, request: FindRequest) -> list[SearchMatch]:
+def _find_latest(search: DiscreetSearch, node: RecordLookup, request: FindRequest) -> list[SearchMatch]:
     """Return the matches of a search. If they are too many, return the latest and all alerts, and note the gap."""
     answer = send(node, FindRequest.parse({**request.fields(), "limit": _EXAMINED_MAX, "total": True}))
     if (total := answer.get("total", 0)) <= _EXAMINED_MAX:
@@ -154,7 +154,7 @@ def _is_standing(row: SearchMatch) -> bool:
     return is_current_match(row) and row.get("retracted") is None
 
 
-def _match_leads(row: SearchMatch, leads: Sequence[Lead]) -> Iterator[LinkedRecord[SearchMatch]]:
+def _match_leads(row: SearchMatch, leads: Sequence[SubjectLead]) -> Iterator[LinkedRecord[SearchMatch]]:
     """Yield a record with each of the leads whose target it is about."""
     mentions = [*mentions_in(row["fields"])]
     for lead in leads:
@@ -162,7 +162,7 @@ def _match_leads(row: SearchMatch, leads: Sequence[Lead]) -> Iterator[LinkedReco
             yield LinkedRecord(row, lead, likeness)
 
 
-def _judge(row: SearchMatch, mentions: Sequence[Mention], lead: Lead) -> Likeness:
+def _judge(row: SearchMatch, mentions: Sequence[Mention], lead: SubjectLead) -> Likeness:
     """Return how surely a record is about a lead's target; OTHER if that is too unsure to be shown."""
     target = lead.target
     if lead.name is not None and row["id"] == lead.name.member.record["id"]:

@@ -15,7 +15,7 @@ from node.app.reading.case_links import load_cases_with_members
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.reading.linked import load_linked
 from node.app.subjects.identity import Likeness, Subject, has_name_words, read_subject
-from node.app.subjects.linked_records import Lead, LinkedRecord, find_linked_records, keep_best
+from node.app.subjects.linked_records import LinkedRecord, SubjectLead, find_linked_records, keep_best
 from node.app.subjects.person_groups import OtherName, PersonGroup, list_names, load_group_among, load_groups
 from node.app.subjects.person_ties import PersonRow, PersonTie
 from node.client import Node
@@ -163,7 +163,7 @@ def follow_group(
     search: DiscreetSearch, group: PersonGroup, *, only_alerts: bool = False, filters: str = ""
 ) -> FollowedNames:
     """Return the records under a group's names, without their cases."""
-    leads = [Lead.to_name(name) for name in group.names]
+    leads = [SubjectLead.to_name(name) for name in group.names]
     return FollowedNames(group, find_linked_records(search, leads, only_alerts=only_alerts, filters=filters))
 
 

@@ -6,8 +6,8 @@ from html import unescape
 
 import pytest
 
-from tests.node.web.test_subjects import SEIZURE, part, search, verdict
 from tests.support.page_world import Units, Window, buttons, running_units, serving
+from tests.support.subject_screens import SEIZURE, part, search, verdict
 
 pytestmark = [pytest.mark.slow, pytest.mark.ci, pytest.mark.live]
 

@@ -13,8 +13,7 @@ from node.app.subjects.identity import is_unlikely_name, read_subject
 from node.client import connection
 from protocol import list_limits
 from tests.support.page_world import Units, Window, form_inputs, running_units, serving
-
-SEIZURE = ("add", "seizure", "seized_at=14.03.2025 22:40", "region=UZ-SU", "items=geroin 2 kg kukun")
+from tests.support.subject_screens import SEIZURE, part, search, verdict
 
 
 @pytest.fixture(scope="module")
@@ -29,21 +28,6 @@ def window(units: Units) -> Iterator[Window]:
     with serving(units) as served:
         served.window.enter()
         yield served.window
-
-
-def search(window: Window, words: str) -> str:
-    return unescape(window.get(window.send("/find", {"words": words})))
-
-
-def part(screen: str, id_: str) -> str:
-    """The text of the section with this id; "" if there is none."""
-    section = screen.partition(f' id="{id_}">')[2].partition("</section>")[0]
-    return " ".join(re.sub("<[^>]*>", " ", section).split())
-
-
-def verdict(screen: str) -> str:
-    """What stands above the facts and events."""
-    return screen.partition('id="subject"')[2].partition('class="grid')[0]
 
 
 def caveats(screen: str) -> dict[str, str]:

@@ -1,12 +1,12 @@
 """What a new record names is looked up in sealed records too, and a node learns no name that it cannot read."""
 
-from contextlib import contextmanager, nullcontext
+from contextlib import nullcontext
 from unittest.mock import patch
 
 import pytest
 
-from node.client import connection
 from tests.histories.shifts import running
+from tests.support.overhearing import overhearing
 from tests.support.sealed_town import town
 
 __all__ = ["town"]
@@ -24,14 +24,6 @@ def add_known_plates(town):
 def list_warned(town, more):
     said = town.ok(f"{SEIZURE} vehicles='{'; '.join(PLATES.values())}' --yes {more}", "Tosheva")
     return [name for name, plate in PLATES.items() if f"{plate} is also known" in said], said
-
-
-@contextmanager
-def overhearing():
-    """Yield the list of all that is sent to a running node."""
-    sent, framed = [], connection.framed
-    with patch.object(connection, "framed", lambda *parts: sent.append(repr(parts)) or framed(*parts)):
-        yield sent
 
 
 def test_a_sealed_alert_that_only_the_officer_reads_warns_as_a_plain_one_does(town):

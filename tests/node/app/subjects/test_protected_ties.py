@@ -16,8 +16,8 @@ from node.client import open_node
 from node.home import open_home
 from tests.histories.answers import _at_terminal
 from tests.histories.shifts import running
-from tests.node.app.reading.test_private_search import overhearing
 from tests.support.cluster import until
+from tests.support.overhearing import overhearing
 from tests.support.paths import ROOT
 from tests.support.persons import town
 from tests.support.released import released_program
