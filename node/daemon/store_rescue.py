@@ -46,7 +46,7 @@ class StoreRescue:
     def _save(self) -> None:
         if disk_usage(self._home.path).free < self._ledger.storage.size_bytes():
             raise OSError(0, "the disk has too little space")  # rather than fill it at every attempt
-        bundle, arrival = self._home.path / f"rescued-{wall_ms() // 1000}.bundle", self._ledger.arrival()
+        bundle, arrival = self._home.path.absolute() / f"rescued-{wall_ms() // 1000}.bundle", self._ledger.arrival()
         with written_file(bundle) as file:
             write_bundle(self._ledger, file.write, {head.key: 0 for head in self._ledger.heads})
         self._bundle, self._saved_arrival = bundle, arrival
@@ -62,7 +62,7 @@ class StoreRescue:
         elif self._is_saved():
             advice = translatable(
                 "its entries are saved. Restart the node, run this, and then delete that file: {command}",
-                command=command_for(self._home.path, join(["import", str(self._bundle)])),
+                command=command_for(self._home.path.absolute(), join(["import", str(self._bundle)])),
             )
         else:
             advice = translatable(

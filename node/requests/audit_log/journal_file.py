@@ -30,14 +30,14 @@ _CHECKED_BYTES: Final = 16 * 1024  # at the end of the file, whenever it is open
 _BACKWARD_BYTES: Final = 64 * 1024  # read at once from the end
 
 
-class Position(NamedTuple):
+class LinePosition(NamedTuple):
     """Where a line begins: its number from 0, and its offset in the file."""
 
     row: int = 0
     offset: int = 0
 
-    def after(self, *lines: bytes) -> "Position":
-        return Position(self.row + len(lines), self.offset + sum(map(len, lines)))
+    def after(self, *lines: bytes) -> "LinePosition":
+        return LinePosition(self.row + len(lines), self.offset + sum(map(len, lines)))
 
 
 class Tally(NamedTuple):
@@ -57,7 +57,7 @@ def encode_first_line(key: PublicKey | None, seq: int) -> bytes:
     return encode_line({"key": key.hex() if key is not None else None, "seq": seq})
 
 
-def encode_tallied(fields: Mapping[str, Any], position: Position, tally: Tally) -> bytes:
+def encode_tallied(fields: Mapping[str, Any], position: LinePosition, tally: Tally) -> bytes:
     """Encode the line that begins at `position`. `tally` includes it."""
     return encode_line({**fields, "tally": [*position, tally.seq, tally.lines, tally.written]})
 
@@ -120,8 +120,8 @@ class JournalFile:
         self._descriptor = descriptor
         self._storage = storage
         self.first_line = b""  # tells this journal from an earlier one; empty if there is none
-        self.copied = Position()  # the end of the lines that the store has too
-        self.end = Position()  # of the complete lines
+        self.copied = LinePosition()  # the end of the lines that the store has too
+        self.end = LinePosition()  # of the complete lines
         self.tally = Tally()  # up to the present end of the log
 
     @property
@@ -140,7 +140,7 @@ class JournalFile:
         elif update(copy.tally).pending:
             return False
         # Otherwise all lines of the copy are entries already, so this file is newer.
-        self.end = Position(offset=os.fstat(self._descriptor).st_size)
+        self.end = LinePosition(offset=os.fstat(self._descriptor).st_size)
         last_line = self._cut_torn_end()
         if last_line:
             size_bytes, self.first_line = self.end.offset, first_line
@@ -161,7 +161,7 @@ class JournalFile:
             if has_valid_checksum(line):
                 last_line = line
                 break
-            self.end = Position(offset=offset)
+            self.end = LinePosition(offset=offset)
         checked_from = max(self.copied.offset, self.end.offset - _CHECKED_BYTES)
         if self.end.offset - len(last_line) > checked_from:
             for _, line in takewhile(lambda placed: placed[0] >= checked_from, lines):
@@ -178,7 +178,7 @@ class JournalFile:
         with written_file(self._path) as file:
             file.writelines(chain(copy.lines(), own_lines))
 
-    def read(self, position: Position) -> list[bytes]:
+    def read(self, position: LinePosition) -> list[bytes]:
         """Return a page of lines from `position` on. It is empty only at the end."""
         if position.offset >= self.end.offset:
             return []
@@ -193,7 +193,7 @@ class JournalFile:
 
     def lines(self) -> Iterator[bytes]:
         """Yield all lines, including the first."""
-        position = Position()
+        position = LinePosition()
         while page := self.read(position):
             yield from page
             position = position.after(*page)
@@ -217,7 +217,7 @@ class JournalFile:
         It is durable once `append` returns.
         """
         self.first_line, self.tally = encode_first_line(key, seq), Tally(key, seq)
-        self.copied = self.end = Position()
+        self.copied = self.end = LinePosition()
         self._write([self.first_line])
 
     def append(self, lines: Iterable[tuple[Mapping[str, Any], Tally]]) -> None:
@@ -253,16 +253,16 @@ def _check(line: bytes) -> bytes:
     return line
 
 
-def _sum_up(first_line: bytes, last_line: bytes, lines: Iterable[bytes]) -> tuple[Position, Tally]:
+def _sum_up(first_line: bytes, last_line: bytes, lines: Iterable[bytes]) -> tuple[LinePosition, Tally]:
     """Return the end and the tally of a journal. All its `lines` are read only if the last one has no tally."""
     if not first_line:
-        return Position(), Tally()
+        return LinePosition(), Tally()
     first, last = decode_line(first_line), decode_line(last_line)
     key = parse_key(first["key"])
     if "tally" in last:
         row, offset, seq, line_count, written = map(int, last["tally"])
-        return Position(row, offset).after(last_line), Tally(key, seq, line_count, written)
-    end, group_sizes = Position(), Counter[tuple[str, int]]()
+        return LinePosition(row, offset).after(last_line), Tally(key, seq, line_count, written)
+    end, group_sizes = LinePosition(), Counter[tuple[str, int]]()
     for line in lines:
         end, fields = end.after(line), decode_line(line)
         group_sizes[fields.get("reading", ""), fields.get("added_ns", 0)] += end.row > 1

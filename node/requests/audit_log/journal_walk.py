@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from node.requests.audit_log.journal_file import JournalFile, Position
+from node.requests.audit_log.journal_file import JournalFile, LinePosition
 from node.requests.audit_log.journal_lines import JournalLine, SealedLine, decode_line, parse_line
 
 _REPLACES_SOME: Final = re.compile(rb'"replaces": \[\d')  # saves decoding nearly every line
@@ -16,7 +16,7 @@ class JournalWalk:
     def __init__(self, first_line: bytes) -> None:
         self.first_line = first_line
         self.passed = 0  # how many such lines lie before the place
-        self._place = Position().after(first_line)
+        self._place = LinePosition().after(first_line)
         self._searched = self._place  # up to here, all lines that replace others are known
         self._replaced: set[tuple[str, int]] = set()  # by reading and `added_ns`
 
