@@ -54,6 +54,10 @@ class Readings(Protocol):
     def list_pending(self) -> Iterable[JournalLine]:
         """Yield the readings that have not become entries yet."""
 
+    def pending(self) -> Sequence[JournalLine]:
+        """Return all of `list_pending`."""
+        return list(self.list_pending())
+
     def marks(self, records: Collection[EntryId]) -> Mapping[EntryId, str]:
         """In a view of the past, return the marks that these records have by now. Otherwise return none."""
 

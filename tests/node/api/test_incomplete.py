@@ -30,6 +30,8 @@ def doubting(reason):
     coverage.claims(Claim.ALL)
     if reason in NOTES:
         coverage.add_notes({reason: NOTES[reason]})
+    elif reason == "unlogged":
+        coverage.add_notes({"no_room_to_log": {"count": 2}})
     elif reason in ANSWERS:
         coverage.add_answer("find", dict(ANSWERS[reason]))
     else:

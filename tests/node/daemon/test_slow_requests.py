@@ -25,7 +25,7 @@ def test_only_requests_of_bounded_cost_run_on_the_loop(monkeypatch: Any) -> None
     async def list_on_loop() -> set[str]:
         return {op for op, row in REQUESTS.items() if await requests.look_up({"op": op}, row) == get_ident()}
 
-    assert trio.run(list_on_loop) == {"prepare", "cannot", "consult", "end_reading", "signed"}
+    assert trio.run(list_on_loop) == {"prepare", "cannot", "consult", "end_reading", "signed", "stored"}
 
 
 def test_many_slow_requests_of_one_kind_do_not_hold_up_another(monkeypatch: Any) -> None:
