@@ -448,7 +448,7 @@ def test_an_answer_is_equal_or_names_the_reason(
     }
     record_property("answers", f"{len(changed)} of {len(answers)} differ")
     assert not silent, "\n".join(f"{name}: {_difference(expected[name], answers[name])}" for name in silent)
-    if front_end != "page":  # only a locked key keeps a command from saying "nothing" by its exit status
+    if front_end in ("terminal", "json"):  # only a locked key keeps a command from saying "nothing" by its exit status
         emptied = {name for name, answer in changed.items() if answer.is_empty and not expected[name].is_empty}
         assert reason != "locked" or not emptied
         assert reason not in ("stale", "marked", "sealed") or probe in emptied
