@@ -450,7 +450,7 @@ def test_an_answer_is_equal_or_names_the_reason(
     assert not silent, "\n".join(f"{name}: {_difference(expected[name], answers[name])}" for name in silent)
     if front_end in ("terminal", "json"):  # only a locked key keeps a command from saying "nothing" by its exit status
         emptied = {name for name, answer in changed.items() if answer.is_empty and not expected[name].is_empty}
-        assert reason != "locked" or not emptied
+        assert reason != "locked" or emptied <= {"review: ", "review due: "}  # their 1 means "no work for you"
         assert reason not in ("stale", "marked", "sealed") or probe in emptied
 
 

@@ -15,7 +15,7 @@ SEIZURE = "add seizure seized_at=2026-03-14T21:15 region=UZ-SU vehicles=30B123CA
 # Each of these has an answer only from the records that Karimov's own key decrypts.
 HIDDEN = (
     "find 30B123CA", "find 30B123CA --format ids", "stats", "alert list", "rfi list", "news --since 1d", "news",
-    "conflicts", "same --key Karimov.key", "wanted --key Karimov.key", "consultations",
+    "conflicts", "wanted --key Karimov.key", "consultations",
     "export table.csv type:seizure --sealed", "export table.csv --format unodc --sealed",
 )  # fmt: skip
 
@@ -45,9 +45,7 @@ def town(folder: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Town]:
 
 
 @pytest.mark.parametrize("line", HIDDEN)
-def test_nothing_under_a_locked_key_exits_with_9(town: Town, line: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    if line.startswith("same"):  # one of the two reports is marked
-        monkeypatch.setenv("HAMKOR_WHY", "case 7")
+def test_nothing_under_a_locked_key_exits_with_9(town: Town, line: str) -> None:
     assert [town.run(f"{line} {form}")[0] for form in ("", "--json")] == [STATUS, STATUS]
     with unlocked("Karimov"):
         assert town.run(f"{line} --json")[0] == 0

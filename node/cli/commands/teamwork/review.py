@@ -90,10 +90,10 @@ def due(session: TerminalSession, *, all_: bool, limit: int) -> int:
     listed = cut_by_option(answer["rows"], answer["count"])
     if session.json:
         print_json(as_value({**answer, **listed.json_keys()}))
-        return 0 if answer["rows"] else session.coverage.empty_status
+        return 0 if answer["rows"] else 1
     if not answer["rows"]:
         note(_("no record is due for review"))
-        return session.coverage.empty_status
+        return 1
     rows = listed.rows
     table((_("id"), _("due since"), _("type"), _("who"), _("what")), [_table_cells(row) for row in rows])
     count_masked(rows)

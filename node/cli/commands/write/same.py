@@ -38,7 +38,7 @@ def same(
     if id_ or remove or no:
         raise UsageError("name both records: hamkor same ID ID")
     answer, persons = links.find_open_pairs(session), list_open_person_pairs(session)
-    status = 0 if answer["pairs"] or persons.pairs else session.coverage.empty_status
+    status = 0 if answer["pairs"] or persons.pairs else 1
     if session.json:
         answer.pop("rows", None)  # they only tell the node which readings to log
         rows = [pair.describe_for_programs() for pair in persons.pairs]
