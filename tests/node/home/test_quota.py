@@ -76,7 +76,11 @@ def test_watch_says_that_entries_are_held_back(tmp_path: Path) -> None:
     cluster = Cluster.found(tmp_path, 1, 2, agencies=("mia", "scc"), store_mib_max=6)
     home, errors = cluster.nodes[0].home, tmp_path / "errors"
     with closing(open_direct(home)) as node:
-        assert any(flood(cluster, node, 40))
+        for _ in range(60):  # space is reserved for what the index lacks, so a log is released when that catches up
+            node.answer({"op": "find", "words": "01A777BC"})
+            if any(flood(cluster, node, 1)):
+                break
+        assert node.ledger.room.held
     command = [sys.executable, "-m", "node.cli", "--home", str(home.path), "--lang", "en", "watch", "01A777BC"]
     cluster.start()
     with errors.open("w") as stream, subprocess.Popen(command, stderr=stream) as watch:
