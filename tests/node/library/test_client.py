@@ -1,6 +1,7 @@
 """A program gets what an officer gets: the same checks, the same answers, and errors that say what to do."""
 
 import pickle
+from contextlib import suppress
 from datetime import UTC, date, datetime
 from decimal import Decimal
 
@@ -10,6 +11,7 @@ import hamkor
 from keys.errors import BusyError, StorageError
 from ledger.search.sqlite.projection import Projection
 from node.client.connection import _Direct
+from tests.support.cluster import HANGS_S, until
 from tests.support.library_network import ALERT, SEIZURE, carry, run, run_json
 from tests.support.library_network import net as net
 
@@ -219,6 +221,12 @@ def test_network_carries_records_through_an_outage_and_attests_a_proof(net):
         net.client("scc").prove(record, proof := net.folder / "proof.html", wait_s=0)
     net.start("mia")
     net.settle()
-    proven = net.client("mia").prove(record, proof)
-    assert proven == hamkor.verify(proof, charter=net.charter)
+
+    def prove():  # a node that has just started may have to wait for its link, or for its turn to sign
+        with suppress(hamkor.UnavailableError):
+            return net.client("mia").prove(record, proof).id == record
+        return False
+
+    until(prove, HANGS_S, "both agencies attest the record", poll_s=1)
+    proven = hamkor.verify(proof, charter=net.charter)
     assert (proven.id, proven.fields["vehicles"], proven.attested_by) == (record, ["75K482MA"], ("mia", "scc"))
