@@ -11,8 +11,10 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
+from tests.support.forked_indexer import prepare_indexer
+
 _CONTEXT = multiprocessing.get_context("forkserver")
-_CONTEXT.set_forkserver_preload(["node.daemon.main", "node.cli.commands.admin.run", "node.cli.toplevel.dispatch"])
+_CONTEXT.set_forkserver_preload(["tests.support.forked_preload"])
 
 
 class Forked:
@@ -59,7 +61,9 @@ def _run(words: list[str], output: str, environment: dict[str, str], before: Cal
     os.environ.clear()
     os.environ.update(environment)
     if before is not None:
-        before()
+        before()  # an indexer that is started in the usual way inherits its limits, and none of its patches
+    elif "run" in words:
+        prepare_indexer()
     from node.cli import main
 
     sys.exit(main(words))
