@@ -28,7 +28,6 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
         made.cluster.start(made.nodes[:2])
         made.write(0, "add", "case", "title=Boysun", by=0)
         until(lambda: made.run(1, "find", "boysun")[0] == 0, 20, "the record arrives")
-        until(lambda: "hamkor_clock_error_seconds" in made.ok(0, "metrics"), 20, "the clocks are compared")
         yield made
     finally:
         made.cluster.stop()
@@ -56,6 +55,7 @@ def promtool(*words: object, given: str = "") -> None:
 @pytest.mark.slow
 @pytest.mark.ci
 def test_metrics_describe_the_node_and_each_peer_and_no_record(office: Office) -> None:
+    until(lambda: "hamkor_clock_error_seconds" in office.ok(0, "metrics"), 20, "the clocks are compared")
     text = office.ok(0, "metrics")
     values = samples(text)
     assert (values["up"], values["healthy"], values["connections"]) == (1, 1, 1)
