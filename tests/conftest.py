@@ -16,6 +16,7 @@ import signal
 import tempfile
 import time
 from collections.abc import Generator
+from contextlib import chdir
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -64,7 +65,41 @@ collect_ignore_glob = [] if find_spec("fastecdsa") else ["node/transport/test_*.
 
 
 def pytest_collection_finish() -> None:
+    from tests.support.repeated_work import remember_repeated_work  # not above: pytest must rewrite tests.support
+
+    remember_repeated_work()
     gc.freeze()  # the collected tests live until the end, so no collection of garbage needs to look at them
+
+
+@pytest.fixture(scope="session")
+def original_town(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The folder of a `Town` that has just been founded. Tests work in copies of it."""
+    from tests.support.sealed_town import Town
+
+    folder = tmp_path_factory.mktemp("original-town")
+    with chdir(folder):
+        Town().found()
+    return folder
+
+
+@pytest.fixture(scope="module")
+def town_folder(original_town: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A copy of that town for all tests of one file."""
+    from tests.support.copied_keys import copy_with_keys
+
+    folder = tmp_path_factory.mktemp("town")
+    copy_with_keys(original_town, folder)
+    return folder
+
+
+@pytest.fixture(scope="session")
+def original_network(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The same for a `Network`."""
+    from tests.support.typed_network import Network
+
+    folder = tmp_path_factory.mktemp("original-network")
+    Network(folder).found()
+    return folder
 
 
 @pytest.fixture(scope="session", autouse=True)

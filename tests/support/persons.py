@@ -43,9 +43,7 @@ class PersonTown(Town):
 
 
 @pytest.fixture(scope="module")
-def town(tmp_path_factory):
+def town(town_folder):
     """One town for all tests of a file, since each has names of its own."""
-    with chdir(tmp_path_factory.mktemp("persons")):
-        founded = PersonTown()
-        founded.found()
-        yield founded
+    with chdir(town_folder):
+        yield PersonTown()

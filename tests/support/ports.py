@@ -12,6 +12,7 @@ from random import SystemRandom
 _PORTS = range(21_000, 32_000)
 _RESERVED_MAX = 100  # for each process; an older port has its listener by now, or is no longer needed
 _reservations: deque[socket.socket] = deque()
+_lasting_reservations: list[socket.socket] = []
 
 
 def free_port() -> int:
@@ -20,6 +21,13 @@ def free_port() -> int:
         if _reserve(port):
             return port
     raise AssertionError("found no free port")
+
+
+def lasting_port() -> int:
+    """Return a free port that stays reserved until this process ends."""
+    port = free_port()
+    _lasting_reservations.append(_reservations.pop())
+    return port
 
 
 def free_ports(count: int) -> list[int]:

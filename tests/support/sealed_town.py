@@ -17,6 +17,7 @@ from node.cli import main
 from node.cli.terminal.prompter import TerminalPrompter
 from node.text.prompter import prompting
 from tests.support.cluster import CHEAP
+from tests.support.copied_keys import copy_with_keys
 
 HOMES = {"mia-hq": "mia", "scc-hq": "scc", "imt-4": "scc"}
 OFFICERS = {
@@ -106,10 +107,10 @@ class Town:
 
 
 @pytest.fixture
-def town(tmp_path: Path) -> Iterator[Town]:
-    """Founded anew for each test, since a copied key signs nothing."""
+def town(original_town: Path, tmp_path: Path) -> Iterator[Town]:
+    """A town of the test's own, as `Town.found` leaves it."""
+    copy_with_keys(original_town, tmp_path)
     with chdir(tmp_path):
-        Town().found()
         yield Town()
 
 

@@ -8,7 +8,8 @@ import pytest
 
 from keys.keyfile import COSTS
 from tests.support.cluster import CHEAP
-from tests.support.ports import free_port
+from tests.support.copied_keys import copy_with_keys
+from tests.support.ports import lasting_port
 from tests.support.shell import SECRET, Shell
 
 AGENCIES = ("mia", "scc", "sss")
@@ -22,6 +23,13 @@ class Network:
     def __init__(self, folder: Path) -> None:
         self.shell = Shell(folder)
         self.folder = folder
+
+    @classmethod
+    def copy_of(cls, original: Path, folder: Path) -> "Network":
+        copy_with_keys(original, folder)
+        return cls(folder)
+
+    def found(self) -> None:
         for name in AGENCIES:
             self.run("agency", "new", name, "--title", f"Agency {name}", "--key", f"{name}.key", "--kdf", "interactive")
         self.run("charter", "draft", *(f"{name}.card" for name in AGENCIES), "--network", "test", "--threshold", 2,
@@ -30,7 +38,7 @@ class Network:
             self.run("charter", "sign", "charter", "--key", f"{name}.key")
         for name in AGENCIES:
             self.run("--home", name, "init", "--charter", "charter", "--name", f"{name}-hq", "--agency", name,
-                     "--no-passphrase", "--listen", f"/ip4/127.0.0.1/tcp/{free_port()}", secret=None)  # fmt: skip
+                     "--no-passphrase", "--listen", f"/ip4/127.0.0.1/tcp/{lasting_port()}", secret=None)  # fmt: skip
             self.run("--home", name, "certify", f"{name}/node.card", "--key", f"{name}.key")
         for name, role in (("chief", ("--role", "admin")), ("tosheva", ()), ("karimov", ())):
             self.run("officer", "new", "--name", name.title(), "--agency", "scc", "--unit", "imt-4", *role,
@@ -74,7 +82,7 @@ class Network:
 
 
 @pytest.fixture
-def network(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Network:
-    """See `Network`. Its passphrases could be guessed: forty commands open the keys."""
+def network(original_network: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Network:
+    """See `Network`. Its passphrases could be guessed, since many commands open the keys."""
     monkeypatch.setitem(COSTS, "interactive", CHEAP)
-    return Network(tmp_path)
+    return Network.copy_of(original_network, tmp_path)

@@ -16,9 +16,8 @@ SEIZURE = "add seizure seized_at=now region=Buxoro 'items=heroin 2.35 kg powder;
 
 
 @pytest.fixture(scope="module")
-def town(tmp_path_factory):
-    with chdir(tmp_path_factory.mktemp("forms")):
-        Town().found()
+def town(town_folder):
+    with chdir(town_folder):
         yield Town()
 
 

@@ -4,18 +4,14 @@ import json
 
 import pytest
 
-from keys.keyfile import COSTS
 from node.client.unsent_texts import BASED_ON
-from tests.support.cluster import CHEAP
 from tests.support.shell import SECRET
 from tests.support.typed_network import Network
 
 
 @pytest.fixture(scope="module")
-def founded(tmp_path_factory: pytest.TempPathFactory) -> Network:
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setitem(COSTS, "interactive", CHEAP)
-        return Network(tmp_path_factory.mktemp("unsent"))
+def founded(original_network, tmp_path_factory: pytest.TempPathFactory) -> Network:
+    return Network.copy_of(original_network, tmp_path_factory.mktemp("unsent"))
 
 
 @pytest.fixture

@@ -18,9 +18,8 @@ SETTLE_FIRST = "Resolve the conflict first"
 
 
 @pytest.fixture(scope="module")
-def town(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Correctors]:
-    with chdir(tmp_path_factory.mktemp("lists")):
-        Correctors().found()
+def town(town_folder) -> Iterator[Correctors]:
+    with chdir(town_folder):
         yield Correctors()
 
 

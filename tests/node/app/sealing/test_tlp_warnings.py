@@ -18,9 +18,8 @@ class _Decliner(Person):
 
 
 @pytest.fixture(scope="module")
-def town(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Town]:
-    with chdir(tmp_path_factory.mktemp("tlp")):
-        Town().found()
+def town(town_folder) -> Iterator[Town]:
+    with chdir(town_folder):
         yield Town()
 
 

@@ -27,17 +27,9 @@ TWO = HEAD + "01.03.2026;Бухара;опий;600\n01.03.2026;Навои;опи
 PERSONS = "ФИО;Дата рождения\nКаримов Олим;02.03.1985\nНазаров Умид;05.01.1979\n"
 
 
-@pytest.fixture(scope="module")
-def founded(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    folder = tmp_path_factory.mktemp("town")
-    with chdir(folder):
-        Town().found()
-    return folder
-
-
 @pytest.fixture
-def town(founded: Path) -> Iterator[Town]:
-    with chdir(founded):
+def town(town_folder: Path) -> Iterator[Town]:
+    with chdir(town_folder):
         yield Town()
 
 

@@ -18,9 +18,8 @@ DAY_MS = 86_400_000
 
 
 @pytest.fixture(scope="module")
-def town(tmp_path_factory):
-    with chdir(tmp_path_factory.mktemp("town")):
-        Town().found()
+def town(town_folder):
+    with chdir(town_folder):
         yield Town()
 
 

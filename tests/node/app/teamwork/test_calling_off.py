@@ -19,9 +19,8 @@ PROTECTIONS = ["", *(pytest.param(text, marks=SLOW) for text in ("--to mia,scc -
 
 
 @pytest.fixture(scope="module")
-def town(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Town]:
-    with chdir(tmp_path_factory.mktemp("town")):
-        Town().found()
+def town(town_folder) -> Iterator[Town]:
+    with chdir(town_folder):
         yield Town()
 
 

@@ -11,9 +11,8 @@ PLACE = "--kind search --from '2036-05-14 22:00' --to '2036-05-15 06:00' --radiu
 
 
 @pytest.fixture(scope="module")
-def town(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Town]:
-    with chdir(tmp_path_factory.mktemp("town")):
-        Town().found()
+def town(town_folder) -> Iterator[Town]:
+    with chdir(town_folder):
         yield Town()
 
 

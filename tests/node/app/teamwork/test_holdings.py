@@ -13,9 +13,8 @@ from tests.support.sealed_town import Town
 
 
 @pytest.fixture(scope="module")
-def town(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Town]:
-    with chdir(tmp_path_factory.mktemp("town")):
-        Town().found()
+def town(town_folder) -> Iterator[Town]:
+    with chdir(town_folder):
         yield Town()
 
 

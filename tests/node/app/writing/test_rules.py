@@ -46,9 +46,8 @@ class Agreeing(Person):
 
 
 @pytest.fixture(scope="module")
-def town(tmp_path_factory):
-    with chdir(tmp_path_factory.mktemp("town")):
-        Town().found()
+def town(town_folder):
+    with chdir(town_folder):
         yield Town()
 
 

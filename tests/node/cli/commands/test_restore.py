@@ -12,7 +12,6 @@ from pathlib import Path
 
 import pytest
 
-from keys.keyfile import COSTS
 from ledger.search.sqlite.import_notes import RowNote, open_import_notes
 from node.app.admin import restore
 from node.app.enrolment.new_home import own_key
@@ -22,7 +21,6 @@ from node.home import Home, open_home
 from node.home.copies import settings_for_this_machine
 from node.home.layout import write_settings
 from node.home.settings import Settings
-from tests.support.cluster import CHEAP
 from tests.support.shell import SECRET, Shell
 from tests.support.typed_network import Network
 
@@ -31,11 +29,9 @@ SEALED_FILE, STEP = b"f" * 32, b"s" * 32
 
 
 @pytest.fixture(scope="module")
-def network(tmp_path_factory: pytest.TempPathFactory) -> Network:
+def network(original_network: Path, tmp_path_factory: pytest.TempPathFactory) -> Network:
     """A network in which `copy` is a copy of scc's node, with a record, an attached file and changed settings."""
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setitem(COSTS, "interactive", CHEAP)
-        network = Network(tmp_path_factory.mktemp("restore"))
+    network = Network.copy_of(original_network, tmp_path_factory.mktemp("restore"))
     (network.folder / "photo.bin").write_bytes(PHOTO)
     network.write("tosheva", "attach", network.write("tosheva", "add", "case", "title=Boysun"), "photo.bin")
     home = open_home(network.folder / "scc")

@@ -16,23 +16,15 @@ from node.app.tables.importing import guards, spool
 from node.client import writing
 from node.text.prompter import Prompter, prompting
 from tests.support.clerk import Clerk, saying
+from tests.support.copied_keys import copy_with_keys
 from tests.support.sealed_town import Town, prompted
 
 _NUMBERS = count(1)
 SEIZURES = "№;Дата;Область;Вид;Вес, г;ФИО\n"
 
 
-@pytest.fixture(scope="module")
-def founded(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    folder = tmp_path_factory.mktemp("town")
-    with chdir(folder):
-        Town().found()
-        Path("key.toml").write_text('[options]\nkey = "no"\n')
-    return folder
-
-
 class Feed:
-    """One office's table of vehicles. Each test has its own file, keys and plates in the one network."""
+    """One office's table of vehicles, with a file, keys and plates of its own."""
 
     def __init__(self) -> None:
         self.town, self.number = Town(), next(_NUMBERS)
@@ -62,8 +54,10 @@ class Feed:
 
 
 @pytest.fixture
-def feed(founded: Path) -> Iterator[Feed]:
-    with chdir(founded):
+def feed(original_town: Path, tmp_path: Path) -> Iterator[Feed]:
+    copy_with_keys(original_town, tmp_path)
+    with chdir(tmp_path):
+        Path("key.toml").write_text('[options]\nkey = "no"\n')
         yield Feed()
 
 

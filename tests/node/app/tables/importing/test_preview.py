@@ -31,17 +31,9 @@ PLACES = (
 )  # fmt: skip
 
 
-@pytest.fixture(scope="module")
-def founded(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    folder = tmp_path_factory.mktemp("town")
-    with chdir(folder):
-        Town().found()
-    return folder
-
-
 @pytest.fixture
-def town(founded: Path) -> Iterator[Town]:
-    with chdir(founded):
+def town(town_folder: Path) -> Iterator[Town]:
+    with chdir(town_folder):
         yield Town()
 
 
