@@ -9,9 +9,13 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable
+from contextlib import chdir
+from functools import cache
+from multiprocessing import forkserver
 from pathlib import Path
 
 from tests.support.forked_indexer import prepare_indexer
+from tests.support.paths import ROOT
 
 _CONTEXT = multiprocessing.get_context("forkserver")
 _CONTEXT.set_forkserver_preload(["tests.support.forked_preload"])
@@ -22,6 +26,7 @@ class Forked:
 
     def __init__(self, words: list[str], output: Path, before: Callable[[], None] | None = None) -> None:
         self._process = _CONTEXT.Process(target=_run, args=(words, str(output), dict(os.environ), before), daemon=True)
+        _start_fork_server()
         self._process.start()
         assert self._process.pid is not None
         self.pid: int = self._process.pid
@@ -50,6 +55,12 @@ class Forked:
     def kill(self) -> None:
         """kill -9."""
         self.send_signal(signal.SIGKILL)
+
+
+@cache
+def _start_fork_server() -> None:
+    with chdir(ROOT):  # some Pythons give it no other way to find `tests`, and then preload nothing
+        forkserver.ensure_running()
 
 
 def _run(words: list[str], output: str, environment: dict[str, str], before: Callable[[], None] | None) -> None:
