@@ -240,19 +240,22 @@ def _take_reply(
     parts = _split_reply(question, reply, old_lines, picks)
     for index, part in enumerate(parts):
         answers.unfinished, answers.typed = question.name, "; ".join(parts[index:])  # parsing may ask a question
+        is_unchanged = part in old_lines
         try:
-            is_unchanged = part in old_lines
-            value = (
-                old_values[old_lines.index(part)]
-                if is_unchanged
-                else read_answer(session, answers.type, question, part, old_values, typed_ms=wall_ms())
-            )
+            if is_unchanged:
+                value = old_values[old_lines.index(part)]
+            else:
+                value = read_answer(session, answers.type, question, part, old_values, typed_ms=wall_ms())
         except HamkorError as error:
             _print_rejection(error)
             progress.rejected_text = "; ".join(parts[index:])  # keep the rest of the line too
             return
-        kept_line = question.line_for(part, value)
-        progress.lines.append(str(value) if question.allowed else shorten_ids(part) if picks else kept_line)
+        if question.allowed:
+            progress.lines.append(str(value))
+        elif picks:
+            progress.lines.append(shorten_ids(part))
+        else:
+            progress.lines.append(question.line_for(part, value))
         progress.values.append(value)
         if question.many:  # save each line at once, with the earlier ones that are still to be reviewed
             unreviewed = [old_line for old_line in progress.pending_lines if old_line in old_lines]
