@@ -22,26 +22,23 @@ class SignedEntries:
 
     def __init__(self) -> None:
         self.ids: list[EntryId] = []  # the first ones
-        self.count = 0
         self.is_earlier = False  # an earlier run of the same command has signed them
         self.before_first: Callable[[EntryId], None] | None = None  # if it raises, that entry is discarded
         self._is_incidental = False
 
     def announce(self, drafts: "Sequence[Draft]", ids: Sequence[EntryId]) -> None:
         """Take note of entries that are signed in memory only. Nobody else can have seen them yet."""
-        if self.before_first is not None and not self.count and (wanted_ids := self._select(drafts, ids)):
+        if self.before_first is not None and not self.ids and (wanted_ids := self._select(drafts, ids)):
             self.before_first(wanted_ids[0])
 
     def add(self, drafts: "Sequence[Draft]", ids: Sequence[EntryId]) -> None:
         """Take note of entries that are durable."""
         wanted_ids = self._select(drafts, ids)
-        self.count += len(wanted_ids)
         self.ids += wanted_ids[: list_limits.SIGNED_IDS - len(self.ids)]
 
     def add_earlier(self, entry_id: EntryId) -> None:
         """Take note that the entry that was asked for was signed by an earlier run."""
         self.is_earlier = True
-        self.count += 1
         self.ids.append(entry_id)
 
     @contextmanager

@@ -25,7 +25,7 @@ def reporting_in_json(signed: SignedEntries) -> Iterator[None]:
         yield
     except HamkorError as error:
         if not has_printed_json.get():
-            failure = {"error": notice_of(error).text, "is_signed": signed.count > 0, "signed_ids": signed.ids}
+            failure = {"error": notice_of(error).text, "is_signed": bool(signed.ids), "signed_ids": signed.ids}
             print_outcome_json(failure)
         raise
     finally:
