@@ -29,3 +29,8 @@ def test_two_orders_with_their_own_nonces_share_no_mask():
 
 def test_order_with_nothing_to_say_gets_no_ref_that_marks_it_as_an_exhibits():
     assert make_tags(bytes(32), bytes(32), [], nonce=bytes(16)) == []
+
+
+def test_only_an_order_with_a_nonce_has_a_ref_beyond_its_tags():
+    assert len(make_tags(PLAIN_SECRET, EXHIBIT, CUSTODIES)) == 2
+    assert make_tags(SECRET, EXHIBIT, CUSTODIES, b"n" * 24)[2:] == [b"\xff" * 8 + b"n" * 24]
