@@ -1,0 +1,42 @@
+"""Which comments and files of a record are withdrawn, and who may withdraw them (SPEC.md 10.1)."""
+
+from dataclasses import replace
+
+from ledger.records.document import fold
+from ledger.records.withdrawals import WITHDRAWABLE_STEPS, find_withdrawn, list_withdrawing_agencies
+from tests.support.numbered_steps import amend, creation, id_of, step
+
+
+def list_withdrawn(*steps):
+    return [step_id[0] for step_id in find_withdrawn(fold(creation(place="Denov"), steps), steps)]
+
+
+def test_comment_is_its_writers_to_withdraw_and_a_file_also_the_originators():
+    agencies = {kind: list_withdrawing_agencies(kind, "scc", "mia") for kind in WITHDRAWABLE_STEPS}
+    assert agencies == {"comment": {"scc"}, "attach": {"scc", "mia"}}
+    assert list_withdrawing_agencies("amend", "scc", "mia") == set()
+
+
+def test_comment_is_withdrawn_only_while_its_own_agency_says_so():
+    comments = [step(number, "comment", by="scc-bek", text="seen") for number in (1, 2, 3, 4)]
+    undone = step(5, "withdraw", by="scc-bek", comment=id_of(3).hex())
+    withdrawals = [
+        undone,
+        step(6, "withdraw", by="scc-bek", naming=[undone], comment=id_of(3).hex(), undo=True),
+        step(7, "withdraw", by="mia-ali", comment=id_of(1).hex()),
+        step(8, "withdraw", by="scc-nur", comment=id_of(1).hex()),
+        step(9, "withdraw", by="mia-ali", comment=id_of(2).hex()),
+    ]
+    assert list_withdrawn(*comments, *withdrawals) == [1]
+
+
+def test_only_the_step_that_attached_a_file_which_is_gone_is_withdrawn():
+    gone, tag = step(1, "attach", chunks=id_of(91).hex()), step(2, "tag", add=["hot"])
+    others = [
+        step(3, "attach", naming=[gone], chunks=id_of(91).hex(), detach=True),
+        step(4, "attach", chunks=id_of(92).hex()),
+        replace(step(5, "attach", chunks=id_of(93).hex()), apart=True),
+        step(6, "tag", naming=[tag], remove=["hot"]),
+        amend(7, by="scc-bek", note="only proposed"),
+    ]
+    assert list_withdrawn(gone, tag, *others) == [1]
