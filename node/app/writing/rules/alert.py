@@ -20,6 +20,7 @@ from node.text.record_state import stays_ended_notice
 from protocol.entry import EntryId
 
 _REACH_FIELDS: Final = ("targets", "to", "valid_until")  # they say what is wanted, by whom and for how long
+_PART_OF_NAME: Final = re.compile(r"[^\W\d]\D{2}")  # even "Li Bo" has this, but a plate such as 01A111BC does not
 
 
 class AlertRules(AddressedRules):
@@ -34,7 +35,7 @@ class AlertRules(AddressedRules):
 
     def _with_other_names(self, change: RecordChange) -> RecordChange:
         is_typed = not (change.step or change.is_imported or change.position)
-        may_want_person = any(re.search(r"[^\W\d]{3}", text) for text in names(change.fields.get("targets")))
+        may_want_person = any(_PART_OF_NAME.search(text) for text in names(change.fields.get("targets")))
         if not (is_typed and may_want_person) or change.fields.get("kind") == "cancel":
             return change
         from node.app.writing.other_targets import offer_other_names  # imported late: most alerts want a plate
