@@ -7,7 +7,7 @@ import pytest
 
 from ledger.audit.compare import Compared, compare
 from ledger.audit.log import Logs, Recount
-from ledger.audit.run import audit_bundle, audit_source, audit_storage
+from ledger.audit.run import audit_source, audit_storage
 from ledger.audit.source import BundleSource
 from ledger.audit.state import Options
 from ledger.storage.layout import PLACE
@@ -18,11 +18,11 @@ from protocol.entry import Place, open_row, sign_row
 from protocol.frame import Run
 from protocol.limits import ANCHOR
 from protocol.message import Fork
+from tests.support.audit_runs import audit, branch_of, bundle_with, cut_off, places, row_at, run_of, write_unsigned
 from tests.support.audit_world import (
     CHARTER,
     ENTRIES,
     NETWORK,
-    Log,
     bundle,
     checkpoint,
     erase,
@@ -46,44 +46,6 @@ def world():
 def row_by_row(monkeypatch):
     """Read as an audit does where a stretch has a fault. Then it sees the bodies of all kinds."""
     monkeypatch.setattr(Logs, "stretch", lambda *_: False)
-
-
-def run_of(log, start, end=None):
-    return Run(log.key, start, log.place(start).prev, tuple(log.rows[start:end]))
-
-
-def bundle_with(world, *runs):
-    """Return a bundle of the world, in which these runs stand for their log."""
-    return BytesIO(bundle(world, [*(run for run in world.runs() if run.key != runs[0].key), *runs]))
-
-
-def audit(world, *runs):
-    return audit_bundle(bundle_with(world, *runs) if runs else BytesIO(bundle(world)), CHARTER)
-
-
-def places(findings):
-    return [(finding.kind, finding.seq) for finding in findings]
-
-
-def branch_of(log, seq, count):
-    branch = Log(log.name, log.rows[:seq])
-    for number in range(count):
-        branch.write(record(100 + number))
-    return branch
-
-
-def write_unsigned(log):
-    log.write(record(200))
-    log.rows[-1] = log.rows[-1][:-64] + bytes(64)
-
-
-def row_at(log, seq, prev, body=b"\x80", kind="record", space=None):
-    place = Place(log.key, seq, prev)
-    return sign_row(key(log.name), NETWORK, place, kind=kind, body=body, time_ms=1000 + seq, space=space)
-
-
-def cut_off(world, log, seq):
-    world.log("iib" if log.name == "node" else "mia").write(encode_act(Revoke(log.key, seq, log.ids()[seq], "")), "act")
 
 
 # -- unreadable rows ----------------------------------------------------------------------------------
