@@ -28,15 +28,11 @@ def note_late(
 ) -> None:
     """Note each entry sealed under an outsider's key (`foreign`), or for a key that its author knew had ended (`late`).
 
-    `rows` is the iterator from `hidden_rows`, which fills `named` while it runs. Cost: O(boxes) for each key in use,
-    and 2 us per entry.
+    `rows` is the iterator from `read_sealing_entries`, which fills `named` while it runs. Cost: O(boxes) for each key
+    in use, and 2 us per entry.
     """
     act_places = {act.id: (act.key, act.seq) for act in sealing.people.acts}
-    ending_places = {
-        key: act_places[act_id]
-        for key, act_id in sealing.people.judgement.settled_by.items()
-        if act_id in act_places and key in sealing.people.judgement.cutoffs
-    }
+    ending_places = {key: act_places[act_id] for key, act_id in sealing.people.judgement.settled_by.items()}
 
     @cache
     def find_ended_holders(space: Space, epoch: bytes) -> list[PublicKey]:
