@@ -9,7 +9,7 @@ from keys.errors import FormatError, UsageError
 from ledger.audit.earlier_audit import find_mark
 from ledger.audit.resume_file import MAGIC, read_journal
 from ledger.storage.layout import U32
-from protocol.checkpoint import parse_checkpoint, read_note, render_note
+from protocol.checkpoint import parse_checkpoint, read_note, render_note, sign_followed
 from tests.support.audit_world import NETWORK, checkpoint, key, sound_world
 
 
@@ -35,6 +35,13 @@ def test_note_for_witnesses_that_the_node_did_not_sign_names_no_checkpoint(marks
     assert find_mark(note, NETWORK, iter(marks)).seq == 1
     with pytest.raises(UsageError, match="was not found"):
         find_mark(replace(note, log=(2, bytes(32))), NETWORK, iter(marks))
+
+
+def test_note_for_witnesses_names_its_own_checkpoint_among_equal_ones(marks):
+    node, _, _, body = marks[0]
+    equal_marks = [(node, seq, bytes([seq]) * 32, body) for seq in (1, 2, 3)]
+    note = read_note(sign_followed(key("node"), NETWORK, parse_checkpoint(body), 3, bytes(32)))
+    assert find_mark(note, NETWORK, iter(equal_marks)).seq == 2
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,7 @@ from ledger.audit.authority import HeldAct, ever_named, judge
 from ledger.audit.compare import Compared, compare, count_missing
 from ledger.audit.finding import Findings, lasting
 from ledger.audit.log import Logs
-from ledger.audit.resume_file import Journal
+from ledger.audit.resume_file import Journal, read_journal
 from ledger.audit.source import BundleSource
 from ledger.audit.state import Options
 from ledger.audit.stretch import Checker, Stretch
@@ -23,6 +23,7 @@ from protocol.entry import VERSION, Place, entry_id, sign_row, signed_bytes
 from protocol.erasure import Erasure, encode_erasure
 from protocol.frame import Run
 from protocol.message import Fork
+from tests.support.audit_runs import branch_of, places, row_at, run_of
 from tests.support.audit_world import (
     CHARTER,
     NETWORK,
@@ -107,11 +108,11 @@ def test_cutoff_beyond_a_gap_endorses_no_branch():
     assert audit(world, runs).root == expected_root(world, {"aziza": 2})
 
 
-@pytest.mark.parametrize("seq", [-1, True, 2**53])
-def test_fork_proof_at_an_impossible_seq_accuses_nobody(seq):
+@pytest.mark.parametrize(("version", "seq"), [(VERSION, -1), (VERSION, True), (VERSION, 2**53), (True, 1)])
+def test_fork_proof_with_an_impossible_version_or_seq_accuses_nobody(version, seq):
     signer, sides = key("aziza"), []
     for time_ms in (1, 2):
-        header = pack_raw([VERSION, signer.public, seq, bytes(32), [], "record", None, 0, bytes(32), time_ms])
+        header = pack_raw([version, signer.public, seq, bytes(32), [], "record", None, 0, bytes(32), time_ms])
         sides.append((header, signer.sign(signed_bytes(NETWORK, header))))
     logs = Logs(NETWORK, Findings())
     assert logs.fork(Fork(*sorted(sides, key=lambda side: entry_id(*side)))) is None
@@ -201,6 +202,65 @@ def test_resumed_audit_does_not_trust_signatures_that_since_has_skipped():
     raw = bundle(world, [Run(log.key, 0, None, tuple(log.rows)) for log in world.logs.values() if log.rows])
     audit_bundle(BytesIO(raw), CHARTER, Options(journal=journal, since=world.log("node").ids()[-1].hex()))
     assert len(journal.met) == 1, "only the node's log has grown since"
+
+
+def test_resumed_audit_still_finds_a_checkpoint_whose_note_is_not_signed():
+    world, journal = sound_world(), Journal(NETWORK)
+    checkpoint(world, "node", change=lambda body: replace(body, note=bytes(64)))
+    raw = bundle(world)
+    first = audit_bundle(BytesIO(raw), CHARTER, Options(journal=journal))
+    resumed = audit_bundle(BytesIO(raw), CHARTER, Options(journal=read_journal(journal.encode(), NETWORK)))
+    assert places(first.faults) == places(resumed.faults) == [("checkpoint-note", 1)]
+    assert len(journal.met) == len(world.runs()) - 1
+
+
+def test_attested_entries_may_be_missing_once_their_authors_certificate_is_void():
+    world = sound_world()
+    checkpoint(world, "node")
+    world.log("mia").write(encode_act(Revoke(key("admin").public, 0, None, "")), "act")
+    del world.logs["bobur"]
+    report = audit(world)
+    assert (report.faults, places(report.notes)) == ((), [("held-back", 0), ("void", 0)])
+
+
+def test_step_that_was_erased_with_its_record_is_not_missing_once_the_record_is_void():
+    world = sound_world()
+    aziza, bobur = world.log("aziza"), world.log("bobur")
+    record_id = aziza.ids()[9]
+    aziza.rows[9] = erase(aziza.rows[9])
+    bobur.rows.append(erase(row_at(bobur, 10, bobur.ids()[9], kind="step", refs=[record_id])))
+    for name in ("mia", "admin"):
+        world.log(name).write(encode_erasure(Erasure((record_id,), "court", "by order")), "erasure")
+    revoke(world, "mia", "aziza", 8)
+    report = audit(world)
+    assert (report.faults, places(report.notes)) == ((), [("erased", 10), ("void", 9)])
+
+
+@pytest.mark.parametrize("is_endorsed_first", [True, False])
+def test_all_entries_off_the_endorsed_branch_are_counted_as_void(is_endorsed_first):
+    world = sound_world()
+    void = world.log("aziza")
+    endorsed = world.logs["aziza"] = branch_of(void, 6, 3)
+    revoke(world, "mia", "aziza", 8)
+    first, second = (endorsed, void) if is_endorsed_first else (void, endorsed)
+    runs = [run for run in world.runs() if run.key != void.key]
+    notes = audit(world, [*runs, run_of(first, 0), run_of(second, 6)]).notes
+    assert places(notes) == [("fork", 6), ("void", 6)]
+    assert notes[1].found == "4 entries are not on the valid branch, or come after the cutoff"
+
+
+def test_later_fork_does_not_bring_back_what_a_cutoff_made_void():
+    world = sound_world()
+    world.forks.append(fork_at(world.log("aziza"), 7))
+    revoke(world, "mia", "aziza", 3)
+    assert audit(world).root == expected_root(world, {"aziza": 4})
+
+
+def test_root_keys_log_counts_only_up_to_its_fork():
+    world = sound_world()
+    world.log("mia").write(record(0))
+    world.forks.append(fork_at(world.log("mia"), 2))
+    assert audit(world).root == expected_root(world, {"mia": 2})
 
 
 def test_every_entry_that_ignores_a_newer_certificate_is_counted():

@@ -1,5 +1,7 @@
 """Each kind of damage to a store's tables is named, and not only the faults that follow from it."""
 
+from dataclasses import replace
+
 import pytest
 
 from keys.errors import DamagedError
@@ -8,7 +10,7 @@ from ledger.audit.source import StoreSource
 from ledger.audit.state import Options
 from ledger.storage.layout import ARRIVAL, PLACE, U32, U64, kind_key
 from protocol.codec import encode
-from tests.support.audit_world import CHARTER, Log, record, sound_world, store
+from tests.support.audit_world import CHARTER, Log, fork_at, mountain, record, sound_world, store
 
 WORLD = sound_world()
 WORLD.log("node").write(b"\x80", kind="actor")  # begins like "act"
@@ -22,6 +24,7 @@ BRANCH.write(record(101))
 FIRST, SECOND = BRANCH.ids()[6:]
 
 UNKNOWN_BRANCH = "this entry in table branches cannot be read, or belongs to an unknown log"
+UNREADABLE_STATE = "the state of this log in table logs cannot be read"
 NO_PREVIOUS = "this entry is stored on another branch of the log, but the previous entry is missing"
 
 
@@ -58,10 +61,19 @@ DAMAGE = {  # the changes as (table, key, value or None to delete), and how the 
         f"table rows contains {b'two'.hex()}",
     ),
     "unlisted log": ([("logs", LOG.key, None)], "the store has 10 rows of this log, but table logs does not"),
-    "unreadable state": ([("logs", LOG.key, b"\xff")], "the state of this log in table logs cannot be read"),
+    "unreadable state": ([("logs", LOG.key, b"\xff")], UNREADABLE_STATE),
     "state of the last log": (
         [("logs", LAST_KEY, encode([99, 77, None, 0, [], 0, None]))],
         "the log's size is stored as 77",
+    ),
+    "state with a peak that is no hash": (
+        [("logs", LOG.key, encode([AZIZA, 10, IDS[9], 1009, [*mountain(IDS), 7], 10, None]))],
+        UNREADABLE_STATE,
+    ),
+    "state under a short key": ([("logs", b"key", encode([77, 0, None, 0, [], 0, None]))], UNREADABLE_STATE),
+    "state of a log without rows": (
+        [("logs", bytes(32), encode([77, 3, None, 0, [], 0, None]))],
+        "the log's size is stored as 3",
     ),
     "short number": ([("numbers", b"\x07", LOG.key)], "table numbers contains 07, which is not the number of any log"),
     "number of a short key": ([("numbers", U32.pack(77), b"key")], "table numbers contains 0000004d, which is not"),
@@ -86,6 +98,10 @@ DAMAGE = {  # the changes as (table, key, value or None to delete), and how the 
         [("arrivals", U64.pack(99), ARRIVAL.pack(AZIZA, 12, 1))],
         "arrival 99 starts at entry 12 of the log",
     ),
+    "arrival numbers that are skipped": (
+        [("arrivals", U64.pack(0), None)],
+        "the arrival counter is 28, but the arrivals end at 28 and skip 1 numbers",
+    ),
     "more arrivals than rows": (
         [("arrivals", U64.pack(99), ARRIVAL.pack(BOBUR, 10, 2))],
         "table arrivals lists 12 entries of this log",
@@ -109,6 +125,41 @@ def test_damage_is_named(changes, reason):
     faults = audit_storage(storage, CHARTER).faults
     reasons = [fault.found if fault.kind == "index" else f"{fault.kind}: {fault.found}" for fault in faults]
     assert any(found.startswith(reason) for found in reasons), reasons
+
+
+class WatchedView:
+    """A view of a store that lists the tables which are scanned. It may overstate their sizes, as any store may."""
+
+    def __init__(self, view, overstated_by):
+        self.get, self.get_many, self._view, self._overstated_by = view.get, view.get_many, view, overstated_by
+        self.scanned_tables = []
+
+    def count_max(self, table):
+        return self._view.count_max(table) + self._overstated_by
+
+    def scan(self, table, start=b"", stop=None):
+        self.scanned_tables.append(table)
+        return self._view.scan(table, start, stop)
+
+
+@pytest.mark.parametrize(("overstated_by", "scans"), [(0, 0), (5, 1)])
+def test_sound_indexes_are_at_most_counted_even_if_the_store_has_branches(overstated_by, scans):
+    restarted = Log("aziza")
+    restarted.write(record(100))
+    storage = store(replace(WORLD, forks=[fork_at(LOG, 0)]))
+    with storage.write() as txn:
+        for entry_id, seq, prev, row in (
+            (restarted.ids()[0], 0, b"", restarted.rows[0]),
+            (FIRST, 6, IDS[5], BRANCH.rows[6]),
+            (SECOND, 7, FIRST, BRANCH.rows[7]),
+        ):
+            txn.put(*on_branch(entry_id, seq=seq, prev=prev, row=row))
+            txn.put("ids", entry_id, PLACE.pack(AZIZA, seq))
+    with storage.read() as view:
+        watched = WatchedView(view, overstated_by)
+        report = audit_source(StoreSource(watched, CHARTER), CHARTER, Options()).report
+    assert [fault.kind for fault in report.faults] == ["fork"]
+    assert [watched.scanned_tables.count(table) for table in ("ids", "kinds")] == [scans, scans]
 
 
 @pytest.mark.parametrize("first", [b"no place", PLACE.pack(99, 0)])
