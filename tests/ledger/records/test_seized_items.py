@@ -1,10 +1,14 @@
 """What the items of a seizure add to the figures (SPEC.md 9.2)."""
 
+import shlex
 from decimal import Decimal
 
 import pytest
 
 from ledger.records.seized_items import mass_of, sum_by_drug, without_calculated_mass
+from tests.support.sealed_town import town
+
+__all__ = ["town"]
 
 
 def item(substance, amount, unit, **more):
@@ -45,3 +49,14 @@ def test_only_a_calculated_mass_is_left_out_of_what_a_person_has_stated():
     weighed = calculated | {"mass_from": "weighed"}
     assert without_calculated_mass(calculated) == item("opium", "1", "kg")
     assert without_calculated_mass(weighed) == weighed
+
+
+def test_correction_of_a_second_report_is_offered_to_the_counted_one_in_all_that_figures_are_made_of(town):
+    seizure = "add seizure seized_at='2026-03-10 10:00' region=UZ-XO items='geroin 7 kg kukun' counting_agency=mia"
+    counted, second = (town.json(f"{seizure} --yes", officer)["ids"][0] for officer in ("Karimov", "Tosheva"))
+    for officer in ("Karimov", "Tosheva"):
+        town.ok(f"same {second} {counted}", officer)
+    changes = "items[0].amount=6 seized_at='2026-03-09 10:00' region=UZ-SU place=Denov"
+    output = town.ok(f"fix {second} {changes}", "Tosheva")
+    command = output.partition(f"hamkor fix {counted[:7]} ")[2].splitlines()[0]
+    assert {word.partition("=")[0] for word in shlex.split(command)} == {"items[0].amount", "seized_at", "region"}
