@@ -1,6 +1,6 @@
 """An agency's quota in a record, and the additions that an index stores outside the document."""
 
-from ledger.records.document import AGENCY_BYTES_MAX, FIELD, Document, fold
+from ledger.records.document import AGENCY_BYTES_MAX, FIELD, TAG, Document, fold
 from tests.support.numbered_steps import amend, creation, id_of, step
 
 OTHER = id_of(99).hex()
@@ -37,6 +37,17 @@ def test_step_that_adds_nothing_is_never_left_out():
     decline = step(2, "decline", naming=[proposal], proposal=proposal.id.hex())
     document = fold(overfull, [proposal, decline, step(3, "comment", text="seen")])
     assert (document.left_out, document.proposals) == (0, {})
+
+
+def test_originator_with_a_full_quota_can_still_remove_what_another_agency_added():
+    tag = step(1, "tag", by="scc-bek", add=["hot"])
+    filling = amend(2, note="x" * (AGENCY_BYTES_MAX - 600))
+    document = fold(RECORD, [tag, filling])
+    assert AGENCY_BYTES_MAX - document.sizes["mia"] < 168  # less than the smallest value takes
+    document.apply(step(3, "tag", naming=[tag], remove=["hot"]))
+    assert (document.left_out, list(document.members(TAG))) == (0, ["first"])
+    document.apply(amend(4, never_set=None))  # the removal of a field is a value, which needs room
+    assert document.left_out == 1
 
 
 def list_adding_steps():
