@@ -5,6 +5,9 @@ from dataclasses import replace
 from ledger.records.document import fold
 from ledger.records.withdrawals import WITHDRAWABLE_STEPS, find_withdrawn, list_withdrawing_agencies
 from tests.support.numbered_steps import amend, creation, id_of, step
+from tests.support.sealed_town import town
+
+__all__ = ["town"]
 
 
 def list_withdrawn(*steps):
@@ -40,3 +43,12 @@ def test_only_the_step_that_attached_a_file_which_is_gone_is_withdrawn():
         amend(7, by="scc-bek", note="only proposed"),
     ]
     assert list_withdrawn(gone, tag, *others) == [1]
+
+
+def test_officer_withdraws_a_comment_by_its_id_and_the_record_stays(town):
+    seizure = "add seizure seized_at=2026-03-14 region=UZ-SU 'items=geroin 2 kg kukun' place=Denov --yes"
+    record = town.json(seizure, "Karimov")["ids"][0]
+    comment = town.json(f"comment {record} Zulfiya", "Karimov")["ids"][0]
+    town.ok(f"retract {comment} 'wrong record'", "Karimov")
+    assert "[WITHDRAWN] comment: Zulfiya" in town.ok(f"history {record}")
+    assert town.json(f"show {record}")["retracted"] is None
