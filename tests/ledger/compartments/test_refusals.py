@@ -5,19 +5,11 @@ from dataclasses import replace
 import pytest
 
 from keys.errors import LocalError
-from ledger.compartments.audiences import draft_grants, find_audiences
-from ledger.compartments.encryption import (
-    Encryptor,
-    NoWriterError,
-    Unread,
-    find_body_key,
-    prepare_for_any_writer,
-    read_sealed,
-)
+from ledger.compartments.audiences import find_audiences
+from ledger.compartments.encryption import Encryptor, NoWriterError, Unread, prepare_for_any_writer, read_sealed
 from ledger.compartments.holders import Holders, envelope_of
 from ledger.compartments.key_repair import awaits, list_suppliable_keys, repair_keys, state, to_sign
 from ledger.compartments.lists import find_list_conflicts
-from ledger.compartments.people import people
 from ledger.compartments.proof_keys import seal_of
 from ledger.compartments.scope import belongs_to_owner, circle, compartment, may_remove_reader, readers_of
 from ledger.compartments.shared_node import find_other_agency_users
@@ -27,36 +19,24 @@ from protocol.compartment import Addition, Grantee, Removal, definition, encode_
 from protocol.sealed_body import contents, context_of
 from protocol.sealed_keys import Keys, KnownPosition
 from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
-from tests.support.compartment_world import World, person
-
-MIA, SCC = ROOTS["mia"].public, ROOTS["scc"].public
-STAFF = (
-    ("mia", "node", "imt-4", "imt-4"),
-    ("mia", "officer", "Karimov", "imt-4"),
-    ("mia", "officer", "Umarov", "imt-4"),
-    ("mia", "admin", "Aliyev", ""),
-    ("scc", "node", "scc-hq", ""),
-    ("scc", "officer", "Saidova", "imt-4"),
+from tests.support.compartment_staff import (
+    ADMIN,
+    GUEST,
+    HOME,
+    KARIMOV,
+    MIA,
+    OWNED,
+    PERSONS,
+    SAIDOVA,
+    SCC,
+    SCC_NODE,
+    STRANGER,
+    TEAM_NODE,
+    UMAROV,
+    people_with_forks,
+    share,
 )
-TEAM_NODE, KARIMOV, UMAROV, ADMIN, SCC_NODE, SAIDOVA = (person(name).public for _, _, name, _ in STAFF)
-STRANGER = person("stranger").public
-PERSONS = definition([Grantee(MIA, name="Karimov"), Grantee(MIA, name="Umarov"), Grantee(SCC, name="Saidova")])
-OWNED = definition([Grantee(SCC)], owner=SCC, nonce=bytes(16))
-GUEST = Grantee(MIA, name="Karimov")
-
-
-@pytest.fixture
-def world():
-    world = World(1, [])
-    for agency, rank, name, unit in STAFF:
-        world.certify(agency, world.join(person(name), name), rank, name, unit)
-    world.sync_all()
-    return world
-
-
-def people_with_forks(world, forks, endorsed=()):
-    everybody = world.view(None).people
-    return people(replace(everybody.authority, endorsed=frozenset(endorsed)), everybody.acts, forks)
+from tests.support.compartment_world import person
 
 
 def test_stranger_is_nobody(world):
@@ -242,21 +222,12 @@ def test_key_that_an_outsider_was_given_is_no_longer_good(world):
 
 
 ORPHANED = definition([GUEST], owner=STRANGER, nonce=bytes(16))
-HOME, AUDIENCE = definition([GUEST]), definition([Grantee(SCC, name="Saidova")])
 
 
 @pytest.mark.parametrize("writer", [KARIMOV, SAIDOVA], ids=["reader", "outsider"])
 def test_nobody_writes_in_a_compartment_whose_owner_is_no_member(world, writer):
     with pytest.raises(NoWriterError, match="removed-owner"):
         prepare_for_any_writer(world.view(None), world.rings[writer], ORPHANED, world.entropy)
-
-
-def share(world, author, row, audience=AUDIENCE, *, key=None, tell=None):
-    """Write a grant of a sealed entry's key, and return the grant's entry."""
-    catalogue = world.view(None)
-    key = key or find_body_key(catalogue, world.rings[author], row).key
-    encryptor = prepare_for_any_writer(catalogue, world.rings[author], audience, world.entropy)
-    return world.sign(author, [*encryptor.drafts, *draft_grants(encryptor, row.id, {row.id: key}, tell)])[-1]
 
 
 @pytest.mark.parametrize(

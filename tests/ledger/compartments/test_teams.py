@@ -8,11 +8,12 @@ from keys.signing import SigningKey
 from ledger.authority.council import ActEntry
 from ledger.authority.evaluate import Authority, evaluate
 from ledger.compartments.people import members
-from ledger.compartments.teams import agencies, words
+from ledger.compartments.teams import agencies, entries, voices, words
 from protocol.acts import Certify, Revoke, encode_act
 from protocol.entry import Entry, EntryId, Place, open_row, sign_row
 from protocol.team import encode_team, team
 from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
+from tests.support.ledgers import World as Ledgers
 
 MIA, SCC, NCDC = (ROOTS[name].public for name in ("mia", "scc", "ncdc"))
 ADMIN, OTHER, OFFICER = (seeded(name) for name in ("admin one", "admin two", "an officer"))
@@ -93,3 +94,28 @@ def test_officers_and_entries_with_a_space_say_nothing(world: World) -> None:
     world.name(OFFICER, MIA, NCDC)
     world.name(ADMIN, MIA, NCDC, space=sha256(b"any").digest())
     assert world.read() == {}
+
+
+def test_entry_of_another_kind_defines_no_team_whatever_its_body_says(world: World) -> None:
+    world.said.append(world.write(ADMIN, "desk", encode_team(team("imt-4", [MIA, NCDC], ()))))
+    assert world.read() == {}
+
+
+def test_ledger_gives_the_teams_of_all_its_certifiers_but_no_void_one() -> None:
+    world = Ledgers()
+    mia, scc = world.key("mia"), world.key("scc")
+    admin = world.certify(mia, "admin", "mia")
+
+    def define(signer: SigningKey, unit: str, *roots: SigningKey, kind: str = "team") -> EntryId:
+        return world.draft(signer, kind, None, encode_team(team(unit, [root.public for root in roots], ())))
+
+    valid_ids = [define(mia, "imt-4", mia, scc), define(scc, "imt-4", scc), define(admin, "imt-5", mia)]
+    define(mia, "imt-6", mia, kind="desk")
+    define(admin, "imt-4", mia)
+    world.revoke(mia, admin.public, valid_ids[-1])
+    assert sorted(entry.id for entry in entries(world.ledger)) == sorted(valid_ids)
+    assert voices(world.ledger).teams == {
+        ("mia", "imt-4"): {"mia", "scc"},
+        ("scc", "imt-4"): {"scc"},
+        ("mia", "imt-5"): {"mia"},
+    }

@@ -4,7 +4,7 @@ from dataclasses import fields
 
 import pytest
 
-from node.api.incomplete import REASONS, Claim, Coverage, Partial, depends_on_coming, with_lacking, with_missing
+from node.api.incomplete import REASONS, STATUS, Claim, Coverage, Partial, depends_on_coming, with_lacking, with_missing
 
 NOTES = {
     "coming": {"entries": 3},
@@ -125,3 +125,61 @@ def test_status_describes_gaps_without_being_doubted_for_them():
 def test_list_of_members_needs_no_index_and_an_empty_answer_stays_empty():
     assert not depends_on_coming("who")
     assert with_lacking("wanted", None, coming=NOTES["coming"]).value is None
+
+
+def test_lagging_index_is_noted_beside_an_empty_answer_but_not_beside_one_that_only_helps_to_write():
+    assert with_missing("wanted", None, 2, "rebuilding") == Partial(None, 2, "rebuilding")
+    assert with_missing("record", {}, 2, "rebuilding") == {}
+    assert Partial({}, 0, coming=NOTES["coming"]).notes() == {"coming": NOTES["coming"]}
+
+
+def test_answer_that_was_held_back_for_a_signature_brings_its_own_gaps():
+    coverage = Coverage()
+    coverage.claims(Claim.MATCHES)
+    coverage.add_answer("signed", None)
+    coverage.add_answer("signed", {"answer": ANSWERS["marked"]})
+    assert coverage.reasons() == {"marked": 3}
+
+
+def test_observer_learns_of_every_note_too(monkeypatch):
+    observer, coverage = Coverage(), Coverage()
+    monkeypatch.setattr(Coverage, "observers", [observer])
+    coverage.add_notes(NOTES)
+    assert observer.reasons() == coverage.reasons() == NOTES
+
+
+def test_full_disk_keeps_its_highest_count_and_does_not_spoil_other_notes():
+    coverage = Coverage()
+    for count in (2, 5, 3):
+        coverage.add_notes(Partial({}, 0, coming=NOTES["coming"], no_room_to_log={"count": count}).notes())
+    assert coverage.reasons() == {"unlogged": 5, "coming": NOTES["coming"]}
+
+
+@pytest.mark.parametrize(("marked", "masked"), [(7, 1), (1, 7)])
+def test_gap_that_a_full_disk_or_dead_links_explain_is_not_reported_twice(marked, masked):
+    coverage = doubting("unlogged")
+    coverage.add_answer("find", {"marked_left_out": marked, **ANSWERS["not_heard"]})
+    coverage.masked, coverage.is_cut_off = masked, True
+    assert coverage.reasons() == {"unlogged": 7}
+
+
+@pytest.mark.parametrize(
+    ("claim", "reasons"),
+    [
+        (Claim.NOTHING, []),
+        (Claim.MATCHES, ["unreviewed", "marked"]),
+        (Claim.LIST, ["unreviewed", "marked", "not_heard"]),
+        (Claim.ALL, ["unreviewed", "marked", "not_heard", "sealed"]),
+    ],
+)
+def test_answer_that_claims_more_has_more_reasons_for_doubt(claim, reasons):
+    coverage = Coverage()
+    coverage.claims(claim)
+    for reason in ("sealed", "not_heard", "marked", "unreviewed"):
+        coverage.add_answer("find", ANSWERS[reason])
+    assert [*coverage.reasons()] == reasons
+
+
+def test_empty_answer_means_not_found_unless_a_locked_key_or_a_full_disk_may_hide_records():
+    statuses = {reason: doubting(reason).empty_status for reason in REASONS}
+    assert statuses == {**dict.fromkeys(REASONS, 1), "locked": STATUS, "unlogged": STATUS}
