@@ -41,7 +41,7 @@ class LoneSteps:
             return [
                 [record, step, arrival, 0, ""] for arrival, step, record in came if record not in self.records.items
             ]
-        has_words = question.get("words") or question.get("any_words") or question.get("of_records")
+        has_words = bool(str(question.get("words") or "").strip())
         if Joins.MATCHING_STEPS not in joins or not has_words:
             return []
         request = FindRequest.parse({**question, "limit": 1})
