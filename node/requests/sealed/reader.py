@@ -158,7 +158,10 @@ class SealedReader:
 
     def _count_unopened(self) -> int:
         """Count the entries that wait to be decrypted, or to be looked at; of the latter at most a page."""
-        return len(self._decryptable) + len(self._search.sealed(self._cursor, _PAGE_ENTRIES))
+        count = len(self._decryptable) + len(self._search.sealed(self._cursor, _PAGE_ENTRIES))
+        if self._keys_checked_for is not self._catalogue:  # new rows were read, and their keys not looked for yet
+            return max(count, 1)
+        return count
 
     def _is_whole(self) -> bool:
         """Return whether all entries that the ledger's index lists are decrypted and indexed, as far as they can be."""
@@ -244,14 +247,15 @@ class SealedReader:
             index.ledger.beside, index.ledger.authority = ledger, ledger.authority
             index.take(())  # a unit may have been corrected
             return catalogue, index
-        withheld_before, cursor_before = set(self._withheld), self._cursor
+        withheld_before, cursor_before, texts_before = set(self._withheld), self._cursor, self._list_texts()
         self._restart_scan()
         catalogue = empty_catalogue(ledger.network_id, members)
         disputed: dict[EntryId, bool] = {}
         while rows := self._next_rows(ledger):
             catalogue = self._register_rows(catalogue, rows)
             disputed |= {row.id: row.disputed for row in rows if row.kind == "sealed" and row.body is not None}
-        if index is None or self._cursor < cursor_before or set(self._withheld) != withheld_before:
+        has_lost_entries = self._cursor < cursor_before or not texts_before <= disputed.keys()
+        if index is None or has_lost_entries or set(self._withheld) != withheld_before:
             self._basis_token = system_entropy(16)  # otherwise only plain texts were erased, and no cache has those
         self._catalogue, self._index = (
             catalogue,
@@ -259,6 +263,13 @@ class SealedReader:
         )
         self._basis = ledger.postings, ledger.cuts
         return catalogue, self._index
+
+    def _list_texts(self) -> set[EntryId]:
+        """Return the ids of the sealed entries that are decrypted, or whose keys this reader lacks."""
+        entry_ids = set(chain.from_iterable(self._undecrypted.values()))
+        if self._index is not None:
+            entry_ids.update(self._index.records.items)
+        return entry_ids
 
     def _update_disputed(
         self, ledger: Ledger, disputed: Mapping[EntryId, bool], viewers: frozenset[PublicKey]
@@ -315,8 +326,7 @@ class SealedReader:
     def reach(self) -> ReaderSnapshot:
         """Return what is decrypted and what is not, for the desk (`hit_desk.py`)."""
         courier = self._courier
-        is_whole = self._keys_checked_for is self._catalogue and self._is_whole()
-        return ReaderSnapshot(courier.catalogue, self._ring, courier.decrypted, self._undecrypted, is_whole)
+        return ReaderSnapshot(courier.catalogue, self._ring, courier.decrypted, self._undecrypted, self._is_whole())
 
     def _describe_access(self, entry_id: EntryId) -> Value:
         """Return the `SealedAccess` of a sealed entry: who reads it, and who still holds its key.
@@ -424,7 +434,7 @@ class SealedReader:
 
     def files(self) -> list[Value] | None:
         """Return [chunk list hash, step id] for each step that attaches a file; None until all are decrypted."""
-        if self._index is None or self._decryptable or self._search.sealed(self._cursor, 1):
+        if self._index is None or self._count_unopened():
             return None
         steps = (arrived.entry for arrived in self._index.records.items.values() if arrived.entry.kind == "step")
         return [[file, step.id] for step in steps if len(file := file_of(step.body or b"") or b"") == 32]
