@@ -18,7 +18,7 @@ from node.api.calls.rows import FieldValue
 from node.api.calls.seizures import SeizureBrief, SeizureBriefsRequest, SeizureFactsRequest
 from node.api.request import send
 from node.app.core.interaction import Unranked, choose, notify
-from node.app.core.plain_text_rules import Readers, is_sealed
+from node.app.core.plain_text_rules import is_sealed
 from node.app.core.session import Session
 from node.text.cut_list import cut_list
 from node.text.i18n import _
@@ -83,9 +83,8 @@ def _show_first(pairs: Sequence[tuple[str, str]]) -> None:
 class TwinCheck:
     """Compares the new seizures of one command with those of other units. The node learns only their days."""
 
-    def __init__(self, session: Session, *, ask: bool = True, readers: Readers = None) -> None:
-        self._session, self._readers = session, readers
-        self._may_ask = ask and session.is_answering
+    def __init__(self, session: Session) -> None:
+        self._session = session
         self._pool = SeizurePool()
         self._loaded_days: set[int] = set()
         self._pool_size = 0
@@ -107,7 +106,7 @@ class TwinCheck:
         text = _("Possibly already reported by another unit: {count}").format(count=len(twins))
         notify(Notice(text, kind="second_report", records=tuple(twin["id"] for twin in twins.values())))
         pairs = [(seizure_text(records[index][0]), report_text(twin)) for index, twin in twins.items()]
-        if not self._may_ask:
+        if not self._session.is_answering:
             _show_first(pairs)
             notify(Notice("", _("They are counted twice until both units answer: hamkor same")))
             return linked_records
@@ -129,7 +128,7 @@ class TwinCheck:
             for index, fields in enumerate(records)
             if "seized_at" in fields
             and len(_get_links(fields)) < _LINKS_MAX
-            and not is_sealed(fields, readers=self._readers)  # the node must not learn even the day of a sealed seizure
+            and not is_sealed(fields)  # the node must not learn even the day of a sealed seizure
         }
         self._load_days({day + offset for day in set(days.values()) for offset in (-1, 0, 1)})
         twin_ids: dict[int, bytes] = {}
