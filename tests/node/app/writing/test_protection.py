@@ -1,16 +1,21 @@
 """What a record takes from its source, and what a sender is told about addressees who cannot read it."""
 
 import json
+from dataclasses import replace
 from pathlib import Path
 from unittest.mock import patch
 
 import pytest
 
+from keys.errors import UsageError
+from node.app.core.session import Session
 from node.app.writing.protection import Protector
+from node.app.writing.read import read_record
 from node.app.writing.sources import find_ids
 from protocol.schema import step_schemas, type_names, type_schema
 from tests.support.record_examples import add_example
 from tests.support.sealed_town import answering
+from tests.support.write_path import ALERT, add, session_of
 
 WHY = "--why 'case 7'"
 GIVE = "evidence give {} --seal A1 --mass 10 --to "
@@ -233,3 +238,41 @@ def test_desk_watches_the_plate_of_a_sealed_alert_again_when_its_cancellation_is
     alert = town.json(f"add alert {fields} --to mia-hq --hit --yes", "Karimov")["ids"][0]
     assert "no longer watches: 70B111AA" in town.ok(f"alert cancel {alert} Found --yes", "Karimov")
     assert "now watches: 70B111AA" in town.ok(f"alert cancel {alert} --undo", "Karimov")
+
+
+def test_record_with_several_sources_takes_the_marks_of_all_and_says_where_each_comes_from(shared_town):
+    marks = ({"tlp": "AMBER"}, {"codes": ["H1"]}, {"tlp": "AMBER"})
+    sources = [add("alert", {**ALERT, "handling": handling}) for handling in marks]
+    fields = {**ALERT, "links": [{"to": source, "relation": "updates"} for source in sources]}
+    protection = Protector(session_of()).plan("alert", fields, None)
+    assert protection.fields == {**fields, "handling": {"tlp": "AMBER", "codes": ["H1"]}}
+    assert [notice.text for notice in protection.notices] == [
+        f"It is marked AMBER, because {sources[0][:7]} is.",
+        f"It is marked AMBER H1, because {sources[1][:7]} is.",
+    ]
+    weakened = Protector(session_of()).plan("alert", {**fields, "handling": {"tlp": "GREEN"}}, None)
+    assert [notice.text for notice in weakened.notices] == [
+        f"This has a weaker mark than {sources[0][:7]}, which is marked AMBER.",
+        f"It is marked H1, because {sources[1][:7]} is.",
+        f"This has a weaker mark than {sources[2][:7]}, which is marked AMBER.",
+    ]
+
+
+def test_number_in_a_row_of_a_file_is_not_taken_for_a_sealed_id_unless_it_is_a_whole_one(shared_town):
+    sealed = add("case", {"title": "Sealed"}, readers=["mia-hq"])
+
+    def is_refused(word, **origin):
+        session = session_of()
+        change = replace(read_record(session, "case", {"title": f"See {word}"}), **origin)
+        # Few ids begin with seven decimal digits, so the node answers as if this one did.
+        with patch.object(Session, "ask", return_value={"sealed": sealed}):
+            try:
+                Protector(session).protect(change)
+            except UsageError:
+                return True
+        return False
+
+    words = ("1234567", "123456a", "1" * 64)
+    assert [is_refused(word) for word in words] == [True, True, True]
+    assert [is_refused(word, position="line 2") for word in words] == [False, True, True]
+    assert [is_refused(word, is_imported=True) for word in words] == [False, True, True]

@@ -1,0 +1,94 @@
+"""What the write path shows, asks and refuses, above all when one command brings several changes."""
+
+from dataclasses import replace
+
+import pytest
+
+from keys.errors import UsageError
+from node.app.writing.path import describe_difference, preview, write_changes
+from node.app.writing.read import read_correction, read_record, read_records, read_step
+from node.app.writing.target import target_of
+from tests.support.shrunk_limits import limits_of
+from tests.support.write_path import ALERT, EXHIBIT, add, as_person, as_script, make_target, session_of
+
+pytestmark = pytest.mark.usefixtures("shared_town")
+
+UNKNOWN_UNIT = "there is no unit '{}'; the nearest are: imt-4"
+
+
+def test_result_tells_of_each_change_that_was_not_needed_and_of_each_proposal():
+    tagged = [add("case", {"title": title, "tags": ["convoy"]}) for title in ("Burgut", "Lochin")]
+    case, vehicle = add("case", {"title": "Qora"}, "Tosheva"), add("vehicle", {"plate": "01A777BC"}, "Tosheva")
+    session = session_of()
+    changes = [
+        *(read_step(session, target_of(session, record), "tag", {"add": ["convoy"]}) for record in tagged),
+        read_correction(session, target_of(session, case), {"title": "Oq"}),
+        read_correction(session, target_of(session, vehicle), {"make": "MAN"}),
+    ]
+    with as_script():
+        result = write_changes(session, changes)
+    assert len(result.ids) == 2
+    proposal = "this is a proposal, because the record belongs to scc; its officers can accept it with: hamkor accept "
+    assert [notice.with_advice() for notice in result.notices] == [
+        *(f"{record[:7]} is like that already, so it was not changed." for record in tagged),
+        *(proposal + entry_id.hex()[:7] for entry_id in result.ids),
+    ]
+
+
+def test_script_is_warned_of_each_faulty_row_once_however_often_the_rows_are_checked():
+    session = session_of()
+    rows = [("line 1", {**ALERT, "to": "imt-5"}), ("line 2", ALERT), ("line 3", {**ALERT, "to": "imt-6"})]
+    changes = read_records(session, "alert", rows)
+    with as_script() as seen:
+        for _time in range(2):
+            assert preview(session, changes) == (changes, [])
+    assert seen.texts == [f"line 1: {UNKNOWN_UNIT.format('imt-5')}", f"line 3: {UNKNOWN_UNIT.format('imt-6')}"]
+
+
+def test_fault_stops_a_person_unless_they_only_import_it():
+    session = session_of()
+    alert = read_record(session, "alert", {**ALERT, "to": "imt-5"})
+    imported = replace(alert, is_imported=True)
+    with as_person() as seen:
+        with pytest.raises(UsageError, match=UNKNOWN_UNIT.format("imt-5")):
+            preview(session, [alert])
+        assert preview(session, [imported]) == ([imported], [])
+    assert seen.texts == [UNKNOWN_UNIT.format("imt-5")]
+
+
+def test_imported_step_is_neither_shown_again_nor_left_out():
+    session, target = session_of(), make_target(values={"title": "Old"})
+    steps = read_correction(session, target, {"title": "New"}), read_step(session, target, "retract", {"undo": True})
+    imported = [replace(step, is_imported=True) for step in steps]
+    with as_person() as seen:
+        assert preview(session, imported) == (imported, [])
+    assert seen.texts == []
+
+
+def test_each_mark_that_is_taken_over_is_told_once_and_a_cut_list_of_them_has_its_true_count():
+    sources = [add("case", {"title": "Burgut", "handling": {"tlp": "AMBER"}}) for _number in range(3)]
+    session = session_of()
+    rows = [(f"line {number}", {**EXHIBIT, "record": source}) for number, source in enumerate(sources * 2)]
+    changes = read_records(session, "evidence", rows)
+    with as_script() as seen, limits_of(2):
+        preview(session, changes)
+        protected, _notices = preview(session, changes)
+    assert [change.fields["handling"] for change in protected] == [{"tlp": "AMBER"}] * 6
+    assert seen.texts == [*(f"It is marked AMBER, because {source[:7]} is." for source in sources[:2]), "shown: 2 of 3"]
+
+
+@pytest.mark.parametrize(
+    ("marked", "why", "values", "lines"),
+    [
+        ("", None, {"title": "New", "import_id": "7"}, ["title: Old → New"]),
+        ("", None, {"import_id": "7"}, ["imported row: 7"]),
+        ("AMBER", None, {"title": "New"}, ["changed: title"]),
+        ("AMBER", "case 7", {"title": "New"}, ["title: Old → New"]),
+    ],
+)
+def test_difference_is_never_empty_and_has_no_marked_value_without_a_purpose(marked, why, values, lines):
+    with as_script():
+        assert (
+            describe_difference(session_of(why=why), make_target(values={"title": "Old"}, marked=marked), values)
+            == lines
+        )

@@ -1,0 +1,50 @@
+"""Changes are signed in groups, each for its own readers, and their ids come back in the order of the changes."""
+
+from dataclasses import replace
+
+from node.app.writing.read import read_record, read_step
+from node.app.writing.signing import sign_changes
+from node.app.writing.target import target_of
+from tests.support.write_path import add, as_person, as_script, session_of
+
+
+def read_comment(session, record, text="Seen"):
+    return read_step(session, target_of(session, record), "comment", {"text": text})
+
+
+def test_each_of_several_changes_gets_its_own_id_and_its_own_readers(shared_town):
+    plain, sealed = add("case", {"title": "Plain"}), add("case", {"title": "Sealed"}, readers=["scc-hq"])
+    session = session_of(yes=True)
+    changes = [
+        read_record(session, "case", {"title": "First"}),
+        read_comment(session, sealed, "Second"),
+        read_record(session, "case", {"title": "Third"}, readers=["sss-hq"]),
+        read_comment(session, plain, "Fourth"),
+        replace(read_comment(session, plain, "Fifth"), readers=["sss-hq"]),
+        read_record(session, "case", {"title": "Sixth"}),
+    ]
+    with as_person():
+        result = sign_changes(session, changes)
+    assert (result.addressees, result.steps_on) == ({"sss-hq"}, None)
+    rows = [session.ask("show", prefix=entry_id.hex()) for entry_id in result.ids]
+    assert [(row["fields"], bool(row.get("sealed"))) for row in rows] == [
+        (change.fields, change.is_sealed) for change in changes
+    ]
+
+
+def test_officer_is_warned_once_that_findings_on_another_agencys_record_are_erased_with_it(shared_town):
+    ours, theirs = add("case", {"title": "Ours"}), add("case", {"title": "Theirs"}, "Umarov")
+    comment, file = ("comment", {"text": "Seen"}), ("attach", {"chunks": "ab" * 32})
+
+    def is_warned(officer, record, step, fields, presence=as_person):
+        session = session_of(officer)
+        with presence() as seen:
+            sign_changes(session, [read_step(session, target_of(session, record), step, fields)])
+        return any(text.startswith("If sss erases this record") for text in seen.texts)
+
+    assert not is_warned("Karimov", ours, *comment)
+    assert not is_warned("Karimov", theirs, "tag", {"add": ["convoy"]})
+    assert not is_warned("Karimov", theirs, *comment, as_script)
+    assert is_warned("Karimov", theirs, *comment)
+    assert not is_warned("Karimov", theirs, *file)
+    assert is_warned("Tosheva", theirs, *file)
