@@ -1,5 +1,7 @@
 """Reports of one seizure are counted and compared alike, whichever index has each of them (SPEC.md 10.2)."""
 
+from datetime import date
+
 import pytest
 
 from ledger.search.index import SeizureReport
@@ -85,7 +87,7 @@ def test_denial_in_the_record_with_more_readers_settles_a_pair_too():
     reports.seize("theirs", "scc", "node", "01-05T10:00")
     reports.seize("ours", "mia", "officer", "01-05T10:00")
     assert reports.name_pairs(reports.ask("stats", by="agency", twins=True)["alike"]) == [["ours", "theirs"]]
-    reports.link("theirs", "ours", "scc", relation="other_event")
+    reports.link("theirs", "ours", "mia", relation="other_event")
     assert reports.ask("stats", by="agency", twins=True)["alike"] == []
 
 
@@ -164,6 +166,14 @@ def test_officers_program_states_its_purpose_to_the_node_and_hides_the_day_of_it
     assert [row["count"] for row in reports.ask("stats", by="agency", twins=True, **PURPOSE)["rows"]] == [1, 1]
     assert {(request["why"], request["command"]) for request in reports.further_requests} == {(*PURPOSE.values(),)}
     assert {len(request.get("days", ())) for request in reports.further_requests} == {0, 366}
+
+
+def test_marked_report_that_the_node_decrypts_is_named_when_it_gives_out_its_facts():
+    reports = Reports()
+    reports.seize("marked", "scc", "node", "01-05T10:00", handling=AMBER)
+    answer = reports.ask_node("same", days=[(date(2026, 1, 5) - date(1970, 1, 1)).days], **PURPOSE)
+    assert [facts[0] for facts in answer["facts"]] == [reports.ids["marked"]]
+    assert [(row["record"], row["marked"]) for row in answer["rows"]] == [(reports.ids["marked"], "AMBER")]
 
 
 def test_officers_reports_are_counted_without_a_node_that_could_join_them():

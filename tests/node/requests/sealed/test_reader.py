@@ -9,10 +9,10 @@ from ledger.entries.eraser import ErasedText
 from ledger.search.sqlite.projection import MemoryIndex
 from ledger.storage.layout import PLACE
 from node.requests.sealed.reader import SealedReader
+from protocol.acts import Revoke
 from protocol.body import encode_record
 from protocol.compartment import Addition, Grantee, encode_readers, list_definition
-from protocol.entry import sign_row
-from protocol.frame import Run
+from protocol.frame import sign_run
 from protocol.sealed_keys import KnownPosition, encode_keys, parse_keys
 from tests.support.sealed_writers import BOTH, Writers
 from tests.support.stripped_rows import stripped
@@ -119,15 +119,27 @@ def test_all_bodies_that_come_late_are_read_and_outdate_the_officers_caches(writ
     assert writers.reader.state()["basis"] != basis
 
 
-def test_sealed_record_is_disputed_as_soon_as_its_log_forks(writers):
-    officer, kept = writers.officers["scc"], writers.add("scc", "case", "node", title="Shamol")
-    place = writers.place(officer.public)
-    disputed = writers.add("scc", "case", "node", title="Shamol")
-    writers.follow()
-    row = sign_row(officer, writers.ledger.network_id, place, kind="record", body=encode_record("case", {}), time_ms=1)
-    writers.admit(Run(officer.public, place.seq, place.prev, (row,)))
-    hits = writers.ask_node("find", words="Shamol")["hits"]
-    assert [(hit["id"], hit["status"]) for hit in hits] == [(disputed.hex(), "disputed"), (kept.hex(), "ok")]
+def test_sealed_record_on_a_fork_counts_again_when_its_endorsed_branch_is_complete(writers):
+    officer = writers.officers["scc"]
+
+    def sign_case(place):
+        body = encode_record("case", {})
+        return sign_run(officer, writers.ledger.network_id, place, [("record", body, ())], writers.now_ms)
+
+    def list_statuses():
+        return [hit["status"] for hit in writers.ask_node("find", words="Shamol")["hits"]]
+
+    writers.add("scc", "case", "node", title="Shamol")
+    other_branch, _ = sign_case(writers.place(officer.public))
+    writers.add("scc", "case", "node", title="Shamol")
+    last_run, (last_id,) = sign_case(writers.place(officer.public))
+    assert list_statuses() == ["ok", "ok"]
+    writers.admit(other_branch)
+    assert list_statuses() == ["disputed", "ok"]
+    writers.act(writers.key("scc"), Revoke(officer.public, last_run.seq, last_id, "lost"))
+    assert list_statuses() == ["void", "ok"]
+    writers.admit(last_run)
+    assert list_statuses() == ["ok", "ok"]
 
 
 def test_officers_cache_is_outdated_by_the_erasure_of_any_sealed_text(writers):
