@@ -35,9 +35,7 @@ class AuditedDesk(NamedTuple):
 def read_desks(people: Readership, logs: Logs) -> dict[str, AuditedDesk]:
     """Return the desk of each council member that has named one, by agency code."""
     standing, members = people.judgement.standing, people.judgement.members
-    writers = sorted(
-        key for key, key_standing in standing.items() if key_standing.rank in ("agency", "admin") and key in logs.logs
-    )
+    writers = sorted(key for key, key_standing in standing.items() if key_standing.rank in ("agency", "admin"))
     declarations: list[tuple[int, bytes, str, str]] = []
     for key, seq, prev, entry_id, row in logs.read_kept_rows(writers):
         code, log = standing[key].agency, logs.logs[key]
