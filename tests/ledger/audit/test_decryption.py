@@ -25,9 +25,10 @@ from protocol.compartment import Addition, Definition, Grantee, Removal, definit
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
 from protocol.grant import GRANT, Grant, encode_grant
-from protocol.sealed_body import contents, context_of, seal_content
+from protocol.sealed_body import body_key, contents, context_of, seal_content
 from protocol.sealed_keys import Keys, encode_keys, epoch_name, proof_of
 from tests.support.ledgers import World
+from tests.support.signed_logs import NETWORK, SignedLogs, circle, kinds_and_ids, seal_body, secret_of
 
 KARIMOV, SAIDOVA, TOSHEVA = (
     f"officer {agency} {name} ({agency})"
@@ -294,3 +295,79 @@ def test_each_of_two_wrong_grants_for_one_entry_is_named(case: Case) -> None:
         case.draft(case.writer, GRANT, case.space, encode_grant(Grant(shared, (shared,), keys))) for _ in range(2)
     ]
     assert [fault.id for fault in case.audit(case.saidova).faults] == grants
+
+
+@pytest.fixture
+def logs():
+    """Aziza and Bobur serve in mia, and Saida in scc."""
+    logs = SignedLogs()
+    for agency, name in (("mia", "aziza"), ("mia", "bobur"), ("scc", "saida")):
+        logs.certify(agency, name)
+    return logs
+
+
+def grant_key(logs, space, word, entry_id, entry_word):
+    """Let Aziza give the readers of `space` the key of her entry, which is sealed under the epoch `entry_word`."""
+    entry = logs.entries[entry_id]
+    key = body_key(entry.body, secret_of(entry_word), context_of(NETWORK, entry.key, entry.space))
+    grant = Grant(entry_id, (entry_id,), seal_body("aziza", space, word, GRANT, key))
+    logs.write("aziza", GRANT, encode_grant(grant), space=space)
+
+
+def test_reader_opens_every_valid_sealed_entry_that_a_box_a_circle_a_newer_key_or_a_grant_leads_to(logs):
+    space, other_space = logs.define("aziza", circle("mia")), logs.define("aziza", circle("scc"))
+    logs.give("aziza", space, "older", carries=["oldest"])
+    logs.give(
+        "aziza", space, "for the circle", circles=[logs.give_circle_key("aziza", circle("mia"), "circle", ["bobur"])]
+    )
+    logs.give("aziza", space, "for bobur", ["bobur"], carries=["older"])
+    logs.give("aziza", space, "for aziza", ["aziza"])
+    for word in ("oldest", "older", "for the circle", "for bobur", "for aziza"):
+        logs.seal("aziza", space, word)
+    shared, also_shared, _not_shared = (logs.seal("aziza", other_space, word) for word in ("one", "two", "three"))
+    grant_key(logs, space, "for bobur", shared, "one")
+    grant_key(logs, space, "for bobur", also_shared, "two")
+    logs.write("aziza", "keys", seal_body("aziza", space, "for bobur"), space=space)  # malformed
+    logs.seal("saida", space, "for bobur")
+    logs.revoke("scc", "saida")
+    report = logs.audit("bobur")
+    assert report.faults == ()
+    assert [(row["entries"], row["opened"]) for row in report.sealed["compartments"]] == [(5, 4), (3, 2)]
+
+
+def test_wrong_boxes_for_people_and_circles_and_wrong_older_keys_are_counted_together(logs):
+    space = logs.define("aziza", circle("mia"))
+    circle_key = logs.give_circle_key("aziza", circle("mia"), "circle", ["aziza"])
+    broken = ["aziza", "saida", circle_key, "older"]
+    people = ["aziza", "bobur", "saida"]
+    entry = logs.give("aziza", space, "epoch", people, circles=[circle_key], carries=["older", "oldest"], broken=broken)
+    (fault,) = logs.audit("bobur").faults  # the outsider's box gives her nothing, so it is no leak
+    assert (fault.kind, fault.id) == ("boxes", entry)
+    assert fault.found.startswith("4 of the keys in this entry cannot be decrypted")
+
+
+def test_only_a_readers_valid_entry_is_at_fault_for_a_box_that_the_auditor_cannot_open(logs):
+    space = logs.define("aziza", circle("mia"))
+    by_reader = logs.give("aziza", space, "first", ["bobur"], broken=["bobur"])
+    logs.give("saida", space, "second", ["bobur"], broken=["bobur"])
+    logs.give("aziza", space, "void", ["bobur"], broken=["bobur"])
+    logs.revoke("mia", "aziza", by_reader)
+    assert kinds_and_ids(logs.audit("bobur").faults) == [("boxes", by_reader)]
+
+
+def test_key_for_another_circle_is_a_leak_but_none_is_while_the_readers_are_unknown(logs):
+    outside_circle = logs.give_circle_key("saida", circle("scc"), "circle", ["saida"])
+    leak = logs.give("aziza", logs.define("aziza", circle("mia")), "epoch", ["bobur"], circles=[outside_circle])
+    logs.give("aziza", bytes(32), "epoch", ["bobur", "saida"])
+    report = logs.audit("bobur")
+    assert (kinds_and_ids(report.faults), report.notes) == ([("given", leak)], ())
+
+
+def test_entry_that_its_readers_cannot_open_is_a_fault_even_if_a_grant_opens_it(logs):
+    space = logs.define("aziza", circle("mia"))
+    logs.give("aziza", space, "epoch", ["bobur"])
+    body = seal_body("aziza", space, "private")
+    mislabelled = body.replace(epoch_name(secret_of("private"), space), epoch_name(secret_of("epoch"), space))
+    entry = logs.write("aziza", "sealed", mislabelled, space=space)
+    grant_key(logs, space, "epoch", entry, "private")
+    assert kinds_and_ids(logs.audit("bobur").faults) == [("sealed", entry)]
