@@ -10,7 +10,7 @@ from node.app.teamwork.alert_cards import load_alert_cards
 from node.app.teamwork.alert_memory import dismiss_cards, read_alert_memory
 from node.system import clock
 from tests.support.sealed_town import town
-from tests.support.writing_officers import KARIMOV, MARKED, SAIDOV, TOSHEVA
+from tests.support.writing_officers import KARIMOV, MARKED, SAIDOV, TOSHEVA, UMAROV
 
 __all__ = ["town"]
 pytestmark = pytest.mark.usefixtures("town")
@@ -53,13 +53,18 @@ def list_covered(cards):
 
 
 def test_cards_are_ordered_by_their_latest_change_and_none_hides_another():
-    first, second, third = send(), send(), send()
+    first, second, third, fourth = (send(instruction=text) for text in ("Stop", "Follow", "Search", "Detain"))
     KARIMOV.step(second, "ack")
     cards = list_cards()
-    assert [(id_, card.is_owed) for id_, card in cards.items()] == [(third, True), (second, False), (first, True)]
+    assert [(card.row["message"], card.is_owed) for card in cards.values()] == [
+        ("Detain", True),
+        ("Search", True),
+        ("Follow", False),
+        ("Stop", True),
+    ]
     assert [officer["name"] for officer in cards[second].acknowledged_by] == ["Karimov"]
     TOSHEVA.step(first, "retract", reason="mistake")
-    assert [*list_cards()] == [first, third, second]
+    assert [*list_cards()] == [first, fourth, third, second]
 
 
 def test_alert_that_is_in_force_again_comes_back_even_to_an_officer_who_has_acknowledged_it():
@@ -101,6 +106,13 @@ def test_alert_that_expires_goes_quietly(monkeypatch):
     assert list_cards() == {}
 
 
+def test_card_goes_when_its_alert_is_no_longer_addressed_to_the_unit():
+    alert = send()
+    assert [*list_cards()] == [alert]
+    TOSHEVA.fix(alert, to=["sss-hq"])
+    assert list_cards() == {}
+
+
 def test_dismissed_cancellation_that_is_made_an_alert_gets_a_card():
     cancellation = send(kind="cancel")
     dismiss_all()
@@ -138,9 +150,9 @@ def test_one_cancellation_stands_for_all_its_alerts_and_is_dismissed_with_them()
 
 
 def test_search_goes_on_while_one_alert_that_a_cancellation_names_is_of_another_agency():
-    own, foreign = send(), send(KARIMOV)
+    own, foreign = send(), send(UMAROV, to=["scc-hq"])
     cancellation = cancel(own, foreign)
-    assert {id_: card.ends_search for id_, card in list_cards().items()} == {cancellation: False, foreign: False}
+    assert {id_: card.ends_search for id_, card in list_cards().items()} == {cancellation: False}
 
 
 def test_officer_who_acknowledges_a_cancellation_is_not_told_of_its_alert_afterwards():

@@ -150,6 +150,11 @@ def test_step_that_weakens_a_later_alert_first_ends_the_earlier_ones_and_says_so
     assert list_ends(TOSHEVA.draft_fix(later, kind="alert"), TOSHEVA) == []
 
 
+def test_retraction_of_an_ordinary_alert_does_not_say_that_one_which_it_names_stays_ended():
+    later = send(links=[{"to": send(), "relation": "cancels"}])
+    assert tell(KARIMOV.draft_step(later, "retract", reason="mistake")) == []
+
+
 def test_alert_that_was_cancelled_too_stays_ended_when_its_retraction_is_undone():
     KARIMOV.step(alert_id := send(), "end", cause="cancelled")
     alert = KARIMOV.load(alert_id)

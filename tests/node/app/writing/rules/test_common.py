@@ -4,10 +4,23 @@ import pytest
 
 from ledger.records.imported import undo_reason
 from node.app.writing.read import read_correction
-from node.app.writing.rules.common import RuleFinding
+from node.app.writing.rules.common import RuleFinding, list_other_links
 from node.text.labels import label
 from node.text.notices import Notice
-from tests.support.writing_officers import FUTURE, KARIMOV, MARKED, PAST, SAIDOV, TOSHEVA, UMAROV, imported, in_file
+from protocol.body import encode_step
+from tests.support.writing_officers import (
+    FUTURE,
+    KARIMOV,
+    MARKED,
+    PAST,
+    SAIDOV,
+    TOSHEVA,
+    UMAROV,
+    Officer,
+    imported,
+    in_file,
+    listening,
+)
 
 pytestmark = pytest.mark.usefixtures("town")
 
@@ -131,6 +144,20 @@ def test_removal_of_a_link_that_is_not_there_names_the_one_that_is(annotated):
     assert KARIMOV.check_step(case, "link", to=first, relation="related") == []
 
 
+def test_tag_of_another_program_that_ends_with_an_id_is_not_taken_for_a_link():
+    case, other = KARIMOV.load(KARIMOV.add("case", title="Convoy")), "ab" * 32
+    body = encode_step(case.record, "tag", {"add": [f"seen:{other}"]})
+    with listening():
+        TOSHEVA.start_session().write("step", [("step", body, (case.record,))])
+    assert KARIMOV.check_step(case.record.hex(), "link", to=other, relation="related", remove=True) == []
+
+
+def test_links_of_a_marked_record_are_not_named_without_a_purpose(annotated):
+    _case, first, _second = annotated
+    marked = KARIMOV.add("case", title="Secret", handling=MARKED, links=[{"to": first, "relation": "part_of"}])
+    assert [*list_other_links(KARIMOV.load(marked), first)] == []
+
+
 def test_step_is_needless_only_if_all_that_it_asks_for_holds(annotated):
     case, first, _second = annotated
     unchanged = f"{case.short} is like that already, so it was not changed."
@@ -171,5 +198,13 @@ def test_acknowledgement_is_needless_only_after_the_officers_own_of_the_present_
     assert held_state(KARIMOV, alert, "ack") == ""
     assert held_state(SAIDOV, alert, "ack") == f"You have acknowledged {alert[:7]} already."
     assert held_state(SAIDOV, alert, "ack", text="A patrol is out") == ""
+    assert held_state(SAIDOV, alert, "end") == ""
     TOSHEVA.fix(alert, instruction="Follow")
     assert held_state(SAIDOV, alert, "ack") == ""
+
+
+def test_void_acknowledgement_is_not_said_to_count(town):
+    alert, yusupov = TOSHEVA.add("alert", **ALERT | {"to": ["imt-4"]}), Officer("Yusupov")
+    yusupov.step(alert, "ack")
+    town.ok("revoke Yusupov --all --reason stolen --yes", "mia")
+    assert held_state(yusupov, alert, "ack") == ""
