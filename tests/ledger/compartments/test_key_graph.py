@@ -1,6 +1,6 @@
 """Whoever has a key has every key that it carries."""
 
-from ledger.compartments.key_graph import find_key_holders
+from ledger.compartments.key_graph import find_key_holders, layers
 from protocol.sealed_keys import Keys
 
 BOX = b"any bytes"
@@ -21,3 +21,8 @@ def test_holders_of_a_key_come_from_all_its_boxes_and_from_all_keys_that_carry_i
         b"left twin": {b"Ali", b"Bek", b"Erkin", b"Farida"},
         b"right twin": {b"Ali", b"Bek", b"Erkin", b"Farida"},
     }
+
+
+def test_key_that_carries_two_of_its_carriers_is_in_one_group_with_both():
+    groups = layers({b"a": [b"b"], b"b": [b"c"], b"c": [b"a", b"b", b"oldest"]})
+    assert [set(group) for group in groups] == [{b"a", b"b", b"c"}, {b"oldest"}]

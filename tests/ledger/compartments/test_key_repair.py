@@ -13,21 +13,24 @@ from ledger.compartments.key_repair import (
     list_suppliable_keys,
     repair_keys,
     schedule_missing_keys,
+    state,
 )
 from ledger.compartments.ring import Ring
 from ledger.compartments.scope import circle, compartment
-from protocol.compartment import Grantee, definition
+from protocol.compartment import Grantee, definition, encode_readers
 from protocol.sealed_keys import Keys, KnownPosition, encode_keys, parse_keys
 from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.support.compartment_staff import (
     ADMIN,
     GUEST,
+    HOME,
     KARIMOV,
     MIA,
     PERSONS,
     PERSONS_SPACE,
     SAIDOVA,
     SCC,
+    SCC_NODE,
     TEAM_NODE,
     UMAROV,
     hire,
@@ -201,3 +204,12 @@ def test_departure_alone_does_not_make_nodes_replace_a_key_that_all_readers_have
     assert note.row.space not in find_subjects(world, KARIMOV)
     hire(world, "mia", "officer", "Yusupov", "imt-4")
     assert note.row.space in find_subjects(world, KARIMOV)
+
+
+def test_definition_that_only_a_void_entry_states_is_stated_again_although_no_key_is_missing(world):
+    world.sign(SCC_NODE, state(world.view(None), HOME))
+    world.sync_all()
+    world.seal(KARIMOV, HOME)
+    world.revoke("scc", SCC_NODE, 0)
+    drafts = draft_missing_keys(world.view(None), world.rings[KARIMOV], find_missing(world, KARIMOV), world.entropy)
+    assert drafts == [("readers", None, encode_readers(HOME))]

@@ -71,3 +71,11 @@ def test_maker_of_a_key_must_know_what_became_of_each_root_key_of_the_agency(wor
     world.act(NCDC, Approve(proposal))
     votes = {KnownPosition(SCC, 2), KnownPosition(NCDC, 0)}
     assert people_with_forks(world, {STRANGER: 0}).left_of(TEAM) == {*votes, KnownPosition(STRANGER, FORKED)}
+
+
+def test_maker_of_a_key_must_know_of_each_member_who_was_revoked_or_moved_away(world):
+    world.revoke("mia", KARIMOV, 0)
+    world.certify("mia", UMAROV, "officer", "Umarov", "imt-5")
+    everybody = world.view(None).people
+    assert everybody.left_of(TEAM) == {KnownPosition(MIA, 4), KnownPosition(MIA, 5)}
+    assert everybody.left_of(Grantee(MIA)) == {KnownPosition(MIA, 4)}

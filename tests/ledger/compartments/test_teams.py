@@ -11,6 +11,7 @@ from ledger.compartments.people import members
 from ledger.compartments.teams import agencies, entries, voices, words
 from protocol.acts import Certify, Revoke, encode_act
 from protocol.entry import Entry, EntryId, Place, open_row, sign_row
+from protocol.frame import sign_run
 from protocol.team import encode_team, team
 from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
 from tests.support.ledgers import World as Ledgers
@@ -119,3 +120,19 @@ def test_ledger_gives_the_teams_of_all_its_certifiers_but_no_void_one() -> None:
         ("scc", "imt-4"): {"scc"},
         ("mia", "imt-5"): {"mia"},
     }
+
+
+def test_team_is_left_out_as_soon_as_a_lower_cutoff_of_its_author_is_stored() -> None:
+    """Another thread may read the ledger after a commit and before its result is applied."""
+    world = Ledgers()
+    mia = world.key("mia")
+    admin = world.certify(mia, "admin", "mia")
+    first, second = (
+        world.draft(admin, "team", None, encode_team(team(unit, [mia.public], ()))) for unit in ("imt-4", "imt-5")
+    )
+    world.draft(admin, "team", None, encode_team(team("imt-6", [mia.public], ())))
+    world.revoke(mia, admin.public, second)
+    revocation = ("act", encode_act(Revoke(admin.public, 0, first, "stolen")), ())
+    run, _ = sign_run(mia, world.ledger.network_id, world.place(mia.public), [revocation], world.now_ms, [None])
+    world.ledger.commit([(run,)])
+    assert [entry.id for entry in entries(world.ledger)] == [first]
