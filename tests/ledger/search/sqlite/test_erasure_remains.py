@@ -4,10 +4,15 @@ from contextlib import closing
 
 import pytest
 
+from ledger.entries.in_memory import InMemory
+from ledger.entries.ledger import Arrived
 from ledger.search.sqlite import erasure
-from ledger.search.sqlite.projection import Projection
+from ledger.search.sqlite.current_words import HIDDEN_ENTRIES
+from ledger.search.sqlite.projection import MemoryIndex, Projection
+from ledger.search.sqlite.wipe import IndexWipe
 from protocol.erasure import Erasure, encode_erasure
-from tests.support.changing_ledger import ChangingLedger
+from tests.support.changing_ledger import ChangingLedger, drug
+from tests.support.indexed_ledger import dump
 
 
 @pytest.fixture
@@ -29,6 +34,10 @@ def follow(index, world):
 def select(index, sql):
     with index.connection() as db:
         return db.execute(sql).fetchall()
+
+
+def dump_without_counters(index):
+    return {table: rows for table, rows in dump(index).items() if table != "state"}
 
 
 def give_order(world, entry_ids, ground="court"):
@@ -73,10 +82,43 @@ def test_index_starts_again_if_a_closed_alert_was_indexed_before_its_turn(world,
     assert select(index, "SELECT type FROM docs") == [("vehicle",)]
 
 
-def test_index_in_memory_keeps_no_working_table_with_the_words_of_what_it_forgot(world):
-    records = [world.add(world.mia, "vehicle", plate=f"01A77{number}BC") for number in range(3)]
-    index, rows = world.index, world.ledger.kept(0, 100)[0]
-    for record in records[1:]:
-        index.forget(world.ledger, [row for row in rows if row.id == record])
+def test_second_report_of_a_seizure_counts_once_the_first_is_closed(world, index):
+    first = world.add(world.mia, "seizure", items=[drug("heroin", 5)])
+    link = {"relation": "same_event", "to": first.hex()}
+    world.add(world.mia, "seizure", items=[drug("heroin", 7)], links=[link])
+    follow(index, world)
+    give_order(world, [first])
+    follow(index, world)
+    assert dump_without_counters(index) == dump_without_counters(world.index)
+
+
+def test_text_that_is_reopened_during_its_wipe_is_not_hidden_any_more(world, index, monkeypatch):
+    monkeypatch.setattr(IndexWipe, "start", lambda _wipe, _wake: None)
+    index.wipe_in_background(bool)
+    record = world.add(world.mia, "intel", narrative="caravan")
+    follow(index, world)
+    for ground, hidden_count in (("court", 1), (None, 0)):
+        give_order(world, [record], ground)
+        follow(index, world)
+        assert len(select(index, HIDDEN_ENTRIES)) == hidden_count
+
+
+def test_index_in_memory_keeps_nothing_of_what_it_forgot_and_stays_complete(world):
+    kept, gone = (world.add(world.mia, "intel", narrative=word) for word in ("caravan", "qzxjkvw"))
+    amendment = world.step(world.mia, kept, "amend", set={"narrative": "wvkjxzq"})
+    comment = world.step(world.mia, gone, "comment", text="seen")
+    world.step(world.mia, gone, "tag", add=["north"], refs=[comment])
+    stored = world.ledger
+    rows = [row for row in stored.kept(0, 100)[0] if row.key == world.mia.public]
+    entries = [Arrived(row.arrival, stored.entry(row.id), disputed=False) for row in rows]
+    ledger, index = InMemory(stored.charter_file, stored.charter, stored.authority, entries), MemoryIndex()
+    index.catch_up(ledger)
+    for entry_id in (amendment, gone):
+        index.forget(ledger, ledger.forget({entry_id}))
         assert select(index, "SELECT name FROM sqlite_temp_schema") == []
-    assert select(index, "SELECT record FROM docs") == [(records[0],)]
+    rebuilt = MemoryIndex()
+    rebuilt.catch_up(ledger)
+    assert dump_without_counters(index) == dump_without_counters(rebuilt)
+    with index.connection() as db:
+        memory = db.serialize()
+    assert [word for word in (b"aravan", b"zxjkvw", b"vkjxzq") if word in memory] == [b"aravan"]
