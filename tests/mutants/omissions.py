@@ -7,16 +7,20 @@ from tests.mutants.switches import call_switch
 
 AREAS = {
     "merging": ("ledger/records/*.py",),
-    "sealing": ("ledger/compartments/*.py",),
+    "sealing": ("ledger/compartments/*.py", "node/app/sealing/*.py", "node/requests/sealed/key_*.py"),
     "audit": ("ledger/audit/*.py",),
     "write rules": ("node/app/writing/*.py", "node/app/writing/rules/*.py"),
     "erasure from the index": ("ledger/search/sqlite/erasure.py", "ledger/search/sqlite/wipe.py"),
-    "coverage": ("node/api/incomplete.py",),
-    "joins": tuple(
-        f"node/requests/sealed/{name}.py"
-        for name in ("index", "merge", "reader", "joint_seizures", "lone_steps", "open_records")
+    "coverage": ("node/api/incomplete.py", "node/api/masking.py"),
+    "joins": (
+        "node/requests/backend.py",
+        "node/requests/elsewhere.py",
+        *(
+            f"node/requests/sealed/{name}.py"
+            for name in ("index", "merge", "reader", "joint_seizures", "lone_steps", "open_records")
+        ),
     ),
-    "alert cards": ("node/app/teamwork/alert_cards.py",),
+    "alert cards": ("node/app/teamwork/alert*.py",),
 }
 _GROWING_METHODS = ("add", "append", "extend", "update")
 _CALLS_OF_MEMBERS = ("any", "all", "max", "min", "sum", "set", "frozenset", "sorted")
