@@ -1,11 +1,13 @@
 """What an index of decrypted entries knows of their readers, and what it answers beside a plain ledger's requests."""
 
+from dataclasses import replace
+
 import pytest
 
 from ledger.compartments.encryption import prepare
 from protocol.body import encode_record
 from protocol.sealed_body import contents
-from tests.support.sealed_writers import BOTH, Writers
+from tests.support.sealed_writers import AMBER, BOTH, Writers
 
 pytestmark = pytest.mark.usefixtures("_in_2026")
 
@@ -64,3 +66,28 @@ def test_sealed_matches_are_ordered_among_plain_ones_by_the_arrival_of_the_match
         (commented, writers.arrival_of(commented), writers.arrival_of(comment)),
         *((record, writers.arrival_of(record), None) for record in (third, second, first)),
     ]
+
+
+def test_marks_hold_while_decrypted_entries_wait_to_be_indexed(writers):
+    marked = writers.add("mia", "case", "officer", handling=AMBER)
+    marked_later, unmarked = (writers.add("mia", "case", "officer") for _ in range(2))
+    view = writers.open_as_officer()
+    index = view.sealed.decrypt(view.ring, is_lazy=True)
+    assert index.count_unindexed() == 3
+    while index.index_some():
+        continue
+    writers.add_step("mia", marked_later, "amend", "officer", set={"handling": AMBER})
+    writers.open_as_officer().sealed.decrypt(view.ring, index)
+    assert index.count_unindexed() == 1
+    hits = index.answer({"op": "find", "words": "type:case"})["hits"]
+    marks = {bytes.fromhex(hit["id"]): hit["marked"] for hit in hits}
+    assert marks == {marked: "AMBER", marked_later: "AMBER", unmarked: ""}
+
+
+def test_old_record_that_is_decrypted_after_a_new_one_is_not_news(writers):
+    old, new = (writers.add("scc", "case", "officer") for _ in range(2))
+    view = writers.open_as_officer()
+    index = replace(view.sealed, rows=view.sealed.rows[1:]).decrypt(view.ring)
+    view.sealed.decrypt(view.ring, index)
+    news = index.answer({"op": "news", "after": writers.arrival_of(old), "brief": True, "limit": 9})
+    assert ([row["id"] for row in news["rows"]], news["total"]) == ([new.hex()], 1)

@@ -10,9 +10,10 @@ from ledger.search.sqlite.projection import MemoryIndex
 from ledger.storage.layout import PLACE
 from node.requests.sealed.reader import SealedReader
 from protocol.acts import Revoke
-from protocol.body import encode_record
-from protocol.compartment import Addition, Grantee, encode_readers, list_definition
+from protocol.body import encode_record, encode_step
+from protocol.compartment import Addition, Grantee, definition, encode_readers, list_definition
 from protocol.frame import sign_run
+from protocol.sealed_body import contents
 from protocol.sealed_keys import KnownPosition, encode_keys, parse_keys
 from tests.support.sealed_writers import BOTH, Writers
 from tests.support.stripped_rows import stripped
@@ -84,7 +85,10 @@ def test_files_of_erased_steps_go_unless_another_step_attaches_them(writers):
     )
     steps = [attach(writers, record, list_hash) for list_hash in (first, second, kept)]
     texts = [text_of(writers, entry_id) for entry_id in (record, *steps)]
-    writers.close(*steps)
+    step_body = encode_step(record, "attach", {"chunks": "4" * 64})
+    (no_step,) = writers.seal(writers.officers["mia"], writers.for_agencies(*BOTH), contents("record", (), step_body))
+    texts.append(text_of(writers, no_step))
+    writers.close(*steps, no_step)
     reader = writers.follow()
     attach(writers, record, kept)
     assert reader.files_gone(texts) is None, "the index does not list the latest step yet"
@@ -150,6 +154,14 @@ def test_officers_cache_is_outdated_by_the_erasure_of_any_sealed_text(writers):
         assert writers.follow().state()["basis"] != basis
 
 
+def test_closed_text_is_forgotten_before_the_index_has_followed_the_order(writers):
+    closed, kept = (writers.add("mia", "case", "node", title="Shamol") for _ in range(2))
+    reader = writers.follow()
+    writers.close(closed)
+    reader.follow(writers.ledger)
+    assert reader.reach().decrypted.records.items.keys() == {kept}
+
+
 class RacingIndex(MemoryIndex):
     """An index that catches up just when it is asked how far it is, as if another process had filled it."""
 
@@ -197,6 +209,25 @@ def test_each_entry_is_shown_with_those_who_can_read_that_entry(writers):
     assert list_readers(step_apart) == ["mia", "scc"]
 
 
+def test_compartment_is_credited_to_the_first_valid_entry_that_defines_it(writers):
+    thief, body = writers.join("scc", "officer", "thief"), encode_readers(writers.for_agencies(*BOTH))
+    writers.draft(thief, "readers", None, body)
+    writers.revoke(writers.key("scc"), thief.public, None)
+    writers.draft(writers.officers["scc"], "keys", None, body)
+    record = writers.add("mia", "case", "node")
+    writers.draft(writers.officers["scc"], "readers", None, body)
+    assert writers.ask_node("show", prefix=record.hex())["sealed"]["author"]["name"] == "officer mia"
+
+
+def test_officer_who_has_left_a_unit_waits_for_none_of_its_keys(writers):
+    unit, leaver = definition([Grantee(writers.key("scc").public, "scc-1")]), writers.join("scc", "officer", "Tosheva")
+    writers.add("scc", "case", unit)
+    writers.join("scc", "officer", "Tosheva", unit="scc-2")
+    writers.add("scc", "case", unit)
+    answer = writers.follow().for_officer(leaver.public)
+    assert (answer["keyless"], answer["awaited"]) == ([], None)
+
+
 def test_newcomer_waits_for_the_keys_of_their_entries_and_of_the_grants_of_those(writers):
     for_scc = writers.for_agencies("scc")
     own, shared = writers.add("scc", "case", for_scc), writers.add("mia", "case", writers.for_agencies("mia"))
@@ -225,3 +256,9 @@ def test_node_seals_for_a_foreign_compartment_only_if_a_record_of_it_was_shared_
 
     own_unit = reader.seal(b"", "search", b"\x80", writers.entropy)[-1].space
     assert (seal_for(shared_with_us), seal_for(shared_with_others)) == (writers.space_of(shared_with_us), own_unit)
+
+
+def test_what_a_node_seals_for_its_own_people_comes_with_the_keys_to_read_it(writers):
+    drafts = writers.follow().seal(b"", "record", encode_record("case", {"title": "Shamol"}), writers.entropy)
+    record = writers.sign(writers.nodes["mia"], drafts)[-1]
+    assert writers.follow(SealedReader(writers.officers["mia"], writers.index)).reach().decrypted.ledger.opened(record)
