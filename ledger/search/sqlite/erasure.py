@@ -80,8 +80,8 @@ def find_affected(db: sqlite3.Connection, ledger: Ledger) -> list[StoredEntry]:
 
 
 def find_dependent(db: sqlite3.Connection, ledger: Ledger, gone: Sequence[StoredEntry]) -> list[StoredEntry]:
-    """Return the entries that are still in the ledger and are steps on those that are `gone`, or their records."""
-    sql = f"SELECT arrival FROM steps WHERE doc {_LISTED} UNION SELECT doc FROM steps WHERE arrival {_LISTED}"  # noqa: S608
+    """Return the records that are still in the ledger and have lost one of the steps that are `gone`."""
+    sql = f"SELECT DISTINCT doc FROM steps WHERE arrival {_LISTED}"  # noqa: S608
     arrivals = db.execute(sql, (json.dumps([row.arrival for row in gone]),))
     return ledger.kept_at(sorted(arrival for (arrival,) in arrivals if arrival is not None))
 
@@ -146,7 +146,7 @@ def _check_old_words(db: sqlite3.Connection) -> None:
 def delete_rows(db: sqlite3.Connection, rows: Sequence[StoredEntry]) -> None:
     """Delete the entries from the tables in which a record's rebuild leaves them. Call it before `docs` changes."""
     arrivals = [row.arrival for row in rows]
-    mark_seizures_stale(db, arrivals)
+    mark_seizures_stale(db, arrivals)  # the trigger on `docs` misses a linked record that is not a seizure
     for table in ("steps", "named", "bare", "sealed", "malformed", "imports"):
         db.execute(f"DELETE FROM {table} WHERE arrival {_LISTED}", (json.dumps(arrivals),))  # noqa: S608
     db.executemany("UPDATE steps SET doc = NULL WHERE record = ?", [(row.id,) for row in rows])
