@@ -247,15 +247,15 @@ class SealedReader:
             index.ledger.beside, index.ledger.authority = ledger, ledger.authority
             index.take(())  # a unit may have been corrected
             return catalogue, index
-        withheld_before, cursor_before, texts_before = set(self._withheld), self._cursor, self._list_texts()
+        withheld_before, texts_before = set(self._withheld), self._list_texts(ledger)
         self._restart_scan()
         catalogue = empty_catalogue(ledger.network_id, members)
         disputed: dict[EntryId, bool] = {}
         while rows := self._next_rows(ledger):
             catalogue = self._register_rows(catalogue, rows)
             disputed |= {row.id: row.disputed for row in rows if row.kind == "sealed" and row.body is not None}
-        has_lost_entries = self._cursor < cursor_before or not texts_before <= disputed.keys()
-        if index is None or has_lost_entries or set(self._withheld) != withheld_before:
+        has_lost_texts = not texts_before <= disputed.keys()
+        if index is None or has_lost_texts or set(self._withheld) != withheld_before:
             self._basis_token = system_entropy(16)  # otherwise only plain texts were erased, and no cache has those
         self._catalogue, self._index = (
             catalogue,
@@ -264,9 +264,10 @@ class SealedReader:
         self._basis = ledger.postings, ledger.cuts
         return catalogue, self._index
 
-    def _list_texts(self) -> set[EntryId]:
-        """Return the ids of the sealed entries that are decrypted, or whose keys this reader lacks."""
+    def _list_texts(self, ledger: Ledger) -> set[EntryId]:
+        """Return the ids of the sealed entries whose bodies this reader has found, decrypted or not."""
         entry_ids = set(chain.from_iterable(self._undecrypted.values()))
+        entry_ids.update(row.id for row in _rows_at(ledger, self._decryptable))
         if self._index is not None:
             entry_ids.update(self._index.records.items)
         return entry_ids

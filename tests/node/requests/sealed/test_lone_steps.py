@@ -48,3 +48,11 @@ def test_node_is_not_told_of_matching_steps_if_they_cannot_add_to_the_answer():
     writers.add_step("mia", writers.add("mia", "case"), "comment", "officer", text="Boysun")
     assert writers.ask("sealed_records", words="Boysun")["rows"] == []
     assert [request for request in writers.further_requests if "elsewhere" in request] == []
+
+
+def test_own_sealed_comment_does_not_move_a_record_up_in_the_news():
+    writers = Writers()
+    record = writers.add("scc", "case")
+    writers.add_step("mia", record, "comment", "node", text="Boysun")
+    (row,) = writers.ask("news", after=-1, by=writers.officers["mia"].public)["rows"]
+    assert (row["arrival"], row["steps"]) == (writers.arrival_of(record), [])

@@ -154,6 +154,18 @@ def test_officers_cache_is_outdated_by_the_erasure_of_any_sealed_text(writers):
         assert writers.follow().state()["basis"] != basis
 
 
+@pytest.mark.usefixtures("_small_batches")
+def test_officers_cache_is_outdated_by_the_erasure_of_a_text_that_waits_to_be_decrypted(writers):
+    reader = writers.follow()
+    records = [writers.add("mia", "case", "node") for _ in range(4)]
+    writers.index_all()
+    while not reader.reach().decrypted.records.items:
+        reader.follow(writers.ledger)
+    basis = reader.state()["basis"]
+    writers.close(records[2])
+    assert writers.follow().state()["basis"] != basis
+
+
 def test_closed_text_is_forgotten_before_the_index_has_followed_the_order(writers):
     closed, kept = (writers.add("mia", "case", "node", title="Shamol") for _ in range(2))
     reader = writers.follow()
