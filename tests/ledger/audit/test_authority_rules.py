@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from ledger.audit.authority import HeldAct, judge
-from protocol.acts import Admit, Approve, Certify, Cutoff, Propose, Rekey, Remove, Revoke, encode_act
+from protocol.acts import Admit, Approve, Certify, Cutoff, Propose, Rekey, Remove, Revoke, Unit, encode_act
 from protocol.card import consent_bytes
 from protocol.charter import Agency
 from protocol.codec import encode
@@ -69,6 +69,14 @@ def test_votes_are_read_after_those_that_they_follow_whatever_their_ids(first_vo
     voters = [first_voter, *[name for name in "abc" if name != first_voter] * 5]
     proposals = tuple(acts.write(name, admit(f"new{number}")) for number, name in enumerate(voters))
     assert acts.judge().passed == proposals
+
+
+def test_approval_is_read_after_its_proposal_although_its_refs_do_not_name_it():
+    acts = Acts(threshold=2)
+    proposal = acts.write("a", admit("new"))
+    acts.write("b", Approve(proposal))
+    acts.held[-1] = acts.held[-1]._replace(refs=())
+    assert acts.judge().passed == (proposal,)
 
 
 def test_all_cutoffs_of_a_cycle_hold_together_with_those_that_then_pass():
@@ -139,6 +147,16 @@ def test_each_claim_to_a_key_wins_over_all_that_the_rounds_read_later():
         for name, certificate in claims[first:]:
             acts.write(name, certificate)
         assert acts.judge().standing[key("subject").public].certifier == key(winner).public, first
+
+
+def test_root_keys_and_admins_name_units_and_officers_do_not():
+    acts = Acts(threshold=2)
+    acts.write("a", certify("admin", "admin", "a"))
+    acts.write("a", certify("officer", "officer", "a"))
+    for number, name in enumerate(("a", "admin", "officer")):
+        acts.write(name, Unit(f"team-{number}", f"named by {name}", ()))
+    titles = {code: unit.title for code, unit in acts.judge().units.items()}
+    assert titles == {"team-0": "named by a", "team-1": "named by admin"}
 
 
 def test_unknown_act_matters_only_from_a_root_key_or_an_admin_before_its_cutoff():

@@ -136,9 +136,10 @@ def test_each_link_of_a_fork_proof_is_checked(world):
     assert report.root == expected_root(world)
 
 
-def test_every_fork_is_named(world):
+def test_every_fork_is_named_and_the_signatures_of_its_proof_are_counted(world):
     world.forks += [fork_at(world.log("aziza"), 6), fork_at(world.log("bobur"), 3)]
-    assert places(audit(world).faults) == [("fork", 6), ("fork", 3)]
+    report = audit(world)
+    assert (places(report.faults), report.signatures) == ([("fork", 6), ("fork", 3)], ENTRIES + 4)
 
 
 # -- other branches -----------------------------------------------------------------------------------

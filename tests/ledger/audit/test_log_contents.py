@@ -2,8 +2,11 @@
 
 import pytest
 
+from ledger.audit.finding import Findings
 from ledger.audit.log import Log as AuditedLog
+from ledger.audit.log import Logs
 from ledger.audit.run import audit_storage
+from ledger.audit.scratch import Scratch
 from ledger.storage.layout import PLACE
 from protocol.acts import Certify, encode_act
 from protocol.body import TIME_NAME, encode_step
@@ -18,7 +21,18 @@ from tests.support.audit_runs import (
     spoil_last_signature,
     write_unsigned,
 )
-from tests.support.audit_world import CHARTER, ENTRIES, erase, expected_root, key, record, rfc_root, sound_world, store
+from tests.support.audit_world import (
+    CHARTER,
+    ENTRIES,
+    NETWORK,
+    erase,
+    expected_root,
+    key,
+    record,
+    rfc_root,
+    sound_world,
+    store,
+)
 
 
 @pytest.fixture
@@ -120,6 +134,17 @@ def test_each_step_for_another_unit_is_noted_before_a_fork_and_on_the_endorsed_b
     cut_off(world, endorsed, 3)
     notes = audit(world, run_of(void, 0), run_of(endorsed, 2)).notes
     assert [note.id for note in notes if note.kind == "stand-in"] == endorsed.ids()
+
+
+@pytest.mark.parametrize("scratch", [Scratch(), None], ids=["given", "its own"])
+def test_all_logs_keep_their_rows_in_one_scratch_space(world, scratch):
+    logs = Logs(NETWORK, Findings(), scratch)
+    for run in world.runs():
+        logs.run(run)
+    (shared_scratch,) = {log.scratch for log in logs.logs.values()}
+    assert isinstance(shared_scratch, Scratch)
+    assert scratch is None or scratch is shared_scratch
+    assert [row[3] for row in logs.read_kept_rows([key("aziza").public])] == world.log("aziza").ids()
 
 
 def test_released_programs_get_the_root_at_each_size_that_they_want(world):

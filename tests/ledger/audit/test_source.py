@@ -12,7 +12,7 @@ from protocol.bundle import BundleWriter
 from protocol.frame import encode_frame
 from protocol.message import Frame
 from tests.support.audit_runs import branch_of, bundle_with, places, run_of, write_unsigned
-from tests.support.audit_world import CHARTER, NETWORK, checkpoint, erase, sound_world, store
+from tests.support.audit_world import CHARTER, ENTRIES, NETWORK, checkpoint, erase, sound_world, store
 
 AZIZA = 4  # the number of her log in the store
 
@@ -69,6 +69,23 @@ def test_forged_branch_among_the_entries_of_an_earlier_audit_does_not_accuse_the
     stream = bundle_with(world, run_of(log, 0), run_of(forged, 3))
     report = audit_bundle(stream, CHARTER, Options(since=world.log("node").ids()[1].hex()))
     assert places(report.faults) == [("signature", 3)]
+
+
+def test_progress_in_a_store_is_the_share_of_its_entries_that_were_read(world):
+    progress = []
+    audit_storage(store(world), CHARTER, Options(tell=lambda *told: progress.append(told)))
+    assert progress == [(count, count / ENTRIES) for count in (2, 3, 5, 6, 16, 26)]
+
+
+def test_every_stored_row_that_cannot_be_checked_is_named(world):
+    storage, short_place = store(world), PLACE.pack(AZIZA, 10)
+    with storage.write() as txn:
+        txn.put("rows", short_place, b"shorter than an id")
+        txn.put("rows", b"no place", bytes(100))
+    assert [(fault.owner, fault.found) for fault in audit_storage(storage, CHARTER).faults] == [
+        ("aziza", f"table rows contains {short_place.hex()}"),
+        (None, f"table rows contains {b'no place'.hex()}"),
+    ]
 
 
 def test_store_in_the_format_that_an_erasure_leaves_is_sound(world):

@@ -223,6 +223,23 @@ def test_attested_entries_may_be_missing_once_their_authors_certificate_is_void(
     assert (report.faults, places(report.notes)) == ((), [("held-back", 0), ("void", 0)])
 
 
+def test_attested_entries_beyond_an_unsettled_fork_may_be_missing():
+    world = sound_world()
+    checkpoint(world, "node")
+    world.forks.append(fork_at(world.log("aziza"), 6))
+    del world.log("aziza").rows[6:]
+    report = audit(world)
+    assert (places(report.faults), places(report.notes)) == ([("fork", 6)], [("held-back", 6)])
+
+
+def test_all_entries_of_an_uncertified_log_are_counted():
+    world = sound_world()
+    del world.logs["admin"]
+    assert [(fault.kind, fault.means) for fault in audit(world).faults] == [
+        ("uncertified", "its 10 entries carry no authority")
+    ]
+
+
 def test_step_that_was_erased_with_its_record_is_not_missing_once_the_record_is_void():
     world = sound_world()
     aziza, bobur = world.log("aziza"), world.log("bobur")

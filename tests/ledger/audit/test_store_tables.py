@@ -56,10 +56,6 @@ DAMAGE = {  # the changes as (table, key, value or None to delete), and how the 
         [("rows", PLACE.pack(AZIZA, 9), bytes(32) + LOG.rows[9])],
         "the row is stored under id 00",
     ),
-    "second stray row": (
-        [("rows", b"one", bytes(100)), ("rows", b"two", bytes(100))],
-        f"table rows contains {b'two'.hex()}",
-    ),
     "unlisted log": ([("logs", LOG.key, None)], "the store has 10 rows of this log, but table logs does not"),
     "unreadable state": ([("logs", LOG.key, b"\xff")], UNREADABLE_STATE),
     "state of the last log": (
@@ -125,6 +121,16 @@ def test_damage_is_named(changes, reason):
     faults = audit_storage(storage, CHARTER).faults
     reasons = [fault.found if fault.kind == "index" else f"{fault.kind}: {fault.found}" for fault in faults]
     assert any(found.startswith(reason) for found in reasons), reasons
+
+
+def test_of_the_ids_of_rows_and_branches_only_one_that_leads_nowhere_is_named():
+    storage = store(replace(WORLD, forks=[fork_at(LOG, 6)]))
+    with storage.write() as txn:
+        txn.put(*on_branch())
+        for entry_id in (FIRST, SECOND):
+            txn.put("ids", entry_id, PLACE.pack(AZIZA, 6))
+    faults = audit_storage(storage, CHARTER).faults
+    assert [fault.id for fault in faults if fault.kind == "index"] == [SECOND]
 
 
 class WatchedView:
