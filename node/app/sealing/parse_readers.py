@@ -135,7 +135,7 @@ def readers_named(who: People, word: str, lists: Iterable[str] = ()) -> list[Gra
 
 def _find_similar_names(people: People, name: str, list_names: Iterable[str]) -> list[str]:
     """Return the known names that are spelt most like `name`, in alphabetical order."""
-    names = {text for reader in people.readers for text in (reader.unit, reader.name, reader_text(people, reader))}
+    names = {text for reader in people.readers for text in (reader.name, reader_text(people, reader))}
     names |= {*map(people.authority.unit_of, people.authority.standings), *list_names}
     candidates = sorted({text.casefold() for text in names} - {"", name.casefold()})
     closest = get_close_matches(name.casefold(), candidates, n=5, cutoff=0.5)
