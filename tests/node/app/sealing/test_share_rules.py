@@ -1,6 +1,6 @@
 """Who may share which sealed record with whom, and what is signed for it. `test_share.py` has the commands."""
 
-from node.app.sealing.share import share_as_agreed, share_records
+from node.app.sealing.share import check_may_share, share_as_agreed, share_records
 from tests.support.sealing_officers import UNCONFIRMED, scripted, staff, talking
 
 __all__ = ["staff"]
@@ -71,15 +71,15 @@ def test_a_mark_limits_how_far_another_agency_may_share_a_record(staff):
     coded = staff.report("Karimov", "Karimov", "Tosheva", handling={"tlp": "AMBER", "codes": ["H2"]})
     amber = staff.report("Karimov", "Karimov", "Tosheva", handling={"tlp": "AMBER"})
     too_far = "ID is marked AMBER+STRICT: only mia may share it with a list, or outside your agency."
-    for name, record, readers, outcome in (
-        ("Tosheva", strict, "Aliyev,Umarov", too_far),
-        ("Tosheva", strict, "bulut", too_far),
-        ("Tosheva", strict, "Aliyev", "ID is shared with scc Aliyev"),
-        ("Tosheva", amber, "Umarov", "ID is shared with sss Umarov"),
-        ("Tosheva", coded, "Aliyev", "ID is marked AMBER H2: only mia may share it."),
-        ("Karimov", coded, "Umarov", "ID is shared with sss Umarov"),
-    ):
-        assert try_to_share(staff, name, record, readers) == outcome
+    assert try_to_share(staff, "Tosheva", strict, "Aliyev,Umarov") == too_far
+    assert try_to_share(staff, "Tosheva", strict, "bulut") == too_far
+    assert try_to_share(staff, "Tosheva", coded, "Aliyev") == "ID is marked AMBER H2: only mia may share it."
+    recipient, author = staff.view_of("Tosheva"), staff.view_of("Karimov")
+    with scripted() as refusals:
+        check_may_share(recipient, strict, [staff.audience("Aliyev")])
+        check_may_share(recipient, amber, [staff.audience("Umarov")])
+        check_may_share(author, coded, [staff.audience("Umarov")])
+    assert refusals == []
 
 
 def test_neither_a_void_record_nor_a_sealed_comment_on_a_plain_one_can_be_shared(staff):
