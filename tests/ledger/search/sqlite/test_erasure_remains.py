@@ -103,6 +103,23 @@ def test_text_that_is_reopened_during_its_wipe_is_not_hidden_any_more(world, ind
         assert len(select(index, HIDDEN_ENTRIES)) == hidden_count
 
 
+@pytest.mark.parametrize("has_run", [False, True])
+def test_wipe_keeps_no_working_file_and_no_file_at_all_once_it_is_discarded(world, index, monkeypatch, has_run):
+    wipes = []
+    monkeypatch.setattr(IndexWipe, "start", lambda wipe, _wake: wipes.append(wipe))
+    index.wipe_in_background(bool)
+    record = world.add(world.mia, "intel", narrative="caravan")
+    follow(index, world)
+    give_order(world, [record])
+    follow(index, world)
+    (wipe,) = wipes
+    if has_run:
+        wipe.run()
+    assert (wipe.path.exists(), wipe.work_path.exists()) == (True, not has_run)
+    wipe.discard()
+    assert [*wipe.path.parent.glob(f"{wipe.path.name}*")] == []
+
+
 def test_index_in_memory_keeps_nothing_of_what_it_forgot_and_stays_complete(world):
     kept, gone = (world.add(world.mia, "intel", narrative=word) for word in ("caravan", "qzxjkvw"))
     amendment = world.step(world.mia, kept, "amend", set={"narrative": "wvkjxzq"})

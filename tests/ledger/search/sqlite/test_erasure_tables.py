@@ -52,7 +52,7 @@ class Archive(Writers):
         self.step(self.officers["scc"], self.kept, "comment", refs=[seizure], text="it names another record")
         for agency in BOTH:
             self.add_step(agency, seizure, "link", to=self.kept.hex(), relation="same_event")
-        self.add_step("scc", self.kept, "link", to=person.hex(), relation="same_event")  # it is not a seizure
+        self.add("scc", "intel", links=[{"relation": "same_event", "to": person.hex()}])  # neither is a seizure
         self._add_steps(seizure, "north")
         self.texts = {"records": records, "steps": steps}
 
@@ -120,10 +120,12 @@ def test_index_follows_orders_without_a_rebuild_and_its_files_keep_no_hidden_wor
     archive = Archive()
     with closing(catch_up(Projection(tmp_path / "search.db"), archive.ledger)) as index:
         for action in actions:
-            indexed_count = index.cursor()
+            before = index.progress(archive.ledger)
             archive.order(archive.texts[kind], action)
             index.follow_erasures(archive.ledger)
-            assert index.cursor() == indexed_count
+            after = index.progress(archive.ledger)
+            assert after.cursor == before.cursor
+            assert after.file != before.file, "readers must notice that the file was replaced"
             files = b"".join(path.read_bytes() for path in tmp_path.iterdir())
             assert find_traces(files) == (set(TRACES) if action == "reopen" else REMAINING_TRACES[kind])
             assert read_tables(catch_up(index, archive.ledger)) == read_tables(catch_up(MemoryIndex(), archive.ledger))
@@ -150,3 +152,11 @@ def test_index_in_memory_forgets_who_consulted_a_record():
     assert read_tables(index)["consulted"] == [(archive.kept, consultation)]
     index.forget(ledger, ledger.forget({consultation}))
     assert read_tables(catch_up(index, ledger)) == read_tables(catch_up(MemoryIndex(), ledger))
+
+
+def test_index_in_memory_that_is_behind_starts_again_when_it_must_forget():
+    archive, index = Archive(), MemoryIndex()
+    ledger = archive.copy_into_memory()
+    index.catch_up(ledger, 3)
+    index.forget(ledger, ledger.forget(archive.texts["steps"]))
+    assert index.cursor() == 0
