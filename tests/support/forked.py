@@ -3,6 +3,7 @@
 They run the same `main`, as processes of their own. `tests/node/cli/test_running_node.py` starts them as people do.
 """
 
+import fcntl
 import multiprocessing
 import os
 import signal
@@ -65,6 +66,7 @@ def _start_fork_server() -> None:
 
 def _run(words: list[str], output: str, environment: dict[str, str], before: Callable[[], None] | None) -> None:
     os.setsid()
+    _end_with_parent()
     signal.signal(signal.SIGHUP, signal.SIG_DFL)  # even if the tests themselves run under nohup
     file = os.open(output, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644)
     os.dup2(file, 1)
@@ -78,3 +80,10 @@ def _run(words: list[str], output: str, environment: dict[str, str], before: Cal
     from node.cli import main
 
     sys.exit(main(words))
+
+
+def _end_with_parent() -> None:
+    """Let SIGIO end this process when the one that runs the test has gone, even if that was killed."""
+    sentinel = multiprocessing.parent_process().sentinel
+    fcntl.fcntl(sentinel, fcntl.F_SETOWN, os.getpid())
+    fcntl.fcntl(sentinel, fcntl.F_SETFL, os.O_ASYNC)
