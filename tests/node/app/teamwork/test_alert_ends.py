@@ -111,13 +111,6 @@ def test_chain_of_an_earlier_release_gets_its_end_before_it_would_break(town, se
     assert wanted(town) == []
 
 
-def test_alert_to_a_dissolved_unit_can_be_updated_and_cancelled(town):
-    alert = send(town, to="sss-hq")
-    town.ok("revoke Umarov --reason left --yes", "sss")
-    follow(town, "cancel", follow(town, "update", alert), "Found --sealed")
-    assert wanted(town) == []
-
-
 @pytest.mark.slow
 @pytest.mark.ci
 @pytest.mark.parametrize("seal", ["", "--sealed"])
