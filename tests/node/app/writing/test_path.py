@@ -1,11 +1,13 @@
 """What the write path shows, asks and refuses, above all when one command brings several changes."""
 
 from dataclasses import replace
+from unittest.mock import patch
 
 import pytest
 
 from keys.errors import UsageError
-from node.app.writing.path import describe_difference, preview, write_changes
+from node.app.core.session import Session
+from node.app.writing.path import WriteBatch, describe_difference, preview, write_changes
 from node.app.writing.read import read_correction, read_record, read_records, read_step
 from node.app.writing.target import target_of
 from tests.support.shrunk_limits import limits_of
@@ -92,3 +94,24 @@ def test_difference_is_never_empty_and_has_no_marked_value_without_a_purpose(mar
             describe_difference(session_of(why=why), make_target(values={"title": "Old"}, marked=marked), values)
             == lines
         )
+
+
+def test_only_a_person_who_corrects_a_plain_record_is_told_that_every_agency_will_read_it():
+    def list_shown(presence, step, fields):
+        session = session_of()
+        with presence() as seen:
+            preview(session, [read_step(session, make_target(marked="AMBER"), step, fields)])
+        return seen.texts
+
+    assert list_shown(as_person, "amend", {"set": {"title": "New"}}) == ["changed: title", "Every agency will read it."]
+    assert list_shown(as_script, "amend", {"set": {"title": "New"}}) == ["changed: title"]
+    assert list_shown(as_person, "comment", {"text": "Seen"}) == []
+
+
+def test_command_that_writes_in_several_parts_asks_the_node_about_an_id_only_once():
+    session, batch = session_of(), WriteBatch()
+    change = read_record(session, "case", {"title": "See abcdefa"})
+    with patch.object(Session, "ask", autospec=True, side_effect=Session.ask) as ask:
+        for _part in range(2):
+            preview(session, [change], batch)
+    assert [call.kwargs["prefix"] for call in ask.call_args_list] == ["abcdefa"]

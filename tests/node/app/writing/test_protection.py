@@ -9,13 +9,13 @@ import pytest
 
 from keys.errors import UsageError
 from node.app.core.session import Session
-from node.app.writing.protection import Protector
-from node.app.writing.read import read_record
+from node.app.writing.protection import Protection, Protector
+from node.app.writing.read import read_record, read_step
 from node.app.writing.sources import find_ids
 from protocol.schema import step_schemas, type_names, type_schema
 from tests.support.record_examples import add_example
 from tests.support.sealed_town import answering
-from tests.support.write_path import ALERT, add, session_of
+from tests.support.write_path import ALERT, add, make_target, session_of
 
 WHY = "--why 'case 7'"
 GIVE = "evidence give {} --seal A1 --mass 10 --to "
@@ -232,12 +232,13 @@ def test_reader_who_has_no_key_yet_is_told_so_when_they_build_on_a_sealed_record
     assert "decrypt" in town.refused(f"add evidence exhibit_no=1 object=Zarbof record={seizure} --yes", "Newcomer")
 
 
-def test_desk_watches_the_plate_of_a_sealed_alert_again_when_its_cancellation_is_undone(town):
+def test_desk_watches_the_plates_of_a_sealed_alert_as_it_is_cancelled_restored_and_corrected(town):
     town.ok("desk --unit mia-hq --phone +998712000000 --yes", "mia")
     fields = "kind=alert status=actual to=mia-hq instruction=Stop targets=70B111AA"
     alert = town.json(f"add alert {fields} --to mia-hq --hit --yes", "Karimov")["ids"][0]
     assert "no longer watches: 70B111AA" in town.ok(f"alert cancel {alert} Found --yes", "Karimov")
     assert "now watches: 70B111AA" in town.ok(f"alert cancel {alert} --undo", "Karimov")
+    assert "now watches: 70B222AA" in town.ok(f"fix {alert} targets+=70B222AA", "Karimov")
 
 
 def test_record_with_several_sources_takes_the_marks_of_all_and_says_where_each_comes_from(shared_town):
@@ -258,9 +259,12 @@ def test_record_with_several_sources_takes_the_marks_of_all_and_says_where_each_
     ]
 
 
-def test_number_in_a_row_of_a_file_is_not_taken_for_a_sealed_id_unless_it_is_a_whole_one(shared_town):
-    sealed = add("case", {"title": "Sealed"}, readers=["mia-hq"])
+@pytest.fixture(scope="module")
+def sealed(shared_town):
+    return add("case", {"title": "Sealed"}, readers=["mia-hq"])
 
+
+def test_number_in_a_row_of_a_file_is_not_taken_for_a_sealed_id_unless_it_is_a_whole_one(sealed):
     def is_refused(word, **origin):
         session = session_of()
         change = replace(read_record(session, "case", {"title": f"See {word}"}), **origin)
@@ -276,3 +280,30 @@ def test_number_in_a_row_of_a_file_is_not_taken_for_a_sealed_id_unless_it_is_a_w
     assert [is_refused(word) for word in words] == [True, True, True]
     assert [is_refused(word, position="line 2") for word in words] == [False, True, True]
     assert [is_refused(word, is_imported=True) for word in words] == [False, True, True]
+
+
+def test_plain_step_may_repeat_a_sealed_id_wherever_its_record_shows_that_already(sealed):
+    session, link = session_of(), f"l:related:{sealed}"
+    protector = Protector(session)
+
+    def protect_comment(**details):
+        protector.protect(read_step(session, make_target(**details), "comment", {"text": f"See {sealed[:10]}"}))
+
+    protect_comment(values={"narrative": f"From {sealed[:7]}"})
+    protect_comment(members={link: {}})
+    protect_comment(live={link: []})
+    protect_comment(proposals={"ab" * 32: {"set": {"narrative": sealed}}})
+    protect_comment(conflicting={"narrative": [["ab" * 32, "Other"], ["cd" * 32, sealed]]})
+    with pytest.raises(UsageError, match="would reveal it"):
+        protect_comment()
+
+
+def test_those_with_whom_a_record_will_be_shared_count_as_its_readers_and_so_may_the_node(shared_town):
+    protector = Protector(session_of("Tosheva"))
+    mia_hq = protector.planner.resolve("case", {}, ["mia-hq"])
+    unshared, shared = Protection({}, ["sss-hq"]), Protection({}, ["sss-hq"], told=(mia_hq,))
+    for protection, is_for_mia in ((unshared, False), (shared, True)):
+        sentence = protector.describe_readers("case", protection)
+        assert ("sss-hq" in sentence, "mia-hq" in sentence) == (True, is_for_mia)
+        assert protector.is_secret_from_node("case", protection) != is_for_mia
+    assert not protector.is_secret_from_node("case", Protection({}))

@@ -2,6 +2,9 @@
 
 from dataclasses import replace
 
+import pytest
+
+from keys.errors import UsageError
 from node.app.writing.read import read_record, read_step
 from node.app.writing.signing import sign_changes
 from node.app.writing.target import target_of
@@ -21,11 +24,12 @@ def test_each_of_several_changes_gets_its_own_id_and_its_own_readers(shared_town
         read_record(session, "case", {"title": "Third"}, readers=["sss-hq"]),
         read_comment(session, plain, "Fourth"),
         replace(read_comment(session, plain, "Fifth"), readers=["sss-hq"]),
-        read_record(session, "case", {"title": "Sixth"}),
+        replace(read_comment(session, plain, "Sixth"), readers=["scc-hq"]),
+        read_record(session, "case", {"title": "Seventh"}),
     ]
     with as_person():
         result = sign_changes(session, changes)
-    assert (result.addressees, result.steps_on) == ({"sss-hq"}, None)
+    assert (result.addressees, result.steps_on) == ({"scc-hq", "sss-hq"}, None)
     rows = [session.ask("show", prefix=entry_id.hex()) for entry_id in result.ids]
     assert [(row["fields"], bool(row.get("sealed"))) for row in rows] == [
         (change.fields, change.is_sealed) for change in changes
@@ -48,3 +52,12 @@ def test_officer_is_warned_once_that_findings_on_another_agencys_record_are_eras
     assert is_warned("Karimov", theirs, *comment)
     assert not is_warned("Karimov", theirs, *file)
     assert is_warned("Tosheva", theirs, *file)
+
+
+def test_choice_of_watching_is_refused_only_for_a_new_record_that_everybody_can_search(shared_town):
+    session = session_of(yes=True, hit="silent")
+    with as_script():
+        with pytest.raises(UsageError, match="can already search unencrypted records"):
+            sign_changes(session, [read_record(session, "case", {"title": "Plain"})])
+        result = sign_changes(session, [read_record(session, "case", {"title": "Sealed"}, readers=["scc-hq"])])
+    assert len(result.ids) == 1
