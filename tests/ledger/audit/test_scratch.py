@@ -213,3 +213,8 @@ def test_full_disk_is_an_error_of_this_machine_and_not_a_finding(monkeypatch):
     monkeypatch.setattr(os, "pwrite", refuse)
     with pytest.raises(LocalError, match="temporary file cannot be used: No space left"):
         audit_bundle(BytesIO(bundle(LivedLedger(1).world)), CHARTER)
+
+
+def test_small_audit_needs_no_folder_for_temporary_files(monkeypatch, tmp_path):
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path / "absent"))
+    assert audit_bundle(BytesIO(bundle(LivedLedger(1).world)), CHARTER).sound

@@ -168,19 +168,35 @@ def test_sound_indexes_are_at_most_counted_even_if_the_store_has_branches(overst
     assert [watched.scanned_tables.count(table) for table in ("ids", "kinds")] == [scans, scans]
 
 
+class DamagedView:
+    """A view of a store in which a scan of all rows cannot read those from `first` to just before `beyond`."""
+
+    def __init__(self, view, first, beyond):
+        self.get, self.get_many, self.count_max = view.get, view.get_many, view.count_max
+        self._view, self._first, self._beyond = view, first, beyond
+
+    def scan(self, table, start=b"", stop=None):
+        if table == "rows" and stop is None and start <= self._first:
+            yield from self._view.scan(table, start, self._first)
+            raise DamagedError("damaged", self._first, self._beyond)
+        yield from self._view.scan(table, start, stop)
+
+
+def audit_damaged(first, beyond):
+    with store(WORLD).read() as view:
+        return audit_source(StoreSource(DamagedView(view, first, beyond), CHARTER), CHARTER, Options()).report
+
+
 @pytest.mark.parametrize("first", [b"no place", PLACE.pack(99, 0)])
 def test_damaged_block_of_no_known_log_is_named(first):
-    class DamagedAtTheEnd:
-        def __init__(self, view):
-            self.get, self.get_many, self.count_max, self._view = view.get, view.get_many, view.count_max, view
-
-        def scan(self, table, start=b"", stop=None):
-            yield from self._view.scan(table, start, stop)
-            if table == "rows" and stop is None:
-                raise DamagedError("damaged", first, None)
-
-    with store(WORLD).read() as view:
-        report = audit_source(StoreSource(DamagedAtTheEnd(view), CHARTER), CHARTER, Options()).report
-    assert [(fault.kind, fault.found) for fault in report.faults] == [
+    assert [(fault.kind, fault.found) for fault in audit_damaged(first, None).faults] == [
         ("format", f"a block of rows, from {first.hex()} on, is damaged and cannot be read")
+    ]
+
+
+@pytest.mark.parametrize(("beyond", "last_lost"), [(PLACE.pack(AZIZA, 8), 7), (PLACE.pack(BOBUR, 0), 9)])
+def test_damaged_block_loses_the_entries_up_to_the_next_block_or_the_end_of_its_log(beyond, last_lost):
+    faults = audit_damaged(PLACE.pack(AZIZA, 4), beyond).faults
+    assert [(fault.owner, fault.found) for fault in faults if fault.kind == "format"] == [
+        ("aziza", f"the block that holds entries 4 to {last_lost} of the log is damaged and cannot be read")
     ]
