@@ -4,6 +4,7 @@ import ast
 from collections import Counter, defaultdict, deque
 from dataclasses import dataclass
 from pathlib import Path
+from unittest.mock import Mock
 
 ROOT = Path(__file__).parents[2]  # tests.support may be imported only after pytest has started
 
@@ -91,8 +92,13 @@ class Switches:
         return bool(earlier) and self.swap(number, 0, 1)
 
     def collection(self, number, collection):
-        """Return a collection that is about to grow, emptied if the mutant is active."""
-        if isinstance(collection, list | set | dict | deque) and self.forgets(number, collection):
+        """Return a collection that is about to grow, emptied if the mutant is active.
+
+        An object of another class cannot be emptied, so it loses the new members instead.
+        """
+        if not isinstance(collection, list | set | dict | deque):
+            return self.swap(number, collection, Mock())
+        if self.forgets(number, collection):
             collection.clear()
         return collection
 

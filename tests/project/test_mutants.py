@@ -10,17 +10,24 @@ from tests.mutants.switches import Switches
 SOURCE = """
 KINDS = frozenset({"a", "b"})
 
+class Initials:
+    text = ""
+
+    def add(self, word):
+        self.text = self.text + word[0]
+
 def summarise(words):
-    count, longest, seen = 0, 0, {}
+    count, longest, seen, initials = 0, 0, {}, Initials()
     for word in words:
         count += 1
         longest = max(longest, len(word))
         seen.setdefault("words", []).append(word)
+        initials.add(word)
     flags = [word in KINDS or word.isdigit() for word in words]
-    return count, longest, seen["words"], flags, [sign for sign in ("+", "-")]
+    return count, longest, seen["words"], flags, [sign for sign in ("+", "-")], initials.text
 """
 WORDS = ["a", "123", "b"]
-RIGHT = (3, 3, WORDS, [True] * 3, ["+", "-"])
+RIGHT = (3, 3, WORDS, [True] * 3, ["+", "-"], "a1b")
 
 
 @pytest.mark.parametrize(
@@ -32,6 +39,7 @@ RIGHT = (3, 3, WORDS, [True] * 3, ["+", "-"])
         ("module drops 'a' from KINDS", 3, [False, True, True]),
         ("summarise drops word.isdigit() from", 3, [True, False, True]),
         ("summarise drops '+' from", 4, ["-"]),
+        ("summarise overwrites in initials.add", 5, ""),
     ],
 )
 def test_omission_changes_only_its_own_value(name, index, wrong):
