@@ -69,13 +69,21 @@ def test_cards_are_ordered_by_their_latest_change_and_none_hides_another():
 
 def test_alert_that_is_in_force_again_comes_back_even_to_an_officer_who_has_acknowledged_it():
     alert = send()
-    assert not list_cards()[alert].is_back
+    card = list_cards()[alert]
+    assert (card.is_back, card.ends_search) == (False, False)
     SAIDOV.step(alert, "ack")
     TOSHEVA.step(alert, "retract", reason="mistake")
     assert not list_cards()[alert].is_back
     dismiss_all()
     assert list_cards() == {}
     TOSHEVA.step(alert, "retract", reason="right", undo=True)
+    assert list_cards()[alert].is_back
+
+
+def test_alert_that_the_officer_knows_only_from_its_cancellation_is_said_to_be_back():
+    cancellation = cancel(alert := send())
+    assert list_covered(list_cards()) == {cancellation: set()}
+    TOSHEVA.step(cancellation, "retract", reason="mistake")
     assert list_cards()[alert].is_back
 
 

@@ -38,6 +38,7 @@ def test_each_overlap_is_an_alarm_but_not_for_a_proposal_or_a_change_that_moves_
     )
     assert (summary.text, summary.kind) == (OVERLAP, "")
     assert KARIMOV.follow_up(KARIMOV.draft_fix(operation, narrative="At dawn")) == []
+    assert KARIMOV.follow_up(KARIMOV.draft_step(operation, "retract", reason="mistake")) == []
     proposal = TOSHEVA.draft_fix(operation, window={"from": PAST, "to": LATER})
     assert [notice.kind for notice in TOSHEVA.follow_up(proposal)] == ["proposal"]
 
