@@ -74,6 +74,16 @@ def test_correction_signs_an_unchanged_value_that_settles_a_conflict(shared_town
     assert correct({"place": "Boysun"}, conflicting=conflicting) == {"place": "Boysun"}
 
 
+def test_accepted_proposal_is_signed_whole_even_if_the_record_has_its_value_already(shared_town):
+    accepted = read_correction(session_of(), make_target("seizure", SEIZURE), {"place": "Boysun"}, proposal=OTHER)
+    assert (accepted.step, accepted.fields) == ("accept", {"set": {"place": "Boysun"}, "proposal": OTHER})
+
+
+def test_field_is_not_taken_for_a_part_of_another_one_that_has_the_same_name(shared_town):
+    alert = make_target("alert", {"to": ["scc-hq"], "links": [{"to": OTHER}]})
+    assert read_correction(session_of(), alert, {"to": ["imt-4"]}).assigned == {"to": ["imt-4"]}
+
+
 def test_field_of_a_masked_record_can_be_removed_although_its_value_is_not_known(shared_town):
     assert correct({"place": None}, {}, is_masked=True) == {"place": None}
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from keys.errors import UsageError
+from keys.errors import HamkorError, UsageError
 from node.app.writing.record_readers import ReaderPlanner
 from node.app.writing.sources import RecordFinder
 from protocol.compartment import Grantee, definition, list_definition
@@ -23,14 +23,14 @@ def unit(name, agency=""):
 
 @pytest.fixture(scope="module")
 def source(shared_town):
-    """An alert that is sealed for mia-hq, and was then shared with scc-hq."""
-    alert = add("alert", {**ALERT, "to": "mia-hq"}, readers=["mia-hq"])
+    """An alert that is sealed for mia-hq, and was then shared with scc-hq, who may not pass it on."""
+    alert = add("alert", {**ALERT, "to": "mia-hq", "handling": {"codes": ["H1"]}}, readers=["mia-hq"])
     shared_town.ok(f"tell {alert} --to scc-hq --yes", "Karimov")
     return RecordFinder(session_of()).find_source(alert)
 
 
-def plan(to, readers, sources):
-    return ReaderPlanner(session_of()).plan("alert", {**ALERT, "to": to}, readers, sources)
+def plan(to, readers, sources, by="Karimov"):
+    return ReaderPlanner(session_of(by)).plan("alert", {**ALERT, "to": to}, readers, sources)
 
 
 def test_sequel_keeps_all_readers_of_its_source_and_gains_only_its_new_addressees(source):
@@ -45,6 +45,12 @@ def test_sequel_keeps_all_readers_of_its_source_and_gains_only_its_new_addressee
         "imt-4 cannot read it.",
         ADDED.format("sss-hq"),
     ]
+
+
+def test_reader_who_may_not_share_the_source_cannot_bring_it_to_a_new_addressee(source):
+    theirs = RecordFinder(session_of("Tosheva")).find_source(source.id.hex())
+    with as_person(), pytest.raises(HamkorError, match="only mia may share it"):
+        plan(["sss-hq"], None, [theirs], by="Tosheva")
 
 
 def test_new_addressees_join_the_readers_who_were_named(shared_town):

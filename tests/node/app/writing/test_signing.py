@@ -5,10 +5,11 @@ from dataclasses import replace
 import pytest
 
 from keys.errors import UsageError
+from node.app.reading.sealed import seal
 from node.app.writing.read import read_record, read_step
 from node.app.writing.signing import sign_changes
 from node.app.writing.target import target_of
-from tests.support.write_path import add, as_person, as_script, session_of
+from tests.support.write_path import add, add_step, as_person, as_script, session_of
 
 
 def read_comment(session, record, text="Seen"):
@@ -29,7 +30,7 @@ def test_each_of_several_changes_gets_its_own_id_and_its_own_readers(shared_town
     ]
     with as_person():
         result = sign_changes(session, changes)
-    assert (result.addressees, result.steps_on) == ({"scc-hq", "sss-hq"}, None)
+    assert (result.addressees, result.notices, result.steps_on) == ({"scc-hq", "sss-hq"}, (), None)
     rows = [session.ask("show", prefix=entry_id.hex()) for entry_id in result.ids]
     assert [(row["fields"], bool(row.get("sealed"))) for row in rows] == [
         (change.fields, change.is_sealed) for change in changes
@@ -61,3 +62,23 @@ def test_choice_of_watching_is_refused_only_for_a_new_record_that_everybody_can_
             sign_changes(session, [read_record(session, "case", {"title": "Plain"})])
         result = sign_changes(session, [read_record(session, "case", {"title": "Sealed"}, readers=["scc-hq"])])
     assert len(result.ids) == 1
+
+
+def test_retraction_of_a_sealed_record_changes_what_its_desk_watches_but_a_restored_comment_does_not(shared_town):
+    shared_town.ok("desk --unit mia-hq --phone +998712000000 --yes", "mia")
+    vehicle = shared_town.json("add vehicle plate=70B111AA --to scc-hq --hit --yes", "Karimov")["ids"][0]
+    comment = add_step(vehicle, "comment", {"text": "Seen"})
+    owner = session_of()
+    target = target_of(owner, vehicle)
+    correction = read_step(owner, target, "amend", {"set": {"plate": "70B222AA"}})
+    with owner.node() as node:  # as another program would, which leaves the targets outdated
+        seal(owner, node, target.mine, target.readers, [correction.draft])
+
+    def list_notices(step, fields):
+        session = session_of()
+        with as_script():
+            result = sign_changes(session, [read_step(session, target_of(session, vehicle), step, fields)])
+        return [notice.text for notice in result.notices]
+
+    assert list_notices("withdraw", {"comment": comment, "undo": True}) == []
+    assert list_notices("retract", {"reason": "Mistake"}) == ["Your desk no longer watches: 70B111AA"]

@@ -31,3 +31,19 @@ def test_record_is_found_by_a_step_only_of_an_allowed_kind_and_only_if_its_own_t
         target_of(session, comment, steps=["amend"])
     with pytest.raises(UsageError, match="this works only for alert, rfi"):
         target_of(session, case, "alert", "rfi")
+
+
+@pytest.mark.parametrize(("tlp", "reading_count"), [("GREEN", 0), ("AMBER", 1)])
+def test_sealed_record_is_logged_as_read_only_if_it_is_marked_and_its_content_is_asked_for(
+    shared_town, tlp, reading_count
+):
+    case = add("case", {"title": "Burgut", "handling": {"tlp": tlp}}, readers=["mia-hq"])
+
+    def count_entries():
+        return session_of().ask("status")["entries"]
+
+    earlier_count = count_entries()
+    target_of(session_of(), case)
+    assert count_entries() == earlier_count
+    target_of(session_of(), case, content=True)
+    assert count_entries() == earlier_count + reading_count
