@@ -4,6 +4,7 @@ Prints what is not translated yet. The compiled files are committed: nothing is 
 """
 
 import ast
+import gc
 import json
 import re
 import sys
@@ -51,7 +52,10 @@ SOURCES = sorted(
 @cache
 def parsed(path: Path) -> ast.Module:
     """A source file's syntax tree. Tests share it, so none may change it."""
-    return ast.parse(path.read_text("utf-8"))
+    tree = ast.parse(path.read_text("utf-8"))
+    gc.collect()
+    gc.freeze()  # or every later collection of garbage would walk over millions of nodes
+    return tree
 
 
 @cache

@@ -6,7 +6,7 @@ from functools import cache, lru_cache
 from importlib import import_module
 from types import FunctionType
 
-from ledger.search.sqlite.projection import MemoryIndex
+from ledger.search.sqlite.projection import MemoryIndex, Projection
 from node.cli.parsing.table import COMMANDS
 from node.cli.toplevel import parser
 from node.text.i18n import language
@@ -47,8 +47,10 @@ def _remember_empty_index():
     with MemoryIndex().connection() as db:
         db.backup(empty)
 
-    def make_tables(index, db):
+    def copy_tables(index, db):
         empty.backup(db)
+        db.execute("UPDATE identity SET number = random()")
+        db.execute("PRAGMA journal_mode = WAL").fetchone()
         index._postings = None
 
-    MemoryIndex._make_tables = make_tables
+    Projection._make_tables = copy_tables
