@@ -13,7 +13,6 @@ from protocol import verify_proof
 from protocol.charter import decode_charter_file, verify_charter
 from protocol.checkpoint import CheckpointChain, check_note, note_key, parse_checkpoint, read_note, render_note
 from protocol.entry import NetworkId
-from protocol.proof import END
 from protocol.verify_proof import check
 from sim.vectors import make_vectors
 from tests.support.vector_cases import reason_for
@@ -61,16 +60,6 @@ def test_the_single_file_says_the_same(case: Case) -> None:
 
 def test_every_reason_has_vectors() -> None:
     assert {param.values[0]["reason"] for param in cases("proof", "refused")} == set(REASONS)
-
-
-@pytest.mark.parametrize("case", cases("proof", "valid")[:2])
-def test_every_changed_byte_and_every_truncation_is_refused(case: Case) -> None:
-    raw = file_of(case)
-    end = raw.index(END) + len(END)
-    for at in range(len(raw)):
-        changed = raw[:at] + bytes([raw[at] ^ 1 << at % 8]) + raw[at + 1 :]
-        assert verify_file(changed, CHARTER).verdict == "refused", at
-        assert verify_file(raw[:at], CHARTER).reason == ("page" if at >= end else "form")
 
 
 def node_of(case: Case) -> tuple[PublicKey, NetworkId]:

@@ -162,7 +162,7 @@ def deliver(rng: Random, book: Book, ledger: Ledger, beside: list[Fork], caught_
             caught_up(ledger)
 
 
-@pytest.mark.parametrize("group", [*range(5), *(pytest.param(at, marks=pytest.mark.slow) for at in range(5, 20))])
+@pytest.mark.parametrize("group", [*range(3), *(pytest.param(at, marks=pytest.mark.slow) for at in range(3, 20))])
 def test_any_order_of_arrival_gives_what_folding_gives(tmp_path: Path, group: int) -> None:
     for seed in range(group * 20, group * 20 + 20):
         rng = Random(seed)
