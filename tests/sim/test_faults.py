@@ -48,7 +48,7 @@ from sim.machines.stage import MINUTE, Weather
 from sim.scenario import play
 from sim.world import World
 
-pytestmark = pytest.mark.sim
+pytestmark = [pytest.mark.sim, pytest.mark.slow, pytest.mark.ci]
 
 ROUGH: Final = Weather(
     jitter_ms=50, loss_percent=2, repeat_percent=5, crash_every_s=120, cut_every_s=120, cut_for_s=60, full_every_s=200,
@@ -78,8 +78,6 @@ def violations(weather: Weather, minutes: int = 5, seeds: Iterable[int] = SEEDS)
     return ""
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize("name", ALL)
 def test_without_a_fault_nothing_is_found(name: str) -> None:
     assert violations(ALL[name]) == ""
@@ -137,8 +135,6 @@ def test_fork_that_is_hidden_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "invariant 4" in violations(TWICE)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_mark_that_is_ignored_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Mark, "check", lambda *_: "ok")
     assert "written twice" in violations(RESTORED)
@@ -149,8 +145,6 @@ def test_acts_evaluated_in_order_of_arrival_are_found(monkeypatch: pytest.Monkey
     assert "invariant 1" in violations(COUNCIL)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_consents_read_out_of_void_certificates_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     """Void certificates are not held by all. Nodes and model read them alike here: only that nodes differ shows it."""
     by, judge = authority._select_acts_by_rank, model.judge
@@ -179,8 +173,6 @@ def consented(acts: Iterable[Act]) -> Callable[[Act], bool]:
     return lambda act: not isinstance(act, Certify) or act.agency in given.get(act.subject, {act.agency})
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_acts_in_a_compartment_that_count_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     """Their bodies are here and not there."""
     monkeypatch.setattr(Facts, "plain", property(lambda self: self.body))
@@ -225,8 +217,6 @@ def test_checkpoint_that_advances_every_log_is_found(monkeypatch: pytest.MonkeyP
     assert "of what is on its disk" in violations(ATTESTED)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_checkpoints_that_answer_one_another_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(attest, "has_news", lambda _, before, found: before.keys() != set() and found is not None)
     assert "do not hold the same in time" in violations(ATTESTED)
