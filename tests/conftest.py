@@ -29,6 +29,7 @@ from node.system import clock
 from node.text.i18n import use
 
 pytest.register_assert_rewrite("tests.support")
+pytest_plugins = ["tests.support.shared_collection"]
 os.environ["TZ"] = (
     "UZT-5"  # where people are; elsewhere commands name the zone (tests/ledger/search/language/test_moments.py)
 )
