@@ -20,8 +20,12 @@ for _release in ("names_0_1.txt", "names_0_2.txt"):
         MODULES.setdefault(_module, []).append(_rest)
 
 
-@pytest.mark.parametrize("module", MODULES)
-def test_module_has_every_name_of_then(module):
+def test_each_module_has_every_name_of_then():
+    for module in MODULES:
+        check_names_of(module)
+
+
+def check_names_of(module):
     found = import_module(module)
     for listed in MODULES[module]:
         name, _, told = listed.partition(" ")

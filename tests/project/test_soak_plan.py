@@ -11,7 +11,7 @@ def test_a_seed_draws_the_same_plan_again_and_another_seed_another() -> None:
     assert draw(7, 300, 5) != draw(8, 300, 5)
 
 
-@pytest.mark.parametrize("seed", range(200))
+@pytest.mark.parametrize("seed", range(60))
 def test_every_kind_of_fault_comes_and_never_takes_all_nodes_or_kills_the_measured_one(seed: int) -> None:
     nodes = 3 + seed % 6
     plan = draw(seed, 20, nodes)

@@ -54,20 +54,17 @@ def test_help_of_each_command_shows_an_example_of_it(name: str) -> None:
     assert " ".join(words).startswith(name), example
 
 
-@pytest.mark.parametrize(
-    "name", sorted(set(COMMANDS) - {"hamkor run", "hamkor help", "hamkor completion", "hamkor metrics"})
-)
-def test_each_command_that_prints_has_json(name: str) -> None:
-    assert "--json" in COMMANDS[name].format_help()
+def test_each_command_that_prints_has_json() -> None:
+    without_json = {name for name, parser in COMMANDS.items() if "--json" not in parser.format_help()}
+    assert without_json <= {"hamkor run", "hamkor help", "hamkor completion", "hamkor metrics"}
 
 
-@pytest.mark.parametrize("name", COMMANDS)
-def test_each_command_declares_the_options_that_its_function_takes(name: str) -> None:
-    parser = COMMANDS[name]
-    declared = {action.dest for action in parser._actions} | set(parser._defaults)
-    for option in parser.get_default("run").options:
-        if option.default is option.empty and not dataclasses.is_dataclass(option.annotation):
-            assert option.name.removesuffix("_") in declared
+def test_each_command_declares_the_options_that_its_function_takes() -> None:
+    for name, parser in COMMANDS.items():
+        declared = {action.dest for action in parser._actions} | set(parser._defaults)
+        for option in parser.get_default("run").options:
+            if option.default is option.empty and not dataclasses.is_dataclass(option.annotation):
+                assert option.name.removesuffix("_") in declared, name
 
 
 def test_each_command_is_the_file_of_its_name() -> None:
@@ -81,10 +78,10 @@ def test_no_command_handles_parsed_arguments_or_decides_by_a_translated_word() -
             assert not re.search(r"Namespace|== _\(", path.read_text()), path
 
 
-@pytest.mark.parametrize("name", COMMANDS)
-def test_no_command_takes_a_passphrase_as_an_argument(name: str) -> None:
-    options = {option for action in COMMANDS[name]._actions for option in action.option_strings}
-    assert not options & {"--passphrase", "--password", "-p"}
+def test_no_command_takes_a_passphrase_as_an_argument() -> None:
+    for name, parser in COMMANDS.items():
+        options = {option for action in parser._actions for option in action.option_strings}
+        assert not options & {"--passphrase", "--password", "-p"}, name
 
 
 @pytest.mark.parametrize(
