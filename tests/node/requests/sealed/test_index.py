@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from ledger.compartments.encryption import prepare
+from node.requests.sealed.index import DecryptedIndex
 from protocol.body import encode_record
 from protocol.sealed_body import contents
 from tests.support.sealed_writers import AMBER, BOTH, Writers
@@ -91,3 +92,10 @@ def test_old_record_that_is_decrypted_after_a_new_one_is_not_news(writers):
     view.sealed.decrypt(view.ring, index)
     news = index.answer({"op": "news", "after": writers.arrival_of(old), "brief": True, "limit": 9})
     assert ([row["id"] for row in news["rows"]], news["total"]) == ([new.hex()], 1)
+
+
+def test_index_knows_the_records_that_its_ledger_holds_already(writers):
+    case = writers.add("mia", "case", "node", title="Shamol")
+    comment = writers.add_step("mia", case, "comment", "node", text="Boysun")
+    index = DecryptedIndex(writers.follow().reach().decrypted.ledger)
+    assert (set(index.records.items), index.records.record_of(comment)) == ({case, comment}, case)
