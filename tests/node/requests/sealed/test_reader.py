@@ -274,3 +274,10 @@ def test_what_a_node_seals_for_its_own_people_comes_with_the_keys_to_read_it(wri
     drafts = writers.follow().seal(b"", "record", encode_record("case", {"title": "Shamol"}), writers.entropy)
     record = writers.sign(writers.nodes["mia"], drafts)[-1]
     assert writers.follow(SealedReader(writers.officers["mia"], writers.index)).reach().decrypted.ledger.opened(record)
+
+
+def test_entry_whose_key_a_new_node_awaits_is_keyless_even_for_an_officer_who_may_not_read_it(writers):
+    case = writers.add("mia", "case", writers.for_agencies("mia"), title="Shamol")
+    new_reader = writers.follow(SealedReader(writers.join("mia", "node", "new"), writers.index))
+    assert new_reader.for_officer(writers.officers["scc"].public)["keyless"] == [writers.arrival_of(case)]
+    assert new_reader.for_officer(writers.officers["mia"].public)["keyless"] == []
