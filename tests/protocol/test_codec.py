@@ -8,6 +8,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from keys.errors import FormatError
+from protocol import verify_proof
 from protocol.codec import decode, decode_each, encode, unpack_row
 from protocol.limits import DEPTH_MAX, ITEMS_MAX
 
@@ -24,12 +25,18 @@ def same(left: object, right: object) -> bool:
     return repr(left) == repr(right)
 
 
-@given(VALUES)
-def test_a_value_comes_back_and_its_bytes_come_back(value: object) -> None:
+@given(VALUES, st.data())
+def test_a_value_comes_back_from_its_bytes_and_never_from_changed_ones(value: object, data: st.DataObject) -> None:
     raw = encode(value)
     again = decode(raw, size_max=SIZE_MAX)
     assert again == value
     assert encode(again) == raw
+    assert verify_proof.decode(raw) == value  # the standalone verifier has a decoder of its own
+
+    changed = bytearray(raw)
+    changed[data.draw(st.integers(0, len(raw) - 1))] ^= data.draw(st.integers(1, 255))
+    with suppress(FormatError):
+        assert not same(decode(bytes(changed), size_max=SIZE_MAX), again)
 
 
 @given(st.dictionaries(TEXT, st.integers(0, 9), min_size=2, max_size=8), st.randoms(use_true_random=False))
@@ -65,18 +72,6 @@ def test_many_are_decoded_as_each_by_itself(raws: list[bytes], size_max: int) ->
         return None
 
     assert same(decode_each(raws, size_max=size_max), [alone(raw) for raw in raws])
-
-
-@given(VALUES, st.data())
-def test_a_changed_byte_never_gives_the_same_value(value: object, data: st.DataObject) -> None:
-    raw = bytearray(encode(value))
-    at = data.draw(st.integers(0, len(raw) - 1))
-    raw[at] ^= data.draw(st.integers(1, 255))
-    try:
-        found = decode(bytes(raw), size_max=SIZE_MAX)
-    except FormatError:
-        return
-    assert not same(found, decode(encode(value), size_max=SIZE_MAX))
 
 
 @given(st.binary(max_size=200))

@@ -101,6 +101,14 @@ def test_every_reason_is_reached() -> None:
 # -- nothing can be changed ------------------------------------------------------------------------------
 
 
+@pytest.fixture
+def _remembered_checks(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Check each distinct charter and signature once: thousands of damaged copies have nearly all in common."""
+    monkeypatch.setattr(verify_proof, "read_charter", cache(read_charter))
+    monkeypatch.setattr(verify_proof, "signed", cache(verify_proof.signed))
+
+
+@pytest.mark.usefixtures("_remembered_checks")
 @pytest.mark.parametrize("turn", [0, *(pytest.param(turn, marks=pytest.mark.slow) for turn in range(1, 8))])
 def test_every_changed_bit_is_refused(turn: int) -> None:
     """Each turn changes one bit of every byte."""
@@ -130,6 +138,7 @@ def test_every_changed_byte_of_the_payload_is_refused() -> None:
     assert reasons >= {"form", "page", "network", "entry", "signature", "record", "path"}
 
 
+@pytest.mark.usefixtures("_remembered_checks")
 def test_every_truncation_is_refused() -> None:
     case = smallest()
     for size in range(len(case.proof)):
@@ -149,18 +158,6 @@ def test_garbage_is_refused(proof: bytes, charter: bytes) -> None:
     assert check(proof, smallest().charter) == {"verdict": "refused", "reason": "form"}
     assert check(wrap(proof), smallest().charter) == {"verdict": "refused", "reason": "form"}
     assert check(smallest().proof, b"hamkor charter 1\n" + charter)["reason"] == "charter"
-
-
-nested = st.recursive(
-    st.none() | st.booleans() | st.integers(-(2**63), 2**64 - 1) | st.binary(max_size=70) | st.text(max_size=9),
-    lambda inner: st.lists(inner, max_size=5) | st.dictionaries(st.text(max_size=9), inner, max_size=5),
-    max_leaves=20,
-)
-
-
-@given(nested)
-def test_decoder_reads_what_the_encoder_writes(value: Any) -> None:
-    assert decode(encode(value)) == value
 
 
 def hostile() -> dict[str, bytes]:
