@@ -55,16 +55,13 @@ def runs(draw: st.DrawFn) -> list[bytes]:
     return rows
 
 
-@pytest.mark.parametrize("few", [0, 100])  # rows that are read one by one rather than in columns
 @given(
     runs(),
     st.sampled_from([0, 1, 126, 255, 2**32 - 2, SEQ_MAX - 1, SEQ_MAX]),
     st.sampled_from([None, 0, 6, 9]),
     st.integers(1, 3),
 )
-def test_rows_read_together_say_what_each_says(
-    few: int, rows: list[bytes], seq: int, time_ms: int | None, way: int
-) -> None:
+def test_rows_read_together_say_what_each_says(rows: list[bytes], seq: int, time_ms: int | None, way: int) -> None:
     prev = None if (seq == 0) == (way < 3) else ID  # now and then the wrong one
     expected, place, last_ms = list[Facts](), Place(KEY, seq, prev), time_ms
     refused: type[Exception] | None = None
@@ -80,18 +77,19 @@ def test_rows_read_together_say_what_each_says(
             place = Place(KEY, place.seq + 1, fact.id)
     except FormatError:
         refused = FormatError
-    with patch.object(entry, "_FEW", few):
-        if refused is not None:
-            with pytest.raises(refused, match=f"entry {seq + len(expected)} of log"):
-                read_rows(rows, KEY, seq, prev, time_ms)
-            return
-        chain = read_rows(rows, KEY, seq, prev, time_ms)
-    assert list(chain.ids) == [fact.id for fact in expected]
-    assert list(chain.kinds) == [fact.kind for fact in expected]
-    assert list(chain.times) == [fact.time_ms for fact in expected]
-    assert [chain.fact(at) for at in range(len(chain))] == expected
-    part = chain.part(1, 3)
-    assert [part.fact(at) for at in range(len(part))] == expected[1:3]
+    for few in (0, 100):  # rows that are read one by one rather than in columns
+        with patch.object(entry, "_FEW", few):
+            if refused is not None:
+                with pytest.raises(refused, match=f"entry {seq + len(expected)} of log"):
+                    read_rows(rows, KEY, seq, prev, time_ms)
+                continue
+            chain = read_rows(rows, KEY, seq, prev, time_ms)
+        assert list(chain.ids) == [fact.id for fact in expected]
+        assert list(chain.kinds) == [fact.kind for fact in expected]
+        assert list(chain.times) == [fact.time_ms for fact in expected]
+        assert [chain.fact(at) for at in range(len(chain))] == expected
+        part = chain.part(1, 3)
+        assert [part.fact(at) for at in range(len(part))] == expected[1:3]
 
 
 @given(st.integers(1, 2 * TOGETHER_MAX), st.sampled_from([0, 2**16 - TOGETHER_MAX]), st.sampled_from(["record", "own"]))

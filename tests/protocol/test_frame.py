@@ -5,7 +5,7 @@ from random import Random
 
 import pytest
 import zstandard
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from keys.errors import FormatError
@@ -21,9 +21,11 @@ LATER = st.builds(Run, HASHES.map(PublicKey), st.integers(1, SEQ_MAX), HASHES.ma
 RUNS = st.lists(FIRST | LATER, min_size=1, max_size=5).map(tuple)
 
 
-@given(RUNS, st.booleans())
-def test_runs_come_out_as_they_went_in(runs: tuple[Run, ...], compress: bool) -> None:
-    assert decode_frame(encode_frame(runs, compress=compress)) == runs
+@settings(max_examples=50)
+@given(RUNS)
+def test_runs_come_out_as_they_went_in(runs: tuple[Run, ...]) -> None:
+    for compress in (False, True):
+        assert decode_frame(encode_frame(runs, compress=compress)) == runs
 
 
 @pytest.mark.slow

@@ -3,6 +3,7 @@
 import base64
 import json
 from hashlib import sha256
+from random import Random
 from typing import Any
 
 import pytest
@@ -53,20 +54,23 @@ def test_every_size_up_to_300_has_the_naive_root() -> None:
         peaks = append(peaks, size, [leaves[size]])
 
 
-@given(st.lists(st.binary(min_size=32, max_size=32), max_size=80), st.integers(0, 80))
-def test_appending_in_two_parts_is_appending_at_once(leaves: list[bytes], cut: int) -> None:
-    cut = min(cut, len(leaves))
-    peaks = append(append((), 0, leaves[:cut]), cut, leaves[cut:])
-    assert peaks == append((), 0, leaves)
-    assert root(peaks) == tree_root(leaves) == naive(leaves)
+def test_appending_in_two_parts_is_appending_at_once() -> None:
+    for size in range(81):
+        leaves = [leaf(number) for number in range(size)]
+        at_once = append((), 0, leaves)
+        assert root(at_once) == tree_root(leaves) == naive(leaves)
+        for cut in range(size + 1):
+            assert append(append((), 0, leaves[:cut]), cut, leaves[cut:]) == at_once, (size, cut)
 
 
-@given(st.lists(st.binary(min_size=32, max_size=32), min_size=1, max_size=40, unique=True), st.data())
-def test_any_change_of_a_leaf_changes_the_root(leaves: list[bytes], data: st.DataObject) -> None:
-    at = data.draw(st.integers(0, len(leaves) - 1))
-    changed = [*leaves[:at], sha256(leaves[at]).digest(), *leaves[at + 1 :]]
-    assert tree_root(changed) != tree_root(leaves)
-    assert tree_root(leaves[:-1]) != tree_root(leaves)
+def test_any_change_of_a_leaf_changes_the_root() -> None:
+    for size in range(1, 41):
+        leaves = [leaf(number) for number in range(size)]
+        unchanged_root = tree_root(leaves)
+        assert tree_root(leaves[:-1]) != unchanged_root
+        for at in range(size):
+            changed = [*leaves[:at], sha256(leaves[at]).digest(), *leaves[at + 1 :]]
+            assert tree_root(changed) != unchanged_root, (size, at)
 
 
 @pytest.mark.parametrize("cut", [0, 1, 1000, 1024, 1999])
@@ -221,12 +225,13 @@ def test_a_shrunk_range_is_the_range_of_the_longest_prefix_that_ends_with_a_peak
             assert shrink(peaks, size, most) == (expected, append((), 0, leaves[:expected]))
 
 
-@given(st.lists(st.dictionaries(st.integers(0, 12), st.none() | st.integers(0, 99), max_size=9), max_size=8))
-def test_a_keyed_tree_has_the_naive_root_after_any_updates(updates: list[dict[int, int | None]]) -> None:
-    tree = KeyedTree()
-    expected: dict[bytes, bytes | None] = {}
-    for update in updates:
-        changes = {bytes([key]): None if number is None else leaf(number) for key, number in update.items()}
-        tree.update(changes)
-        expected |= changes
-        assert tree.root() == naive([value for _, value in sorted(expected.items()) if value is not None])
+def test_a_keyed_tree_has_the_naive_root_after_any_updates() -> None:
+    for seed in range(200):
+        rng, tree = Random(seed), KeyedTree()
+        expected: dict[bytes, bytes | None] = {}
+        for _ in range(8):
+            keys = rng.sample(range(13), rng.randint(0, 9))
+            changes = {bytes([key]): rng.choice([None, leaf(0), leaf(rng.randrange(100))]) for key in keys}
+            tree.update(changes)
+            expected |= changes
+            assert tree.root() == naive([value for _, value in sorted(expected.items()) if value is not None]), seed

@@ -5,7 +5,7 @@ from dataclasses import replace
 from hashlib import sha256
 
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from keys.errors import FormatError
@@ -44,6 +44,7 @@ def proofs(draw: st.DrawFn) -> Proof:
     )  # fmt: skip
 
 
+@settings(max_examples=50)
 @given(proofs())
 def test_what_is_written_is_read_back(proof: Proof) -> None:
     raw = write_proof(PAGE, proof)

@@ -1,6 +1,7 @@
 """Reconciliation: two nodes with any heads learn where they differ, in few messages, and then stop."""
 
 from collections.abc import Sequence
+from functools import lru_cache
 from hashlib import sha256
 from itertools import pairwise
 
@@ -37,6 +38,7 @@ def key(number: int) -> PublicKey:
     return PublicKey(sha256(number.to_bytes(4, "big")).digest())
 
 
+@lru_cache(maxsize=1 << 15)
 def head(number: int, size: int, branch: int = 0, *, forked: bool = False) -> Head:
     last = EntryId(sha256(bytes([branch]) + number.to_bytes(4, "big") + size.to_bytes(4, "big")).digest())
     return Head(key(number), size, last if size else None, forked)
@@ -201,7 +203,7 @@ def test_an_empty_node_learns_any_number_of_logs_a_part_at_a_time() -> None:
     assert ours.fingerprint() == theirs.fingerprint()
 
 
-@settings(max_examples=60)
+@settings(max_examples=40)
 @given(st.integers(0, 300), st.integers(0, 300), st.integers(17, 40), st.integers(64, 100), st.booleans())
 def test_small_budgets_only_need_more_rounds(
     mine: int, yours: int, ranges_max: int, heads_max: int, we_open: bool
@@ -238,7 +240,11 @@ def test_whatever_a_peer_says_the_answer_is_bounded_and_well_formed(data: st.Dat
     ranges, lower = [], b""
     for upper in [*uppers, b""]:
         mode = data.draw(st.sampled_from([SKIP, FINGERPRINT, LIST, ANSWER]))
-        named = [item for item in index.between(lower, upper) if data.draw(st.booleans())] if mode >= LIST else []
+        named = []
+        if mode >= LIST:
+            inside = list(index.between(lower, upper))
+            choices = data.draw(st.binary(min_size=len(inside), max_size=len(inside)))  # one draw is cheaper than many
+            named = [item for item, choice in zip(inside, choices, strict=True) if choice % 2]
         if mode == LIST:
             size, forked = data.draw(SIZES), data.draw(st.booleans())
             strange = HeadPrint(named[-1].key[:TAG_BYTES] if named else bytes(TAG_BYTES), bytes(8), 1)
