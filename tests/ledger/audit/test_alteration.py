@@ -16,7 +16,7 @@ from ledger.storage.layout import PLACE
 from protocol.acts import Revoke, encode_act
 from protocol.codec import pack, unpack_row
 from protocol.entry import read_row
-from sim.machines.disk import MemoryStorage
+from sim.machines.disk import MemoryStorage, Snapshot
 from tests.support.audit_world import (
     CHARTER,
     World,
@@ -30,6 +30,7 @@ from tests.support.audit_world import (
     sound_world,
     store,
 )
+from tests.support.remembered_signatures import remember_signatures
 
 
 def attested_world() -> World:
@@ -56,9 +57,11 @@ def garble(row: bytes) -> bytes:
 
 
 def altered_store(
-    world: World, name: str, seq: int, change: Callable[[bytes], bytes], *, rehash: bool
+    world: World, name: str, seq: int, change: Callable[[bytes], bytes], *, rehash: bool, sound: Snapshot | None = None
 ) -> MemoryStorage:
-    storage, log = store(world), world.log(name)
+    """`sound` is a snapshot of the world's store, for callers that alter it many times."""
+    storage, log = MemoryStorage(), world.log(name)
+    storage.restore(sound or store(world).snapshot())
     row = change(log.rows[seq])
     entry_id = read_row(row, log.key, seq, log.place(seq).prev).id if rehash else log.ids()[seq]
     with storage.write() as txn:
@@ -66,20 +69,25 @@ def altered_store(
     return storage
 
 
-def audit_altered(world: World, name: str, seq: int, change: Callable[[bytes], bytes]) -> list[Report]:
-    runs = [replace_row(run, world.log(name), seq, change) for run in world.runs()]
-    reports = [audit_bundle(BytesIO(bundle(world, runs)), CHARTER)]
-    for rehash in (False,) if change is garble else (False, True):
-        reports.append(audit_storage(altered_store(world, name, seq, change, rehash=rehash), CHARTER))
-    return reports
-
-
 @pytest.mark.parametrize("change", [change_body, change_date, garble])
-def test_whichever_entry_is_altered_that_comes_first_and_nobody_is_blamed(change: Callable[[bytes], bytes]) -> None:
+def test_whichever_entry_is_altered_that_comes_first_and_nobody_is_blamed(
+    change: Callable[[bytes], bytes], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    remember_signatures(monkeypatch)
     world = attested_world()
+    sound_runs, sound_store = world.runs(), store(world).snapshot()
+
+    def audit_altered(name: str, seq: int) -> list[Report]:
+        runs = [replace_row(run, world.log(name), seq, change) for run in sound_runs]
+        reports = [audit_bundle(BytesIO(bundle(world, runs)), CHARTER)]
+        for rehash in (False,) if change is garble else (False, True):
+            storage = altered_store(world, name, seq, change, rehash=rehash, sound=sound_store)
+            reports.append(audit_storage(storage, CHARTER))
+        return reports
+
     for name, log in world.logs.items():
         for seq in range(len(log.rows)):
-            for report in audit_altered(world, name, seq, change):
+            for report in audit_altered(name, seq):
                 assert (report.altered, report.reach) == (True, None), (name, seq)
                 assert (report.faults[0].cause, report.faults[0].key) == ("altered", log.key), (name, seq)
                 assert [found for found in (*report.faults, *report.notes) if found.cause is None] == [], (name, seq)

@@ -3,6 +3,7 @@ attested by just those agencies whose nodes attest it.
 """
 
 from collections.abc import Sequence
+from functools import cache
 from random import Random
 
 import pytest
@@ -17,6 +18,7 @@ from protocol.charter import Agency
 from protocol.entry import Entry, EntryId
 from protocol.proof import BEGIN, END, write_proof
 from tests.support.ledgers import World
+from tests.support.remembered_signatures import remember_signatures
 
 PAGE = f"{BEGIN.decode()}{END.decode()}"
 RECORDS_MAX = 6  # of which proofs are made, in each story
@@ -126,8 +128,12 @@ def attesting(story: Story, entry: Entry, *, last: bool) -> set[str]:
     return found
 
 
-@pytest.mark.parametrize("seeds", [[*range(20), 431], pytest.param(range(20, 300), marks=pytest.mark.slow)])
-def test_every_record_that_counts_has_a_proof_that_says_who_attests_it(seeds: Sequence[int]) -> None:
+@pytest.mark.parametrize("seeds", [[*range(10), 431], pytest.param(range(10, 300), marks=pytest.mark.slow)])
+def test_every_record_that_counts_has_a_proof_that_says_who_attests_it(
+    seeds: Sequence[int], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    remember_signatures(monkeypatch)
+    monkeypatch.setattr(verify_proof, "signed", cache(verify_proof.signed))
     verdicts: list[str] = []
     for seed in seeds:
         story = Story(seed)

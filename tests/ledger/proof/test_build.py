@@ -20,6 +20,7 @@ from protocol.entry import EntryId, NetworkId, sign_rows
 from protocol.frame import Run
 from protocol.proof import BEGIN, END, Attestation, Item, Proof, write_proof
 from tests.support.ledgers import World
+from tests.support.remembered_signatures import remember_signatures
 
 PAGE = f"<!DOCTYPE html><p>Ҳисобот</p>{BEGIN.decode()}{END.decode()}\n"
 
@@ -283,7 +284,10 @@ def flipped(raw: bytes, at: int, bit: int) -> bytes:
 
 
 @pytest.mark.parametrize("bits", [1, pytest.param(8, marks=pytest.mark.slow)])
-def test_every_changed_bit_is_refused_and_in_the_page_as_that(case: Case, bits: int) -> None:
+def test_every_changed_bit_is_refused_and_in_the_page_as_that(
+    case: Case, bits: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    remember_signatures(monkeypatch)
     raw = small(case)
     content = range(raw.index(BEGIN) + len(BEGIN), raw.index(END))
     for at in range(len(raw)):
