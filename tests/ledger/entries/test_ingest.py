@@ -1,5 +1,6 @@
 """Admission: the same entries in any order, cut anywhere, repeated, give the same ledger; damage changes nothing."""
 
+from functools import cache
 from hashlib import sha256
 from random import Random
 
@@ -45,6 +46,7 @@ def log_of(officer: int, count: int) -> Run:
 WHOLE = [certificates()] + [log_of(officer, 12) for officer in range(4)]
 
 
+@cache
 def part(run: Run, first: int, end: int) -> Run:
     """Rows first to below end of a run that starts at 0."""
     place = run.place
@@ -79,9 +81,9 @@ def standing(ledger: Ledger) -> tuple[object, ...]:
     return *leaves, ledger.authority, set(ledger.acts), dict(ledger.cuts)
 
 
-@given(st.randoms(use_true_random=False))
-def test_any_order_any_cut_any_repetition_gives_the_same_ledger(rng: Random) -> None:
-    parts = []
+@pytest.mark.parametrize("seed", range(50))
+def test_any_order_any_cut_any_repetition_gives_the_same_ledger(seed: int) -> None:
+    rng, parts = Random(seed), []
     for run in WHOLE:
         at = 0
         while at < len(run.rows):

@@ -6,6 +6,7 @@ Where an answer must not change, it is compared with that of a fleet which attes
 from base64 import b64decode
 from collections.abc import Iterator, Mapping
 from contextlib import closing
+from copy import copy, deepcopy
 from dataclasses import replace
 from itertools import pairwise
 from pathlib import Path
@@ -21,7 +22,7 @@ from ledger.audit.state import Options
 from ledger.entries import checkpoint_store
 from ledger.entries.as_of import replay
 from ledger.entries.checkpoint_store import PastRoots, draft_next, is_missing_attested_entries, latest, stated, survey
-from ledger.entries.ledger import Ledger, create
+from ledger.entries.ledger import Ledger, create, load
 from ledger.proof.build import build_proof
 from ledger.proof.verdict import PROVEN, verify_proof
 from ledger.search.sqlite.projection import Projection
@@ -58,6 +59,17 @@ class Fleet(Office):
         self._rng = Random(1)
         self.records = [self.play_round() for _ in range(rounds)]
 
+    def clone(self, folder: Path) -> "Fleet":
+        """Return a fleet with the same history, which can change without changing this one."""
+        storage = MemoryStorage()
+        storage.restore(self.ledger.storage.snapshot())
+        clone = copy(self)
+        clone.ledger = load(storage)
+        clone.nodes = list(self.nodes)
+        clone.index = Projection(folder / f"search-{len(self.released)}.db")
+        clone._rng = deepcopy(self._rng)
+        return clone
+
     def attest(self, node: SigningKey) -> EntryId:
         if node in self.released:
             return self.checkpoint(node)
@@ -85,11 +97,11 @@ class Fleet(Office):
 
     def copy(self, sizes: Mapping[PublicKey, int]) -> Ledger:
         """Return another ledger, which has only so many entries of these logs."""
-        copy = create(MemoryStorage(), self.ledger.charter_file)
+        other = create(MemoryStorage(), self.ledger.charter_file)
         for head in sorted(self.ledger.heads, key=lambda head: not self.ledger.authority.certifies(head.key)):
             if run := self.ledger.run(head.key, 0, sizes.get(head.key, head.size)):
-                copy.apply(copy.commit([(run,)]))
-        return copy
+                other.apply(other.commit([(run,)]))
+        return other
 
     def fork(self, node: SigningKey, seq: int) -> None:
         """Let the node sign another entry at `seq`."""
@@ -100,16 +112,28 @@ class Fleet(Office):
         assert self.ledger.fork(node.public) is not None
 
 
-@pytest.fixture
-def fleet(tmp_path: Path) -> Iterator[Fleet]:
-    """Thin nodes beside two released ones."""
-    with closing((fleet := Fleet(tmp_path)).index):
+@pytest.fixture(scope="module")
+def original_fleet(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fleet]:
+    with closing((fleet := Fleet(tmp_path_factory.mktemp("fleet"))).index):
+        yield fleet
+
+
+@pytest.fixture(scope="module")
+def original_thin(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fleet]:
+    with closing((fleet := Fleet(tmp_path_factory.mktemp("thin"), 0)).index):
         yield fleet
 
 
 @pytest.fixture
-def thin(tmp_path: Path) -> Iterator[Fleet]:
-    with closing((fleet := Fleet(tmp_path, 0)).index):
+def fleet(original_fleet: Fleet, tmp_path: Path) -> Iterator[Fleet]:
+    """Thin nodes beside two released ones."""
+    with closing((fleet := original_fleet.clone(tmp_path)).index):
+        yield fleet
+
+
+@pytest.fixture
+def thin(original_thin: Fleet, tmp_path: Path) -> Iterator[Fleet]:
+    with closing((fleet := original_thin.clone(tmp_path)).index):
         yield fleet
 
 

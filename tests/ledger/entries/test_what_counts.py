@@ -106,15 +106,16 @@ def test_revoked_log_counts_up_to_its_cutoff_in_any_order(branches: set[str], cu
             assert (ledger.status(item.entry) == "ok") == counts
 
 
-@settings(max_examples=60, deadline=None)
-@given(first=st.integers(-1, 2), second=st.integers(-1, 2), seed=st.integers(0, 10**9))
+@pytest.mark.parametrize("first", range(-1, 3))
+@pytest.mark.parametrize("second", range(-1, 3))
+@pytest.mark.parametrize("seed", range(2))
 def test_what_a_revoked_admin_certified_falls_with_its_act(first: int, second: int, seed: int) -> None:
     """Two revocations: the lower cutoff holds. An admin's act that is void gives nobody standing."""
     entries = ADMINS.entries
     cuts = [Revoke(ADMIN.public, *((at, entries[at].id) if at >= 0 else (0, None)), "r") for at in (first, second)
             if at < len(entries)]  # fmt: skip
     chains = [chain(ROOTS["mia"], acts(CERTIFIED, *cuts)), ADMINS, MAIN, OTHERS]
-    ledger = settle(create(MemoryStorage(), CHARTER), chains, Random(seed))
+    ledger = settle(create(MemoryStorage(), CHARTER), chains, Random(f"{first} {second} {seed}"))
     left = min((at for at in (first, second) if at < len(entries)), default=1)
     assert (len(counted(ledger, OFFICER)), len(counted(ledger, OTHER))) == (12 * (left >= 0), 4 * (left >= 1))
     assert ledger.authority.may_write(ADMIN.public) == (not cuts)

@@ -83,7 +83,8 @@ def small(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def pairs(first: int, count: int, size: int = 1000) -> Iterator[tuple[bytes, bytes]]:
-    return ((number.to_bytes(8, "big"), Random(number).randbytes(size)) for number in range(first, first + count))
+    rng = Random(first)
+    return ((number.to_bytes(8, "big"), rng.randbytes(size)) for number in range(first, first + count))
 
 
 @pytest.mark.usefixtures("small")

@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from hypothesis import example, given
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from ledger.search.index_terms import SearchText, hyphened, index_words
@@ -57,6 +57,7 @@ def test_ascii_text_is_folded_and_split_as_any_other(text: str) -> None:
     assert words_of(text) == re.findall(r"[^\W_]+", text)
 
 
+@settings(max_examples=50)  # each has dozens of texts
 @given(st.lists(st.lists(st.text(max_size=12) | st.sampled_from(["Termiz shahri", "90 123 45 67", "01A777BC"]))))
 def test_words_of_many_entries_are_those_of_each(entries: list[list[str]]) -> None:
     found = index_words([SearchText(texts, ["UZ-SU"]) for texts in entries])

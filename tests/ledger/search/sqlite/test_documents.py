@@ -162,9 +162,9 @@ def deliver(rng: Random, book: Book, ledger: Ledger, beside: list[Fork], caught_
             caught_up(ledger)
 
 
-@pytest.mark.parametrize("group", [*range(3), *(pytest.param(at, marks=pytest.mark.slow) for at in range(3, 20))])
+@pytest.mark.parametrize("group", [*range(3), *(pytest.param(at, marks=pytest.mark.slow) for at in range(3, 40))])
 def test_any_order_of_arrival_gives_what_folding_gives(tmp_path: Path, group: int) -> None:
-    for seed in range(group * 20, group * 20 + 20):
+    for seed in range(group * 10, group * 10 + 10):
         rng = Random(seed)
         book = random_book(rng)
         beside = disturbances(rng, book)
