@@ -2,7 +2,9 @@
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack
+from copy import deepcopy
 from dataclasses import replace
+from functools import cache
 from hashlib import sha256
 from io import BytesIO
 
@@ -352,6 +354,11 @@ def test_attested_entries_that_are_void_by_now_may_be_missing() -> None:
 
 def eventful() -> World:
     """Revocations, an endorsed fork, erased bodies, entries in a compartment, checkpoints before and after."""
+    return deepcopy(write_eventful())
+
+
+@cache
+def write_eventful() -> World:
     world = witnessed()
     aziza, bobur, mia = world.log("aziza"), world.log("bobur"), world.log("mia")
     for number in range(150):

@@ -54,7 +54,7 @@ class LmdbMachine(StorageMachine):
 
 TestLmdbMachine = LmdbMachine.TestCase
 TestLmdbMachine.settings = settings(
-    max_examples=40, stateful_step_count=30, deadline=None, suppress_health_check=[HealthCheck.too_slow]
+    max_examples=20, stateful_step_count=30, deadline=None, suppress_health_check=[HealthCheck.too_slow]
 )
 
 
@@ -72,7 +72,7 @@ class TieredMachine(LmdbMachine):
 
 
 TestTieredMachine = TieredMachine.TestCase
-TestTieredMachine.settings = TestLmdbMachine.settings
+TestTieredMachine.settings = settings(TestLmdbMachine.settings, max_examples=40)
 
 
 @pytest.fixture

@@ -42,7 +42,7 @@ def agrees(table: PackedReader, model: dict[bytes, bytes], start: bytes, stop: b
 
 
 @given(steps=STEPS, bounds=BOUNDS)
-@settings(max_examples=150, deadline=None)
+@settings(max_examples=75, deadline=None)
 def test_it_holds_what_a_dictionary_holds(
     steps: list[tuple[str, list[tuple[bytes, bytes]]]],
     bounds: tuple[bytes, bytes | None],

@@ -4,6 +4,7 @@ import signal
 import sqlite3
 import subprocess
 import sys
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -38,12 +39,13 @@ with projection.connection() as db:
     db.set_trace_callback(lambda sql: sql.startswith(statement) and os.kill(os.getpid(), signal.SIGKILL))
 projection.catch_up(load(open_lmdb(Path(store), readonly=True)), int(most))
 """
+Tables = dict[str, Counter[tuple[object, ...]]]
 
 
 class Source(NamedTuple):
     store: Path
     ledger: Ledger
-    fresh_tables: dict[str, list[str]]
+    fresh_tables: Tables
 
 
 @pytest.fixture(scope="module")
@@ -65,12 +67,12 @@ def source(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Source]:
         yield Source(folder / "store", ledger, fresh_tables)
 
 
-def read_tables(projection: Projection) -> dict[str, list[str]]:
+def read_tables(projection: Projection) -> Tables:
     """Return the rows of every table but `identity`, which is random. Virtual tables keep theirs in real ones."""
     with projection.connection() as db:
         sql = "SELECT name FROM sqlite_schema WHERE type = 'table' AND sql NOT LIKE 'CREATE VIRTUAL%'"
         names = [name for (name,) in db.execute(sql)]
-        return {name: sorted(map(repr, db.execute(f"SELECT * FROM {name}"))) for name in names if name != "identity"}
+        return {name: Counter(db.execute(f"SELECT * FROM {name}")) for name in names if name != "identity"}
 
 
 def index_first_batch(path: Path, ledger: Ledger) -> Projection:

@@ -5,6 +5,7 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 from datetime import datetime, timedelta
 from decimal import Decimal
+from functools import partial
 from random import Random
 from typing import Any
 
@@ -312,6 +313,21 @@ def add_many(world: ChangingLedger, officer: SigningKey, count: int, type_name: 
     world.write(officer, [("record", encode_record(type_name, fields), ())] * count)
 
 
+@pytest.fixture(scope="module")
+def few_and_many() -> list[ChangingLedger]:
+    """Two ledgers with the same records of March 2025. The second has 300 more from a year before."""
+    march = {"seized_at": "2025-03-05T10:00:00+05:00", "items": [drug("heroin", 5)], "suspects": ["Boboyev Botir"]}
+    worlds = [ChangingLedger(), ChangingLedger()]
+    for world, count in zip(worlds, (1, 151), strict=True):
+        joint = [world.add(world.mia, "seizure", **march), world.add(world.scc, "seizure", **march, place="Boysun")]
+        world.say_same(world.mia, *joint)
+        world.say_same(world.scc, *joint[::-1])
+        world.add(world.mia, "case", title="Denov")
+        add_many(world, world.mia, count, "seizure", seized_at="2024-03-05T10:00:00+05:00", items=[drug("heroin", 5)])
+        add_many(world, world.mia, count, "alert", instruction="geroin", valid_until="2024-03-05T10:00:00+05:00")
+    return worlds
+
+
 @pytest.mark.parametrize(
     ("op", "fields"),
     [
@@ -328,15 +344,8 @@ def add_many(world: ChangingLedger, officer: SigningKey, count: int, type_name: 
         ("match_table", {"words": "type:seizure since:2025-03 until:2025-03", "heaviest": True}),
     ],
 )
-def test_a_request_does_not_read_the_records_that_it_does_not_show(op: str, fields: dict[str, object]) -> None:
-    world, costs = ChangingLedger(), []
-    march = {"seized_at": "2025-03-05T10:00:00+05:00", "items": [drug("heroin", 5)], "suspects": ["Boboyev Botir"]}
-    joint = [world.add(world.mia, "seizure", **march), world.add(world.scc, "seizure", **march, place="Boysun")]
-    world.say_same(world.mia, *joint)
-    world.say_same(world.scc, *joint[::-1])
-    world.add(world.mia, "case", title="Denov")
-    for count in (1, 150):
-        add_many(world, world.mia, count, "seizure", seized_at="2024-03-05T10:00:00+05:00", items=[drug("heroin", 5)])
-        add_many(world, world.mia, count, "alert", instruction="geroin", valid_until="2024-03-05T10:00:00+05:00")
-        costs.append(count_instructions(world, lambda: world.ask(op, **fields)))
+def test_a_request_does_not_read_the_records_that_it_does_not_show(
+    few_and_many: list[ChangingLedger], op: str, fields: dict[str, object]
+) -> None:
+    costs = [count_instructions(world, partial(world.ask, op, **fields)) for world in few_and_many]
     assert costs[1] < costs[0] + 1000, "reading each of the 300 other records would take more"
