@@ -1,7 +1,5 @@
 """Officers correct the same lists at two nodes that are apart. Nothing that either wrote is dropped unasked."""
 
-import json
-import shlex
 from collections.abc import Iterator
 from contextlib import chdir
 
@@ -23,15 +21,18 @@ def town(town_folder) -> Iterator[Correctors]:
         yield Correctors()
 
 
+def suspects_and_amounts(town: Correctors, record: str, by: str = "") -> tuple[list[str], list[str]]:
+    fields = town.fields(record, by)
+    return sorted(fields["suspects"]), [item["amount"] for item in fields["items"]]
+
+
 def test_additions_and_corrections_of_different_items_all_apply(town: Correctors) -> None:
     record = town.fix_apart("suspects+=Boboev items[0].amount=2.5", "suspects+=Choriev items[1].amount=300")
-    assert sorted(town.fields(record)["suspects"]) == ["Aliev", "Boboev", "Choriev"]
-    assert town.amounts(record) == ["2.5", "300", "1"]
+    assert suspects_and_amounts(town, record) == (["Aliev", "Boboev", "Choriev"], ["2.5", "300", "1"])
     assert town.run(f"conflicts {record}")[0] == 1
     assert "is not a valid choice" in town.refused(f"conflicts {record} --take suspects=1", *HERE)
     town.ok(f"fix {record} suspects-=Aliev items[2].amount=4", *HERE)
-    assert sorted(town.fields(record)["suspects"]) == ["Boboev", "Choriev"]
-    assert town.amounts(record) == ["2.5", "300", "4"]
+    assert suspects_and_amounts(town, record) == (["Boboev", "Choriev"], ["2.5", "300", "4"])
 
 
 def test_words_stay_with_their_items(town: Correctors) -> None:
@@ -43,12 +44,13 @@ def test_words_stay_with_their_items(town: Correctors) -> None:
 
 def test_one_element_is_in_conflict_and_is_settled_alone(town: Correctors) -> None:
     record = town.fix_apart("items[0].amount=2.5 items[2].amount=7", "items[0].amount=3 items[1].amount=300")
-    for command in ("show", "conflicts"):
-        page = town.ok(f"{command} {record}").partition("corrected")[0]
+    shown = town.page(record)
+    for output in (shown, town.ok(f"conflicts {record}")):
+        page = output.partition("corrected")[0]
         assert "heroin 2.5 kg powder" in page
         assert "heroin 3 kg powder" in page
         assert "{" not in page
-    assert "opium 300 g" in town.ok(f"show {record}").partition("IN CONFLICT")[0]
+    assert "opium 300 g" in shown.partition("IN CONFLICT")[0]
     assert "изъято, № 1: " in town.ok(f"show {record} --lang ru")
     for edit in ("items[1].amount=5", "items[0].purity_pct=5", "'items+=kokain 5 g kukun'", "items-=opiy"):
         assert SETTLE_FIRST in town.refused(f"fix {record} {edit}", *HERE)
@@ -83,7 +85,7 @@ def test_choice_for_the_whole_field_keeps_what_has_merged(town: Correctors) -> N
 
 def test_whole_list_that_is_chosen_does_not_get_the_words_of_the_other(town: Correctors) -> None:
     for number in (1, 2):
-        record = town.new_seizure("items='geroin 2 kg kukun; opiy 250 g kukun'")
+        record = town.sign_seizure("geroin 2 kg kukun; opiy 250 g kukun")
         town.fix_apart("items-=geroin", "items-=opiy", record)
         assert "{" not in town.ok(f"conflicts {record}")
         town.ok(f"conflicts {record} --take items={number}", *HERE)
@@ -98,7 +100,7 @@ def test_adding_to_a_text_in_conflict_is_refused(town: Correctors) -> None:
 
 
 def test_accepted_proposal_changes_only_what_it_proposed(town: Correctors) -> None:
-    record = town.new_seizure()
+    record = town.sign_seizure()
     town.ok(f"fix {record} suspects+=Boboev items[1].amount=300 items[2].amount=2", *OTHER_AGENCY)
     town.ok(f"fix {record} suspects+=Choriev items[2].amount=9", *HERE)
     town.ok(f"fix {record} suspects-=Aliev items-=geroin", *HERE)
@@ -108,7 +110,7 @@ def test_accepted_proposal_changes_only_what_it_proposed(town: Correctors) -> No
 
 
 def test_open_proposal_shows_only_its_own_change(town: Correctors) -> None:
-    record = town.new_seizure()
+    record = town.sign_seizure()
     town.ok(f"fix {record} suspects+=Boboev items-=geroin place=Olot", *OTHER_AGENCY)
     town.ok(f"fix {record} suspects+=Choriev items[2].amount=9 place=Kogon", *HERE)
     for request in (town.json(f"show {record}"), town.json(f"conflicts {record}")[0]):
@@ -118,7 +120,7 @@ def test_open_proposal_shows_only_its_own_change(town: Correctors) -> None:
 
 
 def test_accepting_does_not_settle_another_conflict(town: Correctors) -> None:
-    record = town.new_seizure()
+    record = town.sign_seizure()
     town.ok(f"fix {record} items[1].amount=300", *OTHER_AGENCY)
     town.fix_apart("items[0].amount=2.5", "items[0].amount=3", record)
     assert SETTLE_FIRST in town.refused(f"accept {record}", *HERE)
@@ -128,7 +130,7 @@ def test_accepting_does_not_settle_another_conflict(town: Correctors) -> None:
 
 
 def test_proposal_that_cannot_be_combined_is_refused(town: Correctors) -> None:
-    record = town.new_seizure("items='geroin 2 kg kukun; opiy 250 g kukun'")
+    record = town.sign_seizure("geroin 2 kg kukun; opiy 250 g kukun")
     town.ok(f"fix {record} items-=geroin", *OTHER_AGENCY)
     town.ok(f"fix {record} items-=opiy", *HERE)
     assert "cannot be combined" in town.refused(f"accept {record}", *HERE)
@@ -137,7 +139,7 @@ def test_proposal_that_cannot_be_combined_is_refused(town: Correctors) -> None:
 def test_correction_that_is_sent_later_keeps_what_arrived_meanwhile(
     town: Correctors, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    record = town.new_seizure()
+    record = town.sign_seizure()
 
     def fail(*_arguments: object, **_options: object) -> None:
         raise LocalError("the node does not answer")
@@ -153,8 +155,8 @@ def test_correction_that_is_sent_later_keeps_what_arrived_meanwhile(
 
 
 def test_list_that_a_merge_made_too_long_may_be_edited_but_not_grow(town: Correctors) -> None:
-    names = shlex.quote(json.dumps([f"Name {number}" for number in range(199)]))
-    record = town.fix_apart("suspects+=Boboev", "suspects+=Choriev", town.new_seizure(f"{ITEMS} suspects:={names}"))
+    record = town.sign_seizure(suspects=[f"Name {number}" for number in range(199)])
+    town.fix_apart("suspects+=Boboev", "suspects+=Choriev", record)
     assert "at most 200" in town.refused(f"fix {record} suspects+=Davronov", *HERE)
     assert "is invalid" in town.refused(f"fix {record} suspects[200]:={{}}", *HERE)
     town.ok(f"fix {record} suspects[0]=Aliev", *HERE)
@@ -174,21 +176,17 @@ def test_sealed_record_merges(town: Correctors) -> None:
     town.fix_apart("suspects+=Boboev items[0].amount=2.5", "suspects+=Choriev items[0].amount=3", record)
     town.ok(f"conflicts {record} {town.take(record, 'items[0]', '3 kg', 'Karimov')}", *HERE)
     town.ok(f"accept {record}", *HERE)
-    assert sorted(town.fields(record, "Karimov")["suspects"]) == ["Aliev", "Boboev", "Choriev", "Davronov"]
-    assert town.amounts(record, "Karimov") == ["3", "250", "1"]
+    suspects, amounts = suspects_and_amounts(town, record, "Karimov")
+    assert (suspects, amounts) == (["Aliev", "Boboev", "Choriev", "Davronov"], ["3", "250", "1"])
 
 
-def test_proof_shows_the_merge_and_names_both_authors(town: Correctors) -> None:
-    record = town.fix_apart("suspects+=Boboev", "suspects+=Choriev")
+def test_history_shows_each_change_as_its_writer_saw_it_and_a_proof_names_both_authors(town: Correctors) -> None:
+    record = town.fix_apart("suspects+=Boboev items[0].amount=2.5", "suspects+=Choriev items[1].amount=300")
+    history = town.ok(f"history {record}")
+    for change in ("suspects: + Boboev", "suspects: + Choriev", "heroin 2 → 2.5 kg", "opium 250 → 300 g"):
+        assert change in history
     attest_everywhere(town)
     town.ok(f"prove {record} -o merged.proof")
     lines = town.run("verify merged.proof --charter charter")[1].splitlines()
     [line] = [line for line in lines if line.strip().startswith("Choriev") and "Saidov" in line and "Karimov" in line]
     assert any(other.strip().startswith("Boboev") and other.endswith(line.partition("  (")[2]) for other in lines)
-
-
-def test_history_shows_each_correction_against_what_its_writer_saw(town: Correctors) -> None:
-    record = town.fix_apart("suspects+=Boboev items[0].amount=2.5", "suspects+=Choriev items[1].amount=300")
-    history = town.ok(f"history {record}")
-    for change in ("suspects: + Boboev", "suspects: + Choriev", "heroin 2 → 2.5 kg", "opium 250 → 300 g"):
-        assert change in history
