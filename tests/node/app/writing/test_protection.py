@@ -21,14 +21,17 @@ WHY = "--why 'case 7'"
 GIVE = "evidence give {} --seal A1 --mass 10 --to "
 
 
-def exhibit_of(town, seizure, more="", by="Karimov"):
-    return town.json(f"add evidence exhibit_no=1 object=Zarbof record={seizure} {more}", by)["ids"][0]
+def list_readers(town, records, *officers):
+    """Return, for each record, which of these officers read it at a node that cannot."""
+    town.carry("mia-hq", "imt-4")
+    return [
+        {officer for officer in officers if town.json(f"show {record} {WHY}", officer, "imt-4")["kind"] == "record"}
+        for record in records
+    ]
 
 
 def reads(town, record, officer):
-    """Return whether an officer reads a record at a node that cannot."""
-    town.carry("mia-hq", "imt-4")
-    return town.json(f"show {record} {WHY}", officer, "imt-4")["kind"] == "record"
+    return list_readers(town, [record], officer) == [{officer}]
 
 
 def question(town, more=""):
@@ -44,14 +47,14 @@ def test_an_exhibit_takes_the_mark_and_all_present_readers_of_its_seizure(town):
     town.ok("readers shamol --add Saidov --yes", "Karimov")
     seizure = add_example(town, "seizure", "handling.tlp=AMBER handling.codes=H1 --to shamol --yes")
     town.ok(f"tell {seizure} --to scc-hq --yes", "Karimov")
+    exhibits = []
     for writer in ("Karimov", "Tosheva"):  # she was only told, and may not pass an H1 record on
         status, out, err = town.run(f"add evidence exhibit_no=1 object=Zarbof record={seizure}", writer)
         assert status == 0
         assert f"It is marked AMBER H1, because {seizure[:7]} is." in err
         assert f"It is sealed for the readers of {seizure[:7]}." in err
-        readers = {name for name in ("Saidov", "Tosheva", "Aliyev") if reads(town, out.strip(), name)}
-        assert readers == {"Saidov", "Tosheva"}
-        town.carry("imt-4", "mia-hq")
+        exhibits.append(out.strip())
+    assert list_readers(town, exhibits, "Saidov", "Tosheva", "Aliyev") == [{"Saidov", "Tosheva"}] * 2
 
 
 def test_other_readers_need_the_right_to_tell_the_source(town):
@@ -65,12 +68,11 @@ def test_other_readers_need_the_right_to_tell_the_source(town):
 
 def test_only_the_agency_of_the_source_chooses_a_weaker_mark(town):
     seizure = add_example(town, "seizure", "handling.tlp=AMBER handling.codes=H1")
-    marks = {}
-    for writer in ("Karimov", "Tosheva"):
-        marks[writer] = town.json(f"show {exhibit_of(town, seizure, 'handling.tlp=GREEN', writer)} {WHY}")["marked"]
-    assert marks == {"Karimov": "H1", "Tosheva": "AMBER H1"}
     line = f"add evidence exhibit_no=1 object=Zarbof record={seizure} handling.tlp=GREEN"
-    assert f"weaker mark than {seizure[:7]}" in town.ok(line, "Karimov")
+    _status, ours, warning = town.run(line, "Karimov")
+    assert f"weaker mark than {seizure[:7]}" in warning
+    theirs = town.json(line, "Tosheva")["ids"][0]
+    assert [town.json(f"show {exhibit} {WHY}")["marked"] for exhibit in (ours.strip(), theirs)] == ["H1", "AMBER H1"]
 
 
 def test_a_copy_of_a_void_record_keeps_its_readers(town):
@@ -78,7 +80,7 @@ def test_a_copy_of_a_void_record_keeps_its_readers(town):
     report = town.report("Zarbof --to scc-hq", "Saidov")
     town.ok(f"revoke Saidov --last {last} --reason Stolen --yes", "mia")
     copy = town.json(f"add --again {report}", "Karimov")["ids"][0]
-    assert (reads(town, copy, "Tosheva"), reads(town, copy, "Aliyev")) == (True, False)
+    assert list_readers(town, [copy], "Tosheva", "Aliyev") == [{"Tosheva"}]
 
 
 def test_an_end_keeps_the_readers_of_its_alert_when_the_cancellation_has_others(town):

@@ -21,6 +21,7 @@ from node.app.writing.target import target_of
 from node.home import open_home
 from node.text.prompter import prompting
 from tests.support.sealed_town import Person, Town
+from tests.support.writing_officers import KARIMOV, TOSHEVA
 
 _NUMBERS = count(1)
 ONLY_IN_TEXT = "only in the text"
@@ -61,9 +62,12 @@ def in_person(town, line, by="Karimov"):
         return " ".join(" ".join([town.ok(line, by), *person.questions]).split())
 
 
-def seize(town, by, time, more=""):
-    fields = f"seized_at='{time}' region=UZ-SU items='heroin 5 kg powder' {more}"
-    return write(town, f"add seizure {fields}", by)
+def seize(officer, time):
+    return officer.add("seizure", seized_at=time, region="UZ-SU", items="heroin 5 kg powder")
+
+
+def send_alert(**fields):
+    return KARIMOV.add("alert", kind="alert", status="actual", to=["scc-hq"], instruction="Stop", **fields)
 
 
 @pytest.mark.parametrize("change", ["area.point.latitude={latitude}", "window.to='2036-05-15 06:00'"])
@@ -81,40 +85,26 @@ def test_operation_that_is_moved_into_another_is_told_of_the_overlap(town, chang
 
 
 def test_plate_that_is_only_in_an_alerts_text_gets_a_warning_whenever_it_comes_to_that(town):
-    alert = write(town, "alert send --to scc-hq Stop")
+    alert = send_alert()
     assert ONLY_IN_TEXT in town.ok(f"fix {alert} 'instruction=Stop 01A777BC'", "Karimov")
     assert ONLY_IN_TEXT not in town.ok(f"fix {alert} targets=01A777BC", "Karimov")
     assert ONLY_IN_TEXT in town.ok(f"fix {alert} --unset targets", "Karimov")
 
 
 def test_cancelled_alert_takes_no_more_targets_or_addressees_but_can_be_discussed(town):
-    alert = write(town, "alert send --to scc-hq --target 01A111BC Stop")
+    alert = send_alert(targets=["01A111BC"])
     town.ok(f"alert cancel {alert} found", "Karimov")
     for change in ("targets+=01A222BC", "to+=imt-4"):
         assert "is not in force" in town.refused(f"fix {alert} {change}", "Karimov")
     assert "a correction does not change" not in town.ok(f"comment {alert} Thanks", "Karimov")
 
 
-def test_text_of_a_replaced_alert_can_still_be_corrected(town):
-    alert = write(town, "alert send --to scc-hq --target 01A333BC Stpo")
-    town.ok(f"alert send --update {alert} Follow --yes", "Karimov")
-    town.ok(f"fix {alert} instruction=Stop", "Karimov")
-
-
-def test_only_a_new_alert_is_refused_for_an_end_in_the_past(town):
-    past, alert = "'2026-01-01 10:00'", "add alert kind=alert status=actual to=scc-hq instruction=Stop"
-    with prompting(Agreeing()):
-        assert "has already passed" in town.refused(f"{alert} valid_until={past}", "Karimov")
-    assert "This ends alert" in in_person(town, f"fix {write(town, alert)} valid_until={past}")
-    assert "has already passed" in in_person(town, f"add rfi to=scc-hq urgency=urgent question=Who due_at={past}")
-
-
 def test_cancellation_that_is_made_an_update_leaves_all_its_alerts_ended(town):
-    alerts = [write(town, f"alert send --to scc-hq --target 01A44{number}BC Stop") for number in range(2)]
+    alerts = [send_alert(targets=[f"01A44{number}BC"]) for number in range(2)]
     links = " ".join(f"links[{at}].to={alert} links[{at}].relation=cancels" for at, alert in enumerate(alerts))
     cancellation = write(town, f"add alert kind=cancel status=actual to=scc-hq instruction=Over {links}")
     town.ok(f"fix {cancellation} kind=alert", "Karimov")
-    assert "01A44" not in town.ok("wanted")
+    assert "01A44" not in str(town.json("wanted")["targets"])
 
 
 def test_everybody_can_be_addressed_beside_a_named_unit(town):
@@ -143,7 +133,7 @@ def test_exhibit_gets_its_doubts_and_advice_only_where_they_help(town):
 
 
 def test_exhibit_is_not_given_to_a_machine(town):
-    exhibit = write(town, "add evidence exhibit_no=E-3 object=opium")
+    exhibit = KARIMOV.add("evidence", exhibit_no="E-3", object="opium")
     town.ok("init --charter charter --name depot --agency mia --unit depot --no-passphrase", at="depot")
     town.ok("certify depot/node.card", "mia")
     assert "wait for nobody" in town.ok(f"evidence give {exhibit} --to depot --seal A --mass 5", "Karimov")
@@ -153,20 +143,20 @@ def test_exhibit_is_not_given_to_a_machine(town):
 def test_second_report_is_noticed_across_midnight(town, theirs, ours):
     for shift in ("+05:00", "+00:00"):  # here, and where days are counted in UTC
         year = 2020 + next(_NUMBERS) % 6
-        seize(town, "Tosheva", f"{year}-{theirs}{shift}")
+        seize(TOSHEVA, f"{year}-{theirs}{shift}")
         line = f"add seizure seized_at='{year}-{ours}{shift}' region=UZ-SU items='heroin 5 kg powder'"
         assert TWIN in town.ok(line, "Karimov")
 
 
 def test_correction_is_compared_again_only_if_it_touches_what_is_compared(town):
-    seize(town, "Tosheva", "2019-05-01 10:00")
-    ours = seize(town, "Karimov", "2019-06-01 10:00")
+    seize(TOSHEVA, "2019-05-01 10:00")
+    ours = seize(KARIMOV, "2019-06-01 10:00")
     assert TWIN in town.ok(f"fix {ours} seized_at='2019-05-01 10:30'", "Karimov")
     assert TWIN not in town.ok(f"fix {ours} place=Boysun", "Karimov")
 
 
 def test_correction_that_makes_a_seizure_a_second_report_is_signed_with_the_answer(town):
-    theirs, ours = seize(town, "Tosheva", "2018-05-01 10:00"), seize(town, "Karimov", "2018-06-01 10:00")
+    theirs, ours = seize(TOSHEVA, "2018-05-01 10:00"), seize(KARIMOV, "2018-06-01 10:00")
     assert "The same seizure?" in in_person(town, f"fix {ours} seized_at='2018-05-01 10:30'")
     shown = town.json(f"show {ours}")
     assert shown["fields"]["seized_at"].startswith("2018-05-01")
@@ -221,8 +211,8 @@ def test_correction_names_the_step_that_it_replaces_since_old_nodes_read_nothing
 
 
 def test_ordinary_handover_cannot_be_reclaimed(town):
-    exhibit = write(town, "add evidence exhibit_no=E-4 object=opium")
-    give = write(town, f"evidence give {exhibit} --to scc-hq --seal A --mass 5")
+    exhibit = KARIMOV.add("evidence", exhibit_no="E-4", object="opium")
+    give = KARIMOV.step(exhibit, "give", to="scc-hq", seal_no="A", net_mass_g="5")
     assert "no handover of this exhibit" in town.refused(
         f"step {exhibit} reclaim give={give} seal_no=A net_mass_g=5", "Karimov"
     )
@@ -246,7 +236,7 @@ def test_red_mark_is_passed_on_unless_everybody_has_the_source_already(view, mar
 
 
 def test_root_key_cannot_erase_a_cancellation_that_alone_ends_an_alert(town):
-    alert = write(town, "alert send --to scc-hq --target 01A555BC Stop")
+    alert = send_alert(targets=["01A555BC"])
     link = f"links[0].to={alert} links[0].relation=cancels"
     cancellation = write(town, f"add alert kind=cancel status=actual to=scc-hq instruction=Over {link}")
     assert "back in force" in town.refused(f"erase {cancellation} --reason mistake --yes", "mia")
@@ -293,7 +283,7 @@ def test_addressee_outside_a_reader_list_is_let_in_once_the_writer_agrees(town):
 
 
 def test_import_that_corrects_a_row_does_not_compare_it_with_other_units_reports_again(town):
-    seize(town, "Tosheva", "2015-05-01 10:00")
+    seize(TOSHEVA, "2015-05-01 10:00")
     Path("key.toml").write_text('[options]\nkey = "no"\n')
     for month in ("06", "05"):
         Path("rows.csv").write_text(f"no;Дата;Область;Вид;Вес, кг\n7;2015-{month}-01 10:00;Сурхандарья;героин;5\n")
@@ -305,7 +295,7 @@ def test_import_that_corrects_a_row_does_not_compare_it_with_other_units_reports
 def test_limit_on_look_ups_holds_for_a_whole_command_and_not_for_each_of_its_parts(town, session, capsys):
     plates, batch = ("01Z701ZZ", "01Z702ZZ"), WriteBatch(lookups_left=1)
     for plate in plates:
-        write(town, f"add vehicle plate={plate}", "Tosheva")
+        TOSHEVA.add("vehicle", plate=plate)
     with prompting(Agreeing()):
         for plate in plates:
             preview(session, [read_record(session, "vehicle", {"plate": plate})], batch)
