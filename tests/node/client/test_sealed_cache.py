@@ -128,16 +128,13 @@ def test_answers_are_those_of_a_command_that_opens_all_itself(office: Office, tm
     assert files_with(tmp_path, WORD) == files_with(office.nodes[1].home.path, "keyingi") == []
 
 
-def test_marked_record_is_shown_only_once_the_reading_is_written(office: Office) -> None:
+def test_reading_of_a_marked_record_is_written_down_and_lock_ends_the_cache_before_it_returns(office: Office) -> None:
     record = write(office, "Sherobodlik", "handling.tlp=AMBER", *OURS)
     assert "Sherobodlik" not in "".join(kept(office, "find", "type:intel", "--json")[1:])
     assert "Sherobodlik" in kept(office, "find", "Sherobodlik", "--why", "case 41")[1]
     settle(office)
     (row,) = office.json(0, "consultations", record)["rows"]
     assert (row["why"], row["officer"]["name"]) == ("case 41", "officer 2")
-
-
-def test_lock_ends_it_before_it_returns(office: Office) -> None:
     pid = reading(office)
     office.ok(1, "lock")
     assert pid not in living()

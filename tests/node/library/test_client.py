@@ -60,15 +60,15 @@ def test_a_correction_shows_and_changes_only_what_it_names(net):
     assert (client.get(record)["status"], client.get(record)["retracted"]) == ("retracted", "a mistake")
 
 
-@pytest.mark.parametrize(
-    ("amount", "grams"), [(Decimal("3.200"), "3200"), (1.234, "1234"), (0.1 + 0.2, "300"), (5.0, "5000"), (7, "7000")]
-)
-def test_numbers_and_times_are_signed_as_the_program_means_them(net, amount, grams):
-    drug = {"substance": "heroin", "form": "powder", "amount": amount, "unit": "kg"}
-    fields = {"seized_at": datetime(2026, 3, 31, 20, tzinfo=UTC), "region": "UZ-SU", "items": [drug]}
+def test_numbers_and_times_are_signed_as_the_program_means_them(net):
+    amounts = {"heroin": Decimal("3.200"), "opium": 1.234, "cocaine": 0.1 + 0.2, "hashish": 5.0, "amphetamine": 7}
+    grams = {"heroin": 3200, "opium": 1234, "cocaine": 300, "hashish": 5000, "amphetamine": 7000}
+    drugs = [{"substance": name, "form": "powder", "amount": amount, "unit": "kg"} for name, amount in amounts.items()]
+    fields = {"seized_at": datetime(2026, 3, 31, 20, tzinfo=UTC), "region": "UZ-SU", "items": drugs}
     client = net.client("scc")
     client.add("seizure", {**fields, "place": float("nan"), "narrative": "", "vehicles": [None]})
-    assert client.stats(by="month") == [{"key": "2026-04", "count": 1, "mass_g": Decimal(grams), "other": {}}]
+    assert client.stats(by="month") == [{"key": "2026-04", "count": 1, "mass_g": sum(grams.values()), "other": {}}]
+    assert {total["key"]: total["mass_g"] for total in client.stats(by="substance")} == grams
     assert not {"place", "narrative"} & client.find("type:seizure")[0]["fields"].keys()
 
 

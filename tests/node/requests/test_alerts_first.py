@@ -20,8 +20,14 @@ from tests.support.feed_node import AMBER, FeedNode
 from tests.support.ledgers import ids_of
 
 pytestmark = pytest.mark.usefixtures("_in_2026")
-BACKLOG = 300
+BACKLOG = 50
 PLATE, KNOWN_PLATE = "01Z777ZZ", "01K111KK"
+
+
+@pytest.fixture(autouse=True)
+def _small_chunks(monkeypatch):
+    """A backlog is long if it has more than one chunk."""
+    monkeypatch.setattr(projection, "_CHUNK", BACKLOG - 10)
 
 
 class BusyNode(FeedNode):
@@ -241,7 +247,7 @@ def test_a_sealed_alert_does_not_wait_for_other_sealed_records(monkeypatch):
     monkeypatch.setattr("node.requests.sealed.index._BATCH_ENTRIES", 1)
     monkeypatch.setattr(projection, "_CHUNK", 8)
     node = SealedBusyNode()
-    cases = node.write_sealed("record", *(encode_record("case", {"title": f"Stop {number}"}) for number in range(80)))
+    cases = node.write_sealed("record", *(encode_record("case", {"title": f"Stop {number}"}) for number in range(40)))
     node.write_sealed("step", encode_step(cases[0], "amend", {"set": {"handling": AMBER}}), refs=(cases[0],))
     fields = {"kind": "alert", "status": "actual", "instruction": "Stop", "targets": [PLATE]}
     [alert] = node.write_sealed("record", encode_record("alert", fields))
@@ -253,7 +259,7 @@ def test_a_sealed_alert_does_not_wait_for_other_sealed_records(monkeypatch):
     assert node.next_page()[alert] == "stands"
     node.write_sealed("step", encode_step(alert, "end", {"cause": "cancelled"}), refs=(alert,))
     assert node.plates() == [KNOWN_PLATE]
-    assert node.request("show", prefix=cases[-1].hex())["fields"] == {"title": "Stop 79"}
+    assert node.request("show", prefix=cases[-1].hex())["fields"] == {"title": "Stop 39"}
     assert node.request("find", words=PLATE)["not_searched"] > 0
     lines = node.watch()  # the reader advances by one entry with each question
     assert [record for record, _change in lines if record in (alert, cases[-1])] == [alert, cases[-1]]

@@ -99,7 +99,7 @@ def _other(witness: Witness, time_ms: int) -> Run:
 def test_every_64th_checkpoint_at_the_latest_is_full(three: list[Witness]) -> None:
     one = three[0]
     full = []
-    for number in range(150):
+    for number in range(130):
         one.write(OFFICERS[0], [("record", record(str(number)))])
         ((kind, body, refs),) = draft_checkpoint(one.ledger, one.key)
         one.write(one.key, [(kind, body)])

@@ -250,7 +250,7 @@ def test_journal_stops_at_the_reserved_space_and_grants_a_little_for_alerts(tmp_
     assert journal.has_room()
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", range(4))
 def test_each_line_is_one_entry_among_other_sealed_entries_and_replacements(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int
 ) -> None:

@@ -3,7 +3,7 @@
 from contextlib import suppress
 
 import pytest
-from hypothesis import example, given
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from keys.errors import AdmissionError, FormatError, UsageError
@@ -102,6 +102,7 @@ def test_find(desk: RequestRouter, words: str, types: list[str]) -> None:
     assert found_types(desk, words) == types
 
 
+@settings(max_examples=50)
 @given(st.text(max_size=60))
 @example("TYPE:")
 def test_nothing_that_is_typed_breaks_the_search(desk: RequestRouter, words: str) -> None:

@@ -51,8 +51,10 @@ def save(index, path):
     return path
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 10))])
-def test_any_orders_give_the_rebuilt_index(seed, office, tmp_path, monkeypatch):
+@pytest.mark.parametrize(
+    ("seed", "order_count"), [(0, 6), *(pytest.param(seed, 12, marks=pytest.mark.slow) for seed in range(10))]
+)
+def test_any_orders_give_the_rebuilt_index(seed, order_count, office, tmp_path, monkeypatch):
     rng, ask, words, closed = Random(seed), Asked(office, office.key("node", "mia")), {}, []
     records = office.write(office.key("officer", "mia"), [("record", encode_record("case", {"title": "plain"}), ())])
     for _ in range(40):
@@ -61,7 +63,7 @@ def test_any_orders_give_the_rebuilt_index(seed, office, tmp_path, monkeypatch):
     office.follow(ask.reader)
     decrypted = ask.reader.reach().decrypted
     monkeypatch.setattr(decrypted.desk.index, "start_again", None)
-    for _ in range(12):
+    for _ in range(order_count):
         if closed and rng.random() < 0.3:
             order(office, closed.pop(rng.randrange(len(closed))), None)
         else:

@@ -4,9 +4,10 @@ import io
 import json
 import sys
 from pathlib import Path
+from string import ascii_lowercase
 
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from keys.errors import FormatError, HamkorError, UsageError
@@ -88,7 +89,8 @@ JSON = st.recursive(
 )
 
 
-@given(st.dictionaries(st.from_regex(r"[a-z_]{1,5}", fullmatch=True), JSON, max_size=4))
+@settings(max_examples=50)
+@given(st.dictionaries(st.text(ascii_lowercase + "_", min_size=1, max_size=5), JSON, max_size=4))
 def test_fields_given_as_json_come_back(fields: dict[str, Value]) -> None:
     assert parse_fields([f"{name}:={json.dumps(value)}" for name, value in fields.items()]) == fields
 

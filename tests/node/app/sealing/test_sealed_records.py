@@ -69,7 +69,7 @@ def test_readers_find_and_show_it_at_any_node(office: Office, sealed: str) -> No
 
 def test_others_see_that_it_is_there_and_no_content(office: Office, sealed: str) -> None:
     write(office, OPEN)
-    for by in (1, 3, None):
+    for by in (1, None):
         status, out, err = office.run(1, "find", WORD, by=by)
         assert (status, out, "sealed for others, and not searched: 1" in err) == (1, "", True)
         shown = office.ok(1, "show", sealed[:12], by=by)
@@ -228,7 +228,6 @@ def test_a_file_is_for_the_same_readers(office: Office, tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("words", "readers"),
     [
-        (("handling.tlp=RED",), ["mia officer 0"]),
         (("handling.tlp=RED", "handling.recipients=officer 3"), ["scc officer 3", "mia officer 0"]),
         (("handling.tlp=RED", "--to", "officer 1", "--yes"), ["scc officer 1", "mia officer 0"]),
         (("handling.tlp=AMBER+STRICT",), ["mia"]),

@@ -10,13 +10,14 @@ from hashlib import sha256
 from pathlib import Path
 from random import Random
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 import zstandard
 
 from keys.keyfile import load_key_file
 from node.app.reading.store import open_reader
-from node.app.stick import folder, intake
+from node.app.stick import fill, folder, intake
 from node.app.stick import sync as stop
 from node.files.store import FileStore
 from node.home import open_home
@@ -94,10 +95,15 @@ def test_an_alert_is_announced_and_its_receipt_leaves_with_the_same_stick(ring: 
     assert ring.stop(1)["left"]["for"] == ["node-2"], "no second receipt"
 
 
-@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 22))])
-def test_sticks_that_are_lost_late_twice_and_cut_short_lose_nothing(ring: Round, tmp_path: Path, seed: int) -> None:
+@pytest.mark.parametrize(
+    ("seed", "stops"), [(124, 10), *(pytest.param(seed, 20, marks=pytest.mark.slow) for seed in range(1, 22))]
+)
+def test_sticks_that_are_lost_late_twice_and_cut_short_lose_nothing(
+    ring: Round, tmp_path: Path, seed: int, stops: int
+) -> None:
+    """The seed of the short run is one with which a stick meets each of these fates."""
     rng, copies, photos = Random(seed), [], []
-    for _ in range(20):
+    for _ in range(stops):
         at, fate = rng.randrange(3), rng.choice(["lost", "late", "twice", "cut", "photo", "fine"])
         ring.write(at, rng.randint(1, 5))
         if fate == "photo":
@@ -218,9 +224,12 @@ def test_a_node_that_never_comes_does_not_keep_others_from_their_part(
 
 def test_a_large_file_goes_in_as_several_bundles(ring: Round, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(intake, "_BUNDLE_BYTES", 1)
-    ring.write(0, 1400)
+    monkeypatch.setattr(fill, "FRAME_ENTRIES_MAX", 10)
+    ring.write(0, 14)
     ring.stop(0)
-    assert ring.stop(1)["took"]["entries"] == 1400
+    with patch.object(intake, "_import_next_bundle", wraps=intake._import_next_bundle) as import_bundle:
+        assert ring.stop(1)["took"]["entries"] == 14
+    assert import_bundle.call_count > 1
     assert not ring.nodes[1].home.intake_path.exists()
 
 
