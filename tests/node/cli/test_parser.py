@@ -237,9 +237,9 @@ def test_find_loads_neither_the_ledger_nor_its_index() -> None:
     assert subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True) == "set()\n"
 
 
-@pytest.mark.parametrize("command", ["read.find", "read.show", "admin.status"])
-def test_a_command_that_only_reads_does_not_load_libsodium(command: str) -> None:
-    code = f"import sys, node.cli.commands.{command}; print('nacl' in sys.modules)"
+def test_a_command_that_only_reads_does_not_load_libsodium() -> None:
+    modules = ", ".join(f"node.cli.commands.{command}" for command in ("read.find", "read.show", "admin.status"))
+    code = f"import sys, {modules}; print('nacl' in sys.modules)"
     assert subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True) == "False\n"
 
 
@@ -275,9 +275,8 @@ def test_completion_script_is_one_in_its_shell(shell: str, capsys: pytest.Captur
 
 @pytest.mark.parametrize("words", [["--to", "imt-3, oct"], ["--to", "imt-3", "--to", "oct"]])
 def test_units_may_stand_with_commas_between(words: list[str]) -> None:
-    args = build_parser().parse_args(["alert", "send", *words, "Stop 01B204CA"])
-    assert args.to == ["imt-3", "oct"]
-    assert build_parser().parse_args(["alert", "send", "Stop 01B204CA"]).to == []
+    assert parse(["alert", "send", *words, "Stop 01B204CA"]).to == ["imt-3", "oct"]
+    assert parse(["alert", "send", "Stop 01B204CA"]).to == []
 
 
 def test_a_plate_with_options_is_a_search_at_a_terminal(monkeypatch) -> None:

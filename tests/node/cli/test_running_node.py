@@ -25,6 +25,7 @@ from node.daemon.main import _open_store
 from protocol.codec import encode
 from tests.support.cluster import CHEAP, Cluster, Node, until
 from tests.support.paths import ROOT
+from tests.support.shell import Shell
 
 pytestmark = pytest.mark.live
 FILLED = 1500  # entries there before the first test
@@ -86,9 +87,19 @@ class Office:
         assert isinstance(found, dict)
         return found
 
+    def here(self, *words: object) -> tuple[int, str, str]:
+        """What `run` returns, but from this process: for a command whose own process is not the subject."""
+        return Shell(self.node.home.path.parent).here("--home", self.node.home.path, *words)
+
+    def json_here(self, *words: object) -> dict[str, object]:
+        """What `ok` returns, but from this process."""
+        status, out, err = self.here(*words, "--json")
+        assert status == 0, (words, status, err)
+        return json.loads(out)
+
     def number(self, name: str) -> int:
         """A number in the node's status."""
-        return int(str(self.ok("status")[name]))
+        return int(str(self.json_here("status")[name]))
 
     def has_started(self) -> bool:
         """Whether the node has written its addresses, which come last, and the index has all records."""
@@ -207,7 +218,7 @@ def test_second_daemon_in_a_home_is_refused_and_the_first_goes_on(office: Office
 
 
 def test_status_and_peers_have_stable_names(office: Office) -> None:
-    status = office.ok("status")
+    status = office.json_here("status")
     assert {
         "network", "network_id", "node", "entries", "logs", "records", "root", "forks", "running", "peers", "offline",
     } <= set(status)  # fmt: skip
@@ -217,13 +228,13 @@ def test_status_and_peers_have_stable_names(office: Office) -> None:
 
 
 def test_a_cursor_beyond_all_numbers_is_refused(office: Office) -> None:
-    assert office.run("log", "--since", 10**30) == (2, "", "hamkor: cursor must be a whole number\n")
+    assert office.here("log", "--since", 10**30) == (2, "", "hamkor: cursor must be a whole number\n")
 
 
 def test_offline_and_online(office: Office) -> None:
-    assert office.ok("offline") == {"offline": True}
-    assert office.ok("status")["offline"] is True
-    assert office.ok("online") == {"offline": False}
+    assert office.json_here("offline") == {"offline": True}
+    assert office.json_here("status")["offline"] is True
+    assert office.json_here("online") == {"offline": False}
 
 
 def test_those_who_follow_the_node_leave_room_for_the_others(office: Office) -> None:
@@ -235,7 +246,7 @@ def test_those_who_follow_the_node_leave_room_for_the_others(office: Office) -> 
             follower.connect(str(office.node.home.socket_path))
             follower.sendall(len(request).to_bytes(4, "big") + request)
         until(lambda: "already following" in office.run("log", "--follow", "--limit", "1")[2], 60, "no more")
-        assert office.ok("status")["running"]
+        assert office.json_here("status")["running"]
 
 
 @pytest.mark.slow

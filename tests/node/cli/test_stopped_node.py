@@ -143,9 +143,9 @@ def test_four_agencies_apart_found_a_network_and_hold_the_same_in_the_end(apart:
 
 def test_what_is_of_another_network_is_refused(apart: dict[str, Shell], founded: Shell) -> None:
     shell = apart["mia"]
+    founded.ok("--home", "a", "heads", "-o", "other.heads")
     for words in (("import", founded.folder / "ledger.bundle"), ("join", founded.folder / "a.invitation"),
                   ("export", "never", "--for", founded.folder / "other.heads")):  # fmt: skip
-        founded.ok("--home", "a", "heads", "-o", "other.heads")
         status, _, error = shell.here("--home", "home", *words)
         assert status == 13, error
         assert error.startswith("hamkor: ")
@@ -179,7 +179,7 @@ def test_founding_leaves_a_verified_charter(founded: Shell) -> None:
     assert answer["valid"] is True
     shown = json.loads(founded.ok("charter", "show", "charter", "--json"))
     assert [agency["name"] for agency in shown["agencies"]] == ["mia", "scc"]
-    assert founded("charter", "verify", "draft")[0] == 1  # one signature only
+    assert founded.here("charter", "verify", "draft")[0] == 1  # one signature only
 
 
 def test_record_is_found_shown_and_logged(founded: Shell) -> None:
@@ -203,7 +203,7 @@ def test_fraction_is_kept_as_it_was_written(founded: Shell) -> None:
 
 
 def test_find_ends_with_1_when_nothing_is_known(founded: Shell) -> None:
-    status, out, err = founded("--home", "a", "find", "nosuchword")
+    status, out, err = founded.here("--home", "a", "find", "nosuchword")
     assert (status, out) == (1, "")
     assert "nothing on record here" in err
 
@@ -404,7 +404,7 @@ def test_full_store_refuses_writes_and_loses_nothing(founded: Shell, tmp_path: P
     big = tmp_path / "big.jsonl"
     noise = (Random(n).randbytes(1100).hex() for n in range(900))  # the store compresses what it can
     big.write_text("\n".join(json.dumps({"title": str(n), "narrative": text}) for n, text in enumerate(noise)))
-    status, _, error = founded(
+    status, _, error = founded.here(
         "--home", home, "add", "case", "--file", big, "--key", tmp_path / "tosheva.key", secret=SECRET
     )
     assert status == 6, error
@@ -459,7 +459,7 @@ def test_audit_of_something_unreadable_ends_with_2(founded: Shell, source: str, 
 def test_audit_of_a_damaged_bundle_ends_with_1_and_names_the_entry(founded: Shell, tmp_path: Path) -> None:
     damaged = (founded.folder / "ledger.bundle").read_bytes().replace(b"heroin", b"geroin", 1)
     (tmp_path / "damaged").write_bytes(damaged)
-    status, out, _ = founded("audit", tmp_path / "damaged", "--charter", "charter", "--json")
+    status, out, _ = founded.here("audit", tmp_path / "damaged", "--charter", "charter", "--json")
     assert status == 1
     answer = json.loads(out)
     assert {"verdict", "logs", "entries", "signatures", "faults", "network", "root"} <= set(answer)
@@ -467,7 +467,7 @@ def test_audit_of_a_damaged_bundle_ends_with_1_and_names_the_entry(founded: Shel
     fields = {"kind", "key", "seq", "id", "owner", "agency", "found", "expected", "means", "detail", "source"}
     assert all(set(fault) - {"cause"} == fields for fault in answer["faults"])
     assert "signature" in {fault["kind"] for fault in answer["faults"] if fault["seq"] == 0}
-    shown = founded("audit", tmp_path / "damaged", "--charter", "charter")[1]
+    shown = founded.here("audit", tmp_path / "damaged", "--charter", "charter")[1]
     assert "DAMAGED" in shown
     assert "get a new copy" in shown
     assert "signature" not in shown.partition("get a new copy")[2]  # nobody is accused
@@ -482,7 +482,7 @@ def test_lost_card_is_made_again_from_its_key_and_no_key_is_written_over(founded
     founded.ok("agency", "card", tmp_path / "out" / "sss.key", secret=SECRET)
     assert json.loads(founded.ok("agency", "card", tmp_path / "out" / "sss.card", "--json")) == before
     (tmp_path / "out" / "sss.key").unlink()
-    status, _, error = founded(*words, "-o", tmp_path / "out", secret=SECRET)  # another key with the old card
+    status, _, error = founded.here(*words, "-o", tmp_path / "out", secret=SECRET)  # another key with the old card
     assert status == 4
     assert "sss.card exists" in error
     odd = tmp_path / "odd.card"  # a key file that is called like a card keeps its name
