@@ -105,8 +105,11 @@ def test_workbook_that_unpacks_to_too_much_is_refused(tmp_path: Path) -> None:
         sheet_of(tmp_path / "t", "t")
 
 
-def test_text_that_very_many_cells_share_does_not_fill_the_memory(tmp_path: Path) -> None:
-    write_xlsx(tmp_path / "t", [["x" * 32_000] * 100] * 120)
+def test_text_that_very_many_cells_share_does_not_fill_the_memory(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("node.app.tables.read_workbook._MEMORY_BYTES", 64 << 20)
+    write_xlsx(tmp_path / "t", [["x" * 32_000] * 100] * 30)
     with pytest.raises(UsageError, match="needs more than"):
         list(sheet_of(tmp_path / "t", "t").rows())
 

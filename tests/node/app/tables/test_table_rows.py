@@ -228,6 +228,7 @@ group = "#7"
 def count_rows_up_to(monkeypatch, counted_max):
     for module in ("table_rows", "rows.row_ids"):
         monkeypatch.setattr(f"node.app.tables.{module}.COUNTED_ROWS_MAX", counted_max)
+    monkeypatch.setattr("node.app.tables.rows.row_ids._FILTER_BITS", 1 << 16)  # ample for these tables
 
 
 def test_repeated_rows_have_the_same_ids_however_many_rows_are_counted(tmp_path, monkeypatch):
