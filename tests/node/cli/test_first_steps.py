@@ -19,6 +19,7 @@ from node.text.i18n import LANGUAGES
 from sim.exercise.command import case_of, tell_scores
 from sim.exercise.debrief import Debrief, FactSpread, TeamKnowledge
 from sim.exercise.score import ExpectationResult
+from tests.support.open_store import store_stays_open as store_stays_open
 from tests.support.sealed_town import Town, town
 
 __all__ = ["town"]
@@ -59,6 +60,7 @@ def typing(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Typing:
     return run
 
 
+@pytest.mark.usefixtures("store_stays_open")
 def test_a_paper_is_of_the_period_that_was_said_and_replaces_none(town: Town, typing: Typing) -> None:
     town.ok(SEIZURE, "Karimov")
     town.ok("ask scc-hq 'what came this month'", "Karimov")
@@ -112,6 +114,7 @@ def test_enter_takes_the_inviters_agency_or_none(monkeypatch: pytest.MonkeyPatch
     assert not answers
 
 
+@pytest.mark.usefixtures("store_stays_open")
 def test_news_of_a_period_has_ones_own_and_handover_counts_alerts_that_hold(
     town: Town, typing: Typing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -197,6 +200,7 @@ def test_mistakes_are_named_before_anything_is_asked(
     assert "mia has no desk yet" in typing("--home mia-hq hit 75K482MA", status=3)
 
 
+@pytest.mark.usefixtures("store_stays_open")
 def test_an_alert_comes_first_and_outlives_a_foreign_cancellation(town: Town, typing: Typing) -> None:
     town.ok("alert send --to imt-4 --target 75D555DD 'Stop the Cobalt'", "Karimov")
     alert = town.json("alert list")["rows"][0]["short"]

@@ -10,6 +10,7 @@ import pytest
 
 from keys.keyfile import load_key_file
 from node.cli import main
+from tests.support.open_store import store_stays_open as store_stays_open
 from tests.support.sealed_town import Town
 
 SEIZURE = "add seizure seized_at=now region=Buxoro 'items=heroin 2.35 kg powder; opium 5 g powder'"
@@ -82,6 +83,7 @@ def test_without_a_terminal_nothing_is_asked(town, command):
     assert town.run(command, "Karimov")[0] == 2
 
 
+@pytest.mark.usefixtures("store_stays_open")
 def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town, sit):
     record = town.json(SEIZURE, "Karimov")["ids"][0]
     assert "a factor of 975" in sit(f"fix {record} items[0].amount=2.410 items[0].unit=g", "", status=2).err
@@ -91,6 +93,7 @@ def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town,
     assert [(item["mass_g"], item["form"]) for item in items] == [("2410", "powder"), ("5", "powder")]
 
 
+@pytest.mark.usefixtures("store_stays_open")
 def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "7").replace("Buxoro", "Navoiy"), "Karimov")["ids"][0]
     exhibit = fields(town, sit("evidence", "1", "1", "2", "E-1", "A 004411", "2410,5", "", "", "y"))
@@ -105,6 +108,7 @@ def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     assert second["give"]["seal_no"] == "B7"
 
 
+@pytest.mark.usefixtures("store_stays_open")
 def test_a_seizure_without_an_exhibit_leads_to_registering_one(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "90").replace("Buxoro", "Xorazm"), "Karimov")["ids"][0]
     sit(f"evidence give {seizure} --to lab", "", "1", "", "C 1", "90 kg", "", "", "", "", "", "y")
@@ -112,6 +116,7 @@ def test_a_seizure_without_an_exhibit_leads_to_registering_one(town, sit):
     assert (move["give"]["to"], move["give"]["net_mass_g"]) == ("lab", "90000")
 
 
+@pytest.mark.usefixtures("store_stays_open")
 def test_lines_with_several_answers_are_taken_apart(town, sit):
     screen = sit(
         "seizure", "14.03.2025 at 2 pm", "Termiz", "75 A 128 BB white Nexia", "", "Ergashev Botir 1988, Qodirov Aziz",
@@ -132,6 +137,7 @@ def test_lines_with_several_answers_are_taken_apart(town, sit):
     assert "Attached files stay" in sit(f"fix {record}", "", status=2).err
 
 
+@pytest.mark.usefixtures("store_stays_open")
 def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_agrees(town, sit):
     last = town.json(SEIZURE.replace("2.35", "11").replace("Buxoro", "Jizzax"), "Karimov")["ids"][0]
     for day in ("2024-01-05", "2024-02-05"):
@@ -145,6 +151,7 @@ def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_a
     assert told.index("ведомств") < told.index("пломбы")
 
 
+@pytest.mark.usefixtures("store_stays_open")
 def test_kilograms_typed_as_grams_are_questioned_and_a_giver_hears_of_changes(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "2.45").replace("Buxoro", "Andijon"), "Karimov")["ids"][0]
     screen = sit("new evidence", seizure, "1", "E-20", "F 1", "2.45", "", "", "", "5", "2.45 kg", "")

@@ -15,7 +15,9 @@ from node.text import i18n
 from node.text.notices import Notice, notice_of
 from node.text.prompter import Prompter, prompting
 from tests.support.office import SECRET, Office
+from tests.support.open_store import store_stays_open as store_stays_open
 
+pytestmark = pytest.mark.usefixtures("store_stays_open")
 TABLE = """Дата;Область;Вещество;Вес
 14.03.2026 22:40;Бухара;опий;1250
 15.03.2026 07:05;Навоий;героин;8

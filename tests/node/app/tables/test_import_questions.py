@@ -7,8 +7,10 @@ import pytest
 
 from node.app.forms.regions import find_regions
 from tests.support.clerk import saying
+from tests.support.open_store import store_stays_open as store_stays_open
 from tests.support.sealed_town import Town, town  # noqa: F401
 
+pytestmark = pytest.mark.usefixtures("store_stays_open")
 HEAD = "No;Date;Place;Substance;Weight, g;Whose\n"
 
 

@@ -16,6 +16,9 @@ from node.app.tables.importing.options import ImportOptions
 from node.app.tables.importing.preview import ImportPreview, PreviewBuilder
 from tests.support.office import Office
 from tests.support.official_forms import Form
+from tests.support.open_store import store_stays_open as store_stays_open
+
+pytestmark = pytest.mark.usefixtures("store_stays_open")
 
 
 def signed(session: Session, path: Path) -> tuple[Counter[str], ImportPreview]:

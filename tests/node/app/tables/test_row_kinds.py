@@ -19,6 +19,7 @@ from node.app.tables.propose_map import likeliest
 from node.app.tables.sheet import sheet_of
 from node.app.tables.table_rows import Table
 from tests.support.clerk import saying
+from tests.support.open_store import store_stays_open as store_stays_open
 from tests.support.sealed_town import Town
 from tests.support.workbooks import write_ods, write_xlsx
 
@@ -217,6 +218,7 @@ def test_document_without_a_table_gets_no_advice_on_maps(town: Town, content: st
     assert ("xlsx" in message, "map" in message) == (True, False)
 
 
+@pytest.mark.usefixtures("store_stays_open")
 def test_unclear_row_is_refused_in_a_script_and_asked_about_at_a_terminal(town: Town) -> None:
     Path("w.csv").write_text(f"Список\n{PERSONS}Особо опасные;\nJohn Smith;\nВсего: 3 человека;\n", "utf-8")
     answer: dict[str, Any] = town.json("import w.csv --yes --refused bad.csv", "Karimov")
@@ -236,6 +238,7 @@ def test_refused_row_keeps_the_unit_of_its_own_header(town: Town) -> None:
     assert "heroin 2 kg (1)" in town.ok("import fix.csv --dry-run", "Karimov")
 
 
+@pytest.mark.usefixtures("store_stays_open")
 def test_unit_that_was_given_for_one_file_is_only_mentioned_for_the_next(town: Town) -> None:
     for name, row in (("customs", "героин;2,5"), ("police", "гашиш;350")):
         Path(f"{name}.csv").write_text(f"Дата;Область;Вид;Вес\n03.04.2025;Бухара;{row}\n", "utf-8")

@@ -17,8 +17,10 @@ from node.client import writing
 from node.text.prompter import Prompter, prompting
 from tests.support.clerk import Clerk, saying
 from tests.support.copied_keys import copy_with_keys
+from tests.support.open_store import store_stays_open as store_stays_open
 from tests.support.sealed_town import Town, prompted
 
+pytestmark = pytest.mark.usefixtures("store_stays_open")
 _NUMBERS = count(1)
 SEIZURES = "№;Дата;Область;Вид;Вес, г;ФИО\n"
 

@@ -16,9 +16,11 @@ from node.app.tables.import_file import preview_import
 from node.app.tables.importing.options import ImportOptions, RowCounts
 from node.app.tables.importing.preview import Extreme
 from tests.support.clerk import saying
+from tests.support.open_store import store_stays_open as store_stays_open
 from tests.support.sealed_town import Town
 from tests.support.workbooks import write_xlsx
 
+pytestmark = pytest.mark.usefixtures("store_stays_open")
 UNODC = (
     "REGION;SUBREGION;COUNTRY;ISO_CODE;SEIZURE_DATE;DRUG_NAME;AMOUNT;DRUG_UNIT;PRODUCING_COUNTRY;DEPARTURE_COUNTRY;"
     "DESTINATION_COUNTRY;HIDING_PLACE;TRANSPORT;INSTALLATION;ROUTE;ADMINISTRATIVE_DIVISION;PLACE"

@@ -5,8 +5,10 @@ from pathlib import Path
 import pytest
 
 from node.app.tables.rows.stamps import find_stamps
+from tests.support.open_store import store_stays_open as store_stays_open
 from tests.support.sealed_town import town as town
 
+pytestmark = pytest.mark.usefixtures("store_stays_open")
 ROWS = "ФИО;Дата рождения\nАлиев Вали;12.03.1971\nСолиев Акмал;01.06.1971\n"
 IMPORT = "import list.csv --yes"
 
