@@ -50,7 +50,8 @@ def dotted_name(node: ast.AST) -> str:
 
 def test_shared_code_neither_prints_nor_looks_for_a_terminal() -> None:
     assert len(terminal_uses(ast.parse("print(1); sys.stderr = file; file.isatty(); page.print"))) == 3
-    assert [place(path, node) for path in sources(*SHARED) for node in terminal_uses(parsed(path))] == []
+    words = r"isatty|sys\.|print\b|input\b|redirect_stdout|SystemExit"
+    assert [place(path, node) for path in sources(*SHARED) for node in terminal_uses(parsed(path, words))] == []
 
 
 def test_no_action_knows_how_its_result_is_shown_or_looks_for_a_key() -> None:
@@ -72,14 +73,15 @@ def exit_statuses(tree: ast.AST) -> Iterator[ast.AST]:
 
 def test_no_action_returns_an_exit_status() -> None:
     assert len([*exit_statuses(ast.parse("def find(session):\n    return 0 if session else 1"))]) == 1
-    assert [place(path, node) for path in sources("node/app") for node in exit_statuses(parsed(path))] == []
+    trees = {path: parsed(path, r"return [(\s]*\d") for path in sources("node/app")}
+    assert [place(path, node) for path, tree in trees.items() for node in exit_statuses(tree)] == []
 
 
 def test_results_of_actions_are_frozen() -> None:
     results = [
         getattr(import_module(".".join(path.relative_to(ROOT).with_suffix("").parts)), node.name)
         for path in sources("node/app")
-        for node in parsed(path).body
+        for node in parsed(path, r"class \w*(Result|Outcome)").body
         if isinstance(node, ast.ClassDef) and node.name.endswith(("Result", "Outcome"))
     ]
     assert len(results) >= 5
@@ -98,8 +100,8 @@ def advice_in_sentences(tree: ast.AST) -> Iterator[ast.AST]:
 def test_advice_on_what_to_type_is_separate_from_the_sentence() -> None:
     sample = 'Notice(_("closed; see hamkor review")); UsageError("give --why"); Notice("closed", "--why opens it")'
     assert len([*advice_in_sentences(ast.parse(sample))]) == 2
-    paths = sources("node/app", "node/text", "node/web")
-    assert [place(path, node) for path in paths for node in advice_in_sentences(parsed(path))] == []
+    trees = {path: parsed(path, r"Notice\(|UsageError\(") for path in sources("node/app", "node/text", "node/web")}
+    assert [place(path, node) for path, tree in trees.items() for node in advice_in_sentences(tree)] == []
 
 
 @pytest.mark.parametrize("folder", ["node/app", "node/cli", "node/client", "node/reports", "node/web"])
@@ -108,7 +110,7 @@ def test_requests_are_sent_as_classes_and_not_by_name(folder: str) -> None:
     by_name = [
         place(path, node)
         for path in sources(folder)
-        for node in walked(parsed(path))
+        for node in walked(parsed(path, r"\.(ask|follow)\((?!\s*\w+Request\()"))
         if called(node) in ("ask", "follow")
         and isinstance(node.func, ast.Attribute)
         and node.args
@@ -134,7 +136,8 @@ def test_no_command_signs_or_opens_the_store_by_itself() -> None:
         place(path, node)
         for path in sources("node/cli/commands")
         for node in forbidden_calls(
-            parsed(path), may_read_store=path.relative_to(ROOT).as_posix().startswith(MAY_READ_STORE)
+            parsed(path, "sign|write|open|lock_key_file"),
+            may_read_store=path.relative_to(ROOT).as_posix().startswith(MAY_READ_STORE),
         )
     ] == []
 
@@ -146,7 +149,7 @@ def test_no_command_imports_another() -> None:
     assert [
         place(path, node)
         for path in sources("node/cli/commands", "node/cli/views")
-        for node in walked(parsed(path))
+        for node in walked(parsed(path, "import "))
         if isinstance(node, ast.ImportFrom)
         and commands & {node.module, *(f"{node.module}.{alias.name}" for alias in node.names)}
     ] == []

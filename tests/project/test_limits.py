@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from protocol import list_limits
+from tests.support.catalogues import parse_parts
 from tests.support.paths import ROOT
 
 FOLDERS = (
@@ -22,11 +23,15 @@ _TEXT = re.compile(
 )
 _TEMPLATE_SLICE = re.compile(r"""([\w.]+(?:\([^()]*\))?|\))\[(?::(\d+)|-(\d+):)\]""")
 _CUTTING_CALLS = {"islice": 1, "cut_list": 1, "most_common": 0, "nlargest": 0, "nsmallest": 0}
+_CUTTING_ARGUMENTS = "limit|most|maxlen|open_max|settled_max|owed_max|own_max"
+_MAY_LIMIT = "|".join(  # a numeric constant, a slice, an argument or a call
+    [r"\n[A-Za-z_].*= [(\s]*\d", r"\[\s*[:-]", *(f"{name}=" for name in _CUTTING_ARGUMENTS.split("|")), *_CUTTING_CALLS]
+)
 
 
 def find_limits(source: str) -> set[str]:
     """Return the constants that are named like a limit on a list, and the expressions that cut by a number."""
-    tree = ast.parse(source)
+    tree = parse_parts(f"\n{source}", _MAY_LIMIT)
     numbers = {
         ast.unparse(node.target if isinstance(node, ast.AnnAssign) else node.targets[0])
         for node in tree.body
@@ -58,7 +63,7 @@ def _list_bounds(node: ast.AST) -> list[ast.expr | None]:
     match node:
         case ast.Subscript(_, ast.Slice(lower, upper)):
             return [lower.operand if isinstance(lower, ast.UnaryOp) else None, upper if lower is None else None]
-        case ast.keyword(str() as name, value) if re.fullmatch("limit|most|maxlen|(open|settled|owed|own)_max", name):
+        case ast.keyword(str() as name, value) if re.fullmatch(_CUTTING_ARGUMENTS, name):
             return [value]
         case ast.Call(ast.Name(name) | ast.Attribute(attr=name), arguments) if name in _CUTTING_CALLS:
             return [*arguments[_CUTTING_CALLS[name] :][:1]]
@@ -99,7 +104,7 @@ def test_every_list_limit_is_read_where_it_is_used(sources: dict[str, str]) -> N
     for path, source in users.items():
         assert "protocol.list_limits import" not in source, path
         if path.endswith(".py"):
-            tree = ast.parse(source)
+            tree = parse_parts(source, r"list_limits\.")
             for node in ast.walk(tree):
                 if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                     node.body = [ast.Pass()]

@@ -60,8 +60,8 @@ def test_each_way_to_check_a_name_is_found(source: str) -> None:
 
 def test_no_code_checks_the_name_of_a_request() -> None:
     paths = [path for path in sorted((ROOT / "node").rglob("*.py")) if path != OTHER_PROTOCOL]
-    paths = [path for path in paths if re.search(r"op\b", path.read_text())]
-    assert [f"{path.relative_to(ROOT)}:{node.lineno}" for path in paths for node in find_checks(parsed(path))] == []
+    checks = [(path, node) for path in paths for node in find_checks(parsed(path, r"op\b(?<![a-z]op)"))]
+    assert [f"{path.relative_to(ROOT)}:{node.lineno}" for path, node in checks] == []
 
 
 def test_only_requests_that_merge_sealed_records_say_how() -> None:

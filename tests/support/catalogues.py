@@ -49,10 +49,26 @@ SOURCES = sorted(
 )
 
 
+_BEFORE_DEFINITION = re.compile(r"\n\n\n(?=def |async def |class |@)")
+
+
+def parse_parts(source: str, pattern: str) -> ast.Module:
+    """Parse only those parts of a file in which `pattern` occurs. Line numbers stay as they are.
+
+    A part is the file's head, or a function or class at the top level with the statements that follow it.
+    """
+    search = re.compile(pattern, re.MULTILINE).search
+    parts = [part if search(part) else "\n" * part.count("\n") for part in _BEFORE_DEFINITION.split(source)]
+    try:
+        return ast.parse("\n\n\n".join(parts))
+    except SyntaxError:  # the file was cut inside a string
+        return ast.parse(source)
+
+
 @cache
-def parsed(path: Path) -> ast.Module:
-    """A source file's syntax tree. Tests share it, so none may change it."""
-    tree = ast.parse(path.read_text("utf-8"))
+def parsed(path: Path, pattern: str = "") -> ast.Module:
+    """A source file's syntax tree, or that of its parts with `pattern`. Tests share it, so none may change it."""
+    tree = parse_parts(path.read_text("utf-8"), pattern)
     gc.collect()
     gc.freeze()  # or every later collection of garbage would walk over millions of nodes
     return tree
@@ -60,8 +76,16 @@ def parsed(path: Path) -> ast.Module:
 
 @cache
 def walked(tree: ast.AST) -> tuple[ast.AST, ...]:
-    """All nodes of a tree. Walking the source takes longer than parsing it, and a dozen tests do."""
-    return tuple(node for node in ast.walk(tree) if not isinstance(node, ast.expr_context))
+    """All nodes of a tree but `Load`, `Store` and `Del`, in the order of `ast.walk`, which takes twice as long."""
+    nodes = [tree]
+    for node in nodes:
+        for name in node._fields:
+            child = getattr(node, name, None)
+            if isinstance(child, list):
+                nodes += [item for item in child if isinstance(item, ast.AST)]
+            elif name != "ctx" and isinstance(child, ast.AST):
+                nodes.append(child)
+    return tuple(nodes)
 
 
 @cache
@@ -70,8 +94,19 @@ def local_error_names() -> set[str]:
     bases = {
         name for name, kind in vars(errors).items() if isinstance(kind, type) and issubclass(kind, errors.LocalError)
     }
-    classes = (node for path in SOURCES for node in parsed(path).body if isinstance(node, ast.ClassDef))
+    subclass = rf"class \w+\([^)]*({'|'.join(bases)})"
+    classes = (node for path in SOURCES for node in parsed(path, subclass).body if isinstance(node, ast.ClassDef))
     return {node.name for node in classes if any(getattr(base, "id", "") in bases for base in node.bases)} - bases
+
+
+@cache
+def _call_with_message() -> str:
+    return "|".join(rf"{name}\(" for name in sorted({"filled", *KEYWORDS, *local_error_names()}))
+
+
+def parsed_for_messages(path: Path) -> ast.Module:
+    """The syntax tree of those parts of a file that may hold a message or fill one in."""
+    return parsed(path, "" if path in SAID else _call_with_message())
 
 
 @cache
@@ -79,7 +114,7 @@ def extracted() -> Catalog:
     """Every message that a person may see: in the code, in templates, and in the schemas of the types."""
     catalogue = Catalog(project="hamkor", charset="utf-8")
     for path in SOURCES:
-        for message in messages(parsed(path), whole=path in SAID):
+        for message in messages(parsed_for_messages(path), whole=path in SAID):
             catalogue.add(message)
     for path in sorted((ROOT / "protocol" / "types").glob("*.json")):
         for description in descriptions(json.loads(path.read_text("utf-8"))):

@@ -22,7 +22,7 @@ from tests.support.catalogues import (
     faults,
     forms,
     messages,
-    parsed,
+    parsed_for_messages,
     translated,
     walked,
 )
@@ -85,7 +85,7 @@ def test_no_message_loses_its_plural_forms_before_it_is_filled_in() -> None:
     joined = [
         f"{path.name}:{getattr(node, 'lineno', 0)}"
         for path in SOURCES
-        for node in walked(parsed(path))
+        for node in walked(parsed_for_messages(path))
         if isinstance(node, (ast.BinOp, ast.FormattedValue)) or called(node) in takers
         for part in ast.iter_child_nodes(node)
         if called(part) == "_" and any(map(governing_numbers, messages(part, whole=False)))
@@ -97,7 +97,7 @@ def test_no_message_is_filled_in_before_it_can_be_translated() -> None:
     filled = [
         f"{path.name}:{node.lineno}"
         for path in SOURCES
-        for node in walked(parsed(path))
+        for node in walked(parsed_for_messages(path))
         if (place := KEYWORDS.get(called(node))) is not None
         and isinstance(node, ast.Call)
         and len(node.args) > place
