@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from ledger.entries.ledger import Ledger, create
+from ledger.entries.ledger import Ledger, create, load
 from node.home.bundle_import import Import
 from protocol.bundle import read_bundle
 from protocol.charter import encode_charter_file
@@ -44,6 +44,14 @@ def imported(raw: bytes, charter_file: bytes = CHARTER_FILE) -> Ledger:
         file.write(raw)
         ledger.apply(Import(file.name).commit(ledger))
     return ledger
+
+
+def copied(ledger: Ledger) -> Ledger:
+    """A ledger on a copy of another's simulated disk. No signature is checked again."""
+    assert isinstance(ledger.storage, MemoryStorage)
+    disk = MemoryStorage()
+    disk.restore(ledger.storage.snapshot())
+    return load(disk)
 
 
 def synced(raw: bytes) -> Ledger:

@@ -1,6 +1,7 @@
 """The engine sends on its links what the vectors expect, in time, whichever peers it chooses at random."""
 
 from collections import deque
+from functools import cache
 from random import Random
 from types import SimpleNamespace
 from typing import Any, NamedTuple
@@ -8,12 +9,13 @@ from typing import Any, NamedTuple
 import pytest
 
 from ledger.entries.disk_quota import DiskQuota
+from ledger.entries.ledger import Ledger
 from node.engine import events
 from node.engine.engine import Engine
 from protocol.codec import decode, encode
 from protocol.frame import decode_frame
 from protocol.limits import CLOCK_SAID_MS_MIN, MESSAGE_BYTES_MAX
-from tests.conformance.bundles import CHARTER, Case, imported
+from tests.conformance.bundles import CHARTER, Case, copied, imported
 from tests.support.vector_links import CASES, KEYS, MS, NAMES, UPTIME_NS
 
 
@@ -43,11 +45,17 @@ def summary(name: str, *items: Any) -> object:
             return items[0]
 
 
+@cache
+def first_ledger() -> Ledger:
+    """What the node holds when a case begins."""
+    return imported(bytes.fromhex(CASES[0]["hex"]))
+
+
 class Stage:
     """An engine with a clock, a disk and links that take no time."""
 
     def __init__(self, seed: int) -> None:
-        self.engine = Engine(KEYS["N"], imported(bytes.fromhex(CASES[0]["hex"])), Random(seed))
+        self.engine = Engine(KEYS["N"], copied(first_ledger()), Random(seed))
         self.sent: list[Sent] = []
         self._ms = 0
         self._links: dict[str, Case] = {}

@@ -33,29 +33,22 @@ def cases(family: str, title: str, holding: str = "name") -> list[Any]:
 
 
 @pytest.mark.parametrize("case", cases("proof", "valid"))
-def test_proof_comes_to_what_it_says(case: Case) -> None:
-    assert verify_file(file_of(case), CHARTER).to_json() == case["result"]
-
-
-@pytest.mark.parametrize("case", cases("proof", "valid"))
-def test_both_checkers_give_the_record_as_its_attested_entries_make_it(case: Case) -> None:
-    text = signed_text(verify_file(file_of(case), CHARTER))
+def test_both_checkers_give_the_result_and_the_record_that_a_proof_says(case: Case) -> None:
+    verdict = verify_file(file_of(case), CHARTER)
+    assert verdict.to_json() == case["result"]
+    assert check(file_of(case), CHARTER_FILE) == case["result"]
+    text = signed_text(verdict)
     alone = verify_proof.signed_text(verify_proof.examine(file_of(case), CHARTER_FILE))
     assert json.loads(verify_proof.to_line(alone)) == text
     assert text["fields"] == case.get("fields", text["fields"])
 
 
 @pytest.mark.parametrize("case", cases("proof", "refused"))
-def test_proof_is_refused_for_its_reason(case: Case) -> None:
+def test_both_checkers_refuse_a_proof_for_its_reason(case: Case) -> None:
     verdict = verify_file(file_of(case), CHARTER)
     assert (verdict.verdict, verdict.reason) == ("refused", case["reason"]), verdict.detail
     assert verdict.to_json() == {"verdict": "refused", "reason": case["reason"]}
-
-
-@pytest.mark.parametrize("case", [*cases("proof", "valid"), *cases("proof", "refused")])
-def test_the_single_file_says_the_same(case: Case) -> None:
-    expected = case.get("result") or {"verdict": "refused", "reason": case["reason"]}
-    assert check(file_of(case), CHARTER_FILE) == expected
+    assert check(file_of(case), CHARTER_FILE) == verdict.to_json()
 
 
 def test_every_reason_has_vectors() -> None:

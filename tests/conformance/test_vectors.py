@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from functools import cache
 from hashlib import sha256
 from io import BytesIO
 from typing import Any
@@ -9,7 +10,7 @@ from typing import Any
 import pytest
 
 from keys.errors import AdmissionError, FormatError, NetworkMismatchError, RemoteError
-from keys.signing import PublicKey
+from keys.signing import PublicKey, SigningKey
 from ledger.entries.ledger import create
 from protocol.acts import Certify, encode_act, parse_act
 from protocol.body import parse_address, parse_alarm, parse_consultation, parse_record, parse_search, parse_step
@@ -138,7 +139,8 @@ def both(title: str) -> list[Any]:
 # -- the claims -----------------------------------------------------------------------------------
 
 
-def test_committed_files_are_what_the_generator_makes() -> None:
+def test_committed_files_are_what_the_generator_makes(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(SigningKey, "from_seed", cache(SigningKey.from_seed))  # it derives a few keys again and again
     assert make_vectors.main(["--check"]) == 0
 
 
@@ -321,10 +323,10 @@ def refused_or(read: Callable[[bytes, Case], object], raw: bytes, case: Case) ->
         return REFUSED
 
 
-@pytest.mark.parametrize(("family", "case"), small(SEALED + OPEN))
-def test_every_truncation_is_refused(family: str, case: Case) -> None:
-    for raw in truncations(raw_of(case)):
-        assert refused_or(READ[family], raw, case) is REFUSED, len(raw)
+def test_every_truncation_is_refused() -> None:
+    for family, case in (param.values for param in small(SEALED + OPEN)):
+        for raw in truncations(raw_of(case)):
+            assert refused_or(READ[family], raw, case) is REFUSED, (family, case["name"], len(raw))
 
 
 @pytest.mark.slow
@@ -335,8 +337,12 @@ def test_every_changed_bit_is_refused(family: str, case: Case) -> None:
         assert refused_or(READ[family], raw, case) is REFUSED, position
 
 
-@pytest.mark.parametrize(("family", "case"), small(OPEN))
-def test_every_changed_bit_is_refused_or_says_something_else(family: str, case: Case) -> None:
+def test_every_changed_bit_is_refused_or_says_something_else() -> None:
+    for param in small(OPEN):
+        check_changed_bits(*param.values)
+
+
+def check_changed_bits(family: str, case: Case) -> None:
     original = repr(READ[family](raw_of(case), case))  # not ==: 1 == True
     zstd = family == "frame" and raw_of(case)[0] == 1
     for position, raw in enumerate(flips(raw_of(case))):
@@ -345,7 +351,7 @@ def test_every_changed_bit_is_refused_or_says_something_else(family: str, case: 
             continue  # the one bit of zstd's frame header that RFC 8878 tells a decoder to ignore
         if case["name"] in PARTLY_READ:
             continue
-        assert found is REFUSED or repr(found) != original, position
+        assert found is REFUSED or repr(found) != original, (family, case["name"], position)
 
 
 def test_message_over_the_limit_is_refused_before_it_is_read() -> None:

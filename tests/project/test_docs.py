@@ -7,8 +7,6 @@ from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import unquote
 
-import pytest
-
 from tests.support.paths import ROOT
 
 GENERATED_FOLDERS = {"node_modules", "build", "dist", "__pycache__"}
@@ -66,16 +64,15 @@ def test_pages_are_found_in_all_folders() -> None:
     assert {"README.md", "docs/setup.md", "protocol/SPEC.md"} <= set(PAGES)
 
 
-@pytest.mark.parametrize("page", PAGES)
-def test_links_lead_to_existing_files_and_headings(page: str) -> None:
-    assert broken_links(ROOT / page) == []
+def test_links_lead_to_existing_files_and_headings() -> None:
+    assert {page: links for page in PAGES if (links := broken_links(ROOT / page))} == {}
 
 
-@pytest.mark.parametrize("page", PAGES)
-def test_named_make_targets_exist(page: str) -> None:
+def test_named_make_targets_exist() -> None:
     rules = re.findall(r"^([a-z][\w -]*):(?!=)", (ROOT / "Makefile").read_text(), re.MULTILINE)
     targets = {target for rule in rules for target in rule.split()}
-    assert named_make_targets((ROOT / page).read_text()) <= targets
+    for page in PAGES:
+        assert named_make_targets((ROOT / page).read_text()) <= targets, page
 
 
 def words_of_the_manual() -> dict[str, int]:

@@ -11,8 +11,12 @@ def test_a_seed_draws_the_same_plan_again_and_another_seed_another() -> None:
     assert draw(7, 300, 5) != draw(8, 300, 5)
 
 
-@pytest.mark.parametrize("seed", range(60))
-def test_every_kind_of_fault_comes_and_never_takes_all_nodes_or_kills_the_measured_one(seed: int) -> None:
+def test_every_kind_of_fault_comes_and_never_takes_all_nodes_or_kills_the_measured_one() -> None:
+    for seed in range(60):
+        check_plan_of(seed)
+
+
+def check_plan_of(seed: int) -> None:
     nodes = 3 + seed % 6
     plan = draw(seed, 20, nodes)
     assert {fault.kind for fault in plan.faults[: len(KINDS)]} == set(KINDS)

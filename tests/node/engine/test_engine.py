@@ -1,5 +1,6 @@
 """Conversations between bare engines, wired by hand: no clock, no sockets, every output looked at."""
 
+from collections.abc import Iterator
 from random import Random
 
 import pytest
@@ -51,7 +52,18 @@ from protocol.message import (
 )  # fmt: skip
 from protocol.reconcile import Head
 from sim.machines.founding import key_of, sign_run
-from tests.support.wired_engines import NETWORK, NODES, OFFICERS, Wire, records, sealed
+from tests.conformance.bundles import copied
+from tests.support import wired_engines
+from tests.support.wired_engines import NETWORK, NODES, OFFICERS, Wire, new_ledger, records, sealed
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _certify_once() -> Iterator[None]:
+    """Give each wire copies of one ledger, to spare it the signing and checking of 53 certificates for each."""
+    original = new_ledger()
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(wired_engines, "new_ledger", lambda: copied(original))
+        yield
 
 
 def branch(run: Run, at: int, officer: SigningKey, ledger: Ledger) -> Run:
