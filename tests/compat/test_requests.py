@@ -9,6 +9,7 @@ import re
 import shlex
 import subprocess
 import sys
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -22,8 +23,10 @@ _ONLY_IN_CI = [pytest.mark.slow, pytest.mark.ci]
 
 TYPE_COMMANDS = """
 import contextlib, io, json, os, shlex, sys
+from keys.keyfile import COSTS
 from node.cli import main
 
+COSTS["interactive"] = COSTS["none"]  # what a key costs to open is not the subject here
 outputs = []
 for line in json.load(sys.stdin):
     words = shlex.split(line.format(*(answer.get("ids", [""])[0] for answer in outputs[::-1])))
@@ -84,6 +87,12 @@ with open_node(open_home(Path("hq"))) as node:
         except HamkorError as error:
             answers[op] = {"refused": type(error).__name__}
 print(json.dumps(answers, default=bytes.hex))
+"""
+LIST_REQUESTS = """
+import json
+from node.requests.table import REQUESTS, TABLE
+
+print(json.dumps({"REQUESTS": list(REQUESTS), "TABLE": list(TABLE)}))
 """
 ARGUMENTS = {
     **dict.fromkeys(("show", "history", "record", "erasure", "receipts"), "prefix"),
@@ -149,18 +158,20 @@ def homes(release: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-def names_in(source: Path, folder: Path, table: str) -> list[str]:
-    return run_program(source, folder, f"from node.requests.table import {table}; print(*{table})").split()
+@cache
+def request_names(source: Path) -> dict[str, list[str]]:
+    """Return the names in each of a program's two tables of requests."""
+    return json.loads(run_program(source, source, LIST_REQUESTS))
 
 
 def ask_everything(source: Path, release: Path, homes: Path) -> dict:
-    requests = {op: ARGUMENTS.get(op, "") for op in names_in(release, homes, "REQUESTS")}
+    requests = {op: ARGUMENTS.get(op, "") for op in request_names(release)["REQUESTS"]}
     return stable(json.loads(run_program(source, homes, ASK_EVERYTHING, requests)))
 
 
-def test_every_request_of_the_release_is_still_listed(release: Path, tmp_path: Path) -> None:
+def test_every_request_of_the_release_is_still_listed(release: Path) -> None:
     for table in ("REQUESTS", "TABLE"):
-        assert set(names_in(release, tmp_path, table)) <= set(names_in(ROOT, tmp_path, table))
+        assert set(request_names(release)[table]) <= set(request_names(ROOT)[table])
 
 
 def test_every_request_gets_the_answer_that_the_release_gave(release: Path, homes: Path) -> None:

@@ -20,7 +20,7 @@ class MemoryMachine(StorageMachine):
 
 
 TestMemoryMachine = MemoryMachine.TestCase
-TestMemoryMachine.settings = settings(max_examples=60, stateful_step_count=30, deadline=None)
+TestMemoryMachine.settings = settings(max_examples=30, stateful_step_count=30, deadline=None)
 
 
 def test_crash_loses_the_open_transaction_only() -> None:

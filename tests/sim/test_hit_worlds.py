@@ -60,4 +60,5 @@ QUICK = ("rounds between desks are left out", "time does not matter")
 def test_a_planted_fault_is_found(fault: str, monkeypatch: pytest.MonkeyPatch) -> None:
     owner, name, wrong, verdict = FAULTS[fault]
     monkeypatch.setattr(owner, name, wrong)
-    assert any(found.startswith(verdict) for seed in range(1, 61) for found in play_hits(seed).violations)
+    seeds = (3, 1, 2, *range(4, 61))  # the third is a short world that shows both quick faults
+    assert any(found.startswith(verdict) for seed in seeds for found in play_hits(seed).violations)

@@ -25,10 +25,10 @@ from tests.support.cluster import Cluster, Node, seizure, until
 pytestmark = pytest.mark.live
 
 
-@pytest.fixture
-def four(tmp_path: Path) -> Iterator[Cluster]:
-    """Four nodes, running and linked."""
-    cluster = Cluster.found(tmp_path, nodes=4, officers=4)
+@pytest.fixture(scope="module")
+def four(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    """Four nodes, running and linked. Each test leaves them running, with equal ledgers."""
+    cluster = Cluster.found(tmp_path_factory.mktemp("four"), nodes=4, officers=4)
     try:
         cluster.start()
         yield cluster
@@ -119,6 +119,8 @@ def test_sigterm_ends_a_node_cleanly(four: Cluster) -> None:
     four.write(four.nodes[0], four.officers[0], [seizure(1)])
     assert four.nodes[0].stop() == 0
     assert not four.nodes[0].home.socket_path.exists()
+    four.start(four.nodes[:1])
+    until(four.converged, 30, "equal roots")
 
 
 async def test_a_node_that_is_stopping_says_that_it_is_busy_so_that_the_writer_tries_again() -> None:
