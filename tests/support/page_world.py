@@ -9,8 +9,8 @@ import re
 import signal
 import socket
 import subprocess
-from collections.abc import Iterator, Sequence
-from contextlib import closing, contextmanager, redirect_stdout
+from collections.abc import Coroutine, Iterator, Sequence
+from contextlib import AbstractContextManager, closing, contextmanager, redirect_stdout, suppress
 from dataclasses import dataclass
 from html import unescape
 from http.client import HTTPConnection, HTTPMessage
@@ -18,6 +18,7 @@ from pathlib import Path
 from queue import Queue
 from threading import Thread
 from typing import Any
+from unittest.mock import patch
 from urllib.parse import urlencode, urlsplit
 
 from keys.keyfile import KeyOwner, create_key_file, load_key_file
@@ -213,6 +214,36 @@ def form_inputs(html: str) -> dict[str, list[str]]:
     return fields
 
 
+class _SkippingLoop(asyncio.SelectorEventLoop):
+    """An event loop whose clock can be set forward."""
+
+    skipped_s = 0.0
+
+    def time(self) -> float:
+        return super().time() + self.skipped_s
+
+
+class ServerThread(Thread):
+    """Runs a server's `serve()` in an event loop of its own."""
+
+    def __init__(self, serve: Coroutine[Any, Any, None]) -> None:
+        super().__init__()
+        self._serve, self._loop = serve, _SkippingLoop()
+
+    def run(self) -> None:
+        with asyncio.Runner(loop_factory=lambda: self._loop) as runner:
+            runner.run(self._serve)
+
+    def join_without_pauses(self) -> None:
+        """Wait for a server that was told to stop. It notices that only between pauses, so skip a second of them."""
+        for _ in range(10):
+            self._loop.skipped_s += 0.1
+            with suppress(RuntimeError, OSError):  # the loop has ended
+                self._loop.call_soon_threadsafe(lambda: None)  # so that it reads its clock again
+            self.join(0.003)
+        self.join()
+
+
 @dataclass
 class Served:
     server: PageServer
@@ -233,13 +264,13 @@ def serving_home(home: Home, key: Path | None, folder: Path) -> Iterator[Served]
     """The page of any home and key, which keeps its socket in `folder`."""
     workplace = Workplace(TerminalSession(home_option=home.path, key_option=key))
     server, tickets = PageServer(workplace), Queue[str]()
-    thread = Thread(target=asyncio.run, args=(server.serve(folder / "tickets", tickets.put),))
+    thread = ServerThread(server.serve(folder / "tickets", tickets.put))
     thread.start()
     try:
         yield Served(server, workplace, Window(tickets.get(timeout=HANGS_S)), thread)
     finally:
         server.stop()
-        thread.join()
+        thread.join_without_pauses()
         workplace.close()
 
 
@@ -264,6 +295,20 @@ def serving_officer(node: str, officer: str, passphrase: bytes) -> Iterator[Serv
         signer, owner = load_key_file(key_path, passphrase)
         served.workplace.shift = Shift(key_path, owner, KeyInThisProcess(signer))
         yield served
+
+
+def without_socket_table() -> AbstractContextManager[object]:
+    """Tell the gate that each client is of this account. It takes milliseconds to find that in the kernel's table."""
+    return patch("node.web.core.gate.socket_owner", lambda _near, _far: os.getuid())
+
+
+@contextmanager
+def entered_window(units: Units) -> Iterator[Window]:
+    """A window in which Tosheva has entered, for tests that are about neither the gate nor the keeper of her key."""
+    with without_socket_table(), serving(units) as served:
+        key = KeyInThisProcess(seeded("tosheva"))
+        served.workplace.shift = Shift(units.key("tosheva").resolve(), OFFICERS["tosheva"], key)
+        yield served.window
 
 
 @contextmanager

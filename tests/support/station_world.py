@@ -1,6 +1,5 @@
 """A station in a thread of this process, and clients that behave as paired browsers and trust only its certificate."""
 
-import asyncio
 import io
 import json
 import socket
@@ -10,7 +9,6 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager, redirect_stdout
 from http.client import HTTPSConnection
 from pathlib import Path
-from threading import Thread
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -25,7 +23,7 @@ from node.web.station.server import StationServer
 from protocol.acts import Revoke, encode_act
 from protocol.entry import Place
 from tests.support.cluster import HANGS_S, seeded, sign_run
-from tests.support.page_world import OFFICERS, PASSPHRASE, Reply, Units, Window
+from tests.support.page_world import OFFICERS, PASSPHRASE, Reply, ServerThread, Units, Window
 from tests.support.ports import free_ports
 
 HOST = "localhost"
@@ -115,13 +113,13 @@ def stranger_at(ip_address: str, origin: str) -> socket.socket:
 @contextmanager
 def serving_station(home: Home, address: str = "") -> Iterator[StationServer]:
     server = StationServer(home, address or f"{HOST}:{free_ports(1)[0]}")
-    thread = Thread(target=asyncio.run, args=(server.serve(),))
+    thread = ServerThread(server.serve())
     thread.start()
     try:
         yield server
     finally:
         server.stop()
-        thread.join()
+        thread.join_without_pauses()
 
 
 @contextmanager
