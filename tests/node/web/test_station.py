@@ -19,7 +19,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import Message
 
-from keys.keyfile import COSTS, create_key_file
+from keys.keyfile import COSTS, create_key_file, load_key_file
 from node.app.station import certificate, devices
 from node.app.station.folder import station_folder
 from node.cli import main
@@ -31,7 +31,7 @@ from node.web.station import listener, workplace
 from node.web.station.addresses import ALLOWED, FORBIDDEN
 from node.web.station.server import StationServer
 from tests.support.cluster import HANGS_S, seeded, until
-from tests.support.page_world import OFFICERS, PASSPHRASE, Units, buttons
+from tests.support.page_world import OFFICERS, PASSPHRASE, KeyInThisProcess, Units, buttons
 from tests.support.ports import free_ports
 from tests.support.station_world import (
     HOST,
@@ -69,6 +69,16 @@ def station(units: Units, account: None) -> Iterator[StationServer]:
 @pytest.fixture
 def phone(units: Units, station: StationServer) -> Device:
     return pair("phone", units.key("tosheva"))
+
+
+@pytest.fixture
+def _key_in_this_process(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Open the key file without starting a process for it, where that process is not the subject."""
+
+    def open_here(path: Path, passphrase: bytes) -> KeyInThisProcess:
+        return KeyInThisProcess(load_key_file(path, passphrase)[0])
+
+    monkeypatch.setattr("node.web.core.shift.open_privately", open_here)
 
 
 def new_code(units: Units, name: str = "phone") -> str:
@@ -196,6 +206,7 @@ def test_strangers_cannot_take_the_connections_of_devices(units: Units, station:
         assert "A. Karimov" in pair("pc", units.key("karimov")).get("/")
 
 
+@pytest.mark.usefixtures("_key_in_this_process")
 def test_device_gets_one_key_and_nothing_of_the_machine(units: Units, phone: Device, tmp_path: Path) -> None:
     (saved := tmp_path / "hamkor-saved" / "a.txt").parent.mkdir()
     saved.touch()
@@ -220,6 +231,7 @@ def test_unpairing_ends_the_key_process_and_the_threads(station: StationServer, 
     assert sorted(logged("phone")[2:]) == ["locked unpaired", "signed in", "unpaired by command"]
 
 
+@pytest.mark.usefixtures("_key_in_this_process")
 def test_removing_the_key_file_locks(units: Units, station: StationServer, tmp_path: Path) -> None:
     device = pair("pc", Path(shutil.copy(units.key("karimov"), tmp_path)))
     device.enter()
@@ -228,6 +240,7 @@ def test_removing_the_key_file_locks(units: Units, station: StationServer, tmp_p
     assert logged("pc")[-2:] == ["signed in", "locked revoked"]
 
 
+@pytest.mark.usefixtures("_key_in_this_process")
 def test_silence_locks_but_keeps_the_typing_and_what_was_signed(
     station: StationServer, phone: Device, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -248,6 +261,7 @@ def test_silence_locks_but_keeps_the_typing_and_what_was_signed(
     assert phone.send("/new/case", case) == address
 
 
+@pytest.mark.usefixtures("_key_in_this_process")
 def test_admin_sets_the_time_of_silence_while_the_station_runs(
     station: StationServer, phone: Device, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -262,6 +276,7 @@ def test_admin_sets_the_time_of_silence_while_the_station_runs(
     assert not phone.is_entered
 
 
+@pytest.mark.usefixtures("_key_in_this_process")
 def test_empty_sign_ins_are_not_counted(phone: Device) -> None:
     assert all(phone.enter("").status == 401 for _try in range(6))
     assert "wrong passphrase" not in logged("phone")
@@ -369,6 +384,7 @@ def test_garbage_writes_nothing_to_the_journal_and_the_last_address_is_served_ag
     assert len((station_folder() / "errors").read_text().splitlines()) == 1
 
 
+@pytest.mark.usefixtures("_key_in_this_process")
 def test_certificate_warns_from_sixty_days_before_it_expires(
     phone: Device, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
