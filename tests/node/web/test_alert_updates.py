@@ -5,22 +5,20 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.support.page_world import Units, Window, form_inputs, running_units, serving
+from tests.support.page_world import Units, Window, entered_window, form_inputs
 
 pytestmark = pytest.mark.live
 
 
 @pytest.fixture(scope="module")
-def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
-    with running_units(tmp_path_factory.mktemp("updates"), 1) as running:
-        yield running
+def units(tmp_path_factory: pytest.TempPathFactory) -> Units:
+    return Units(tmp_path_factory.mktemp("updates"), 1)
 
 
 @pytest.fixture(scope="module")
 def window(units: Units) -> Iterator[Window]:
-    with serving(units) as served:
-        served.window.enter()
-        yield served.window
+    with entered_window(units) as entered:
+        yield entered
 
 
 @pytest.mark.slow

@@ -12,7 +12,7 @@ import pytest
 from node.app.submission.readers import EVERY_AGENCY
 from node.app.tables.workbooks.writer import open_workbook_writer
 from protocol import list_limits
-from tests.support.page_world import Units, Window, running_units, serving
+from tests.support.page_world import Units, Window, running_units, serving, without_socket_table
 
 pytestmark = pytest.mark.live
 HEADER = "Дата;Область;Место;Вид;Вес, кг;ФИО;Прочее\n"
@@ -38,7 +38,7 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
 
 @pytest.fixture(scope="module")
 def window(units: Units) -> Iterator[Window]:
-    with serving(units) as served:
+    with without_socket_table(), serving(units) as served:
         served.window.enter()
         yield served.window
 

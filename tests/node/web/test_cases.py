@@ -9,7 +9,7 @@ from html import unescape
 import pytest
 
 from node.cli import main
-from tests.support.page_world import Units, Window, buttons, form_inputs, running_units, serving
+from tests.support.page_world import Units, Window, buttons, entered_window, form_inputs, running_units
 
 pytestmark = pytest.mark.live
 SEIZURE = ("add", "seizure", "region=UZ-SU")
@@ -25,9 +25,8 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
 
 @pytest.fixture(scope="module")
 def window(units: Units) -> Iterator[Window]:
-    with serving(units) as served:
-        served.window.enter()
-        yield served.window
+    with entered_window(units) as entered:
+        yield entered
 
 
 def text_of(html: str) -> str:
@@ -101,17 +100,6 @@ def test_closing_warns_of_what_is_open_and_keeps_the_outcome(units: Units, windo
     assert units.run("tosheva", "show", case[3:])["fields"]["status"] == "closed"
 
 
-@pytest.mark.parametrize("protection", [{":readers": "imt-4"}, {":tlp": "AMBER"}])
-def test_secret_case_leaves_no_trace_on_its_records(units: Units, window: Window, protection: dict[str, str]) -> None:
-    case = window.send("/new/case", {"title": "Burgut"} | protection, press=["Yes"] * (":readers" in protection))
-    record = units.write("karimov", "add", "person", "names=Lochin Bek")
-    window.send(f"{case}/add", {"words": record})
-    assert case[3:10] not in str(units.nodes["karimov"].ask("show", prefix=record, plain=True))
-    assert "Lochin Bek" in window.get(window.send("/purpose", {"why": "case 8, duty officer", ":back": case}))
-    assert re.search('class="handling">(SEALED|TLP:AMBER).*Lochin Bek', window.get(f"{case}/paper"), re.DOTALL)
-    assert "Lochin Bek" not in window.get(window.send(f"/r/{record}/case", {"leave": case[3:], ":back": case}))
-
-
 @pytest.mark.parametrize("relation", ["part_of", "includes"])
 def test_a_link_to_a_case_reads_the_same_whichever_end_wrote_it(units: Units, window: Window, relation: str) -> None:
     case, person = (
@@ -132,3 +120,17 @@ def test_marked_member_is_shown_only_for_a_purpose(units: Units, window: Window)
     assert not any("Qirgiy" in output for output in outputs(units, window, case))
     assert "Qirgiy" in window.get(window.send("/purpose", {"why": "case 9, duty officer", ":back": case}))
     assert re.search("TLP:AMBER.*Qirgiy", window.get(f"{case}/paper"), re.DOTALL)
+
+
+# Tests that seal a record come last, because each later screen takes longer for decrypting it.
+
+
+@pytest.mark.parametrize("protection", [{":readers": "imt-4"}, {":tlp": "AMBER"}])
+def test_secret_case_leaves_no_trace_on_its_records(units: Units, window: Window, protection: dict[str, str]) -> None:
+    case = window.send("/new/case", {"title": "Burgut"} | protection, press=["Yes"] * (":readers" in protection))
+    record = units.write("karimov", "add", "person", "names=Lochin Bek")
+    window.send(f"{case}/add", {"words": record})
+    assert case[3:10] not in str(units.nodes["karimov"].ask("show", prefix=record, plain=True))
+    assert "Lochin Bek" in window.get(window.send("/purpose", {"why": "case 8, duty officer", ":back": case}))
+    assert re.search('class="handling">(SEALED|TLP:AMBER).*Lochin Bek', window.get(f"{case}/paper"), re.DOTALL)
+    assert "Lochin Bek" not in window.get(window.send(f"/r/{record}/case", {"leave": case[3:], ":back": case}))

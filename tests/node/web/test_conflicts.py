@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from tests.support.page_world import Units, Window, running_units, serving
+from tests.support.page_world import Units, Window, entered_window
 
 pytestmark = pytest.mark.live
 ITEMS = ["geroin 2 kg kukun", "opiy 250 g kukun", "gashish 1 kg kukun"]
@@ -15,16 +15,16 @@ ITEMS = ["geroin 2 kg kukun", "opiy 250 g kukun", "gashish 1 kg kukun"]
 
 @pytest.fixture(scope="module")
 def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
-    with pytest.MonkeyPatch.context() as patch, running_units(tmp_path_factory.mktemp("page"), 1) as running:
-        patch.setenv("HOME", str(running.folder))
-        yield running
+    with pytest.MonkeyPatch.context() as patch:
+        stopped = Units(tmp_path_factory.mktemp("page"), 1)
+        patch.setenv("HOME", str(stopped.folder))
+        yield stopped
 
 
 @pytest.fixture(scope="module")
 def window(units: Units) -> Iterator[Window]:
-    with serving(units) as served:
-        served.window.enter()
-        yield served.window
+    with entered_window(units) as entered:
+        yield entered
 
 
 def hidden_input(page: str, name: str) -> str:

@@ -12,7 +12,7 @@ from python_calamine import CalamineWorkbook
 from node.app.analysis.periods import words_for_period_before
 from node.text.mass_column import mass_column
 from protocol import list_limits
-from tests.support.page_world import Units, Window, buttons, running_units, serving
+from tests.support.page_world import Units, Window, buttons, entered_window, running_units
 
 MARCH = "kind=month&first=20240301"
 
@@ -26,9 +26,8 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
 
 @pytest.fixture(scope="module")
 def window(units: Units) -> Iterator[Window]:
-    with serving(units) as served:
-        served.window.enter()
-        yield served.window
+    with entered_window(units) as entered:
+        yield entered
 
 
 def text_of(html: str, id_: str = "") -> str:
@@ -103,16 +102,6 @@ def test_file_paper_and_map_follow_the_figures(units: Units, window: Window) -> 
     assert "By team seizures amount before oct 2 1.111 kg 40 tablet 0.500 kg" in paper
 
 
-def test_file_says_that_it_counts_a_sealed_record_and_lacks_its_text(units: Units, window: Window) -> None:
-    seize(units, "2021-05-05", "heroin 9 g powder", "place=Burgut", "--to=imt-4", "--yes")
-    screen = window.get(window.send("/picture/export?kind=month&first=20210501", {"format": "csv"}))
-    path = max((units.folder / "hamkor-saved").glob("*.csv"), key=lambda path: path.stat().st_mtime_ns)
-    text = path.read_text("utf-8-sig")
-    assert "include sealed or marked records" in screen
-    assert text.startswith("These figures include sealed")
-    assert ("Total,1,9," in text, "Burgut" in text, path.stat().st_mode & 0o077) == (True, False, 0)
-
-
 @pytest.mark.parametrize(
     ("words", "before"),
     [
@@ -170,3 +159,16 @@ def test_wide_chart_draws_the_main_points_and_counts_the_rest(
     assert (len(drawn), "Phone:+998907770001" in drawn, ">+2<" in screen) == (3, True, True)
     assert "shown: 3 of 5" in screen
     assert window.get(f"{chart}?points=all").count("data-entity=") == 5
+
+
+# Tests that seal a record come last, because each later screen takes longer for decrypting it.
+
+
+def test_file_says_that_it_counts_a_sealed_record_and_lacks_its_text(units: Units, window: Window) -> None:
+    seize(units, "2021-05-05", "heroin 9 g powder", "place=Burgut", "--to=imt-4", "--yes")
+    screen = window.get(window.send("/picture/export?kind=month&first=20210501", {"format": "csv"}))
+    path = max((units.folder / "hamkor-saved").glob("*.csv"), key=lambda path: path.stat().st_mtime_ns)
+    text = path.read_text("utf-8-sig")
+    assert "include sealed or marked records" in screen
+    assert text.startswith("These figures include sealed")
+    assert ("Total,1,9," in text, "Burgut" in text, path.stat().st_mode & 0o077) == (True, False, 0)

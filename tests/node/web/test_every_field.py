@@ -8,7 +8,7 @@ import pytest
 
 from node.text.labels import LABELS, is_bookkeeping
 from protocol.schema import resolve, type_names, type_schema
-from tests.support.page_world import Units, Window, form_inputs, running_units, serving
+from tests.support.page_world import Units, Window, entered_window, form_inputs, running_units
 
 pytestmark = pytest.mark.live
 # Two answers for each field, by its name or else by its kind: one to write, and one to correct it with.
@@ -39,9 +39,8 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
 
 @pytest.fixture(scope="module")
 def window(units: Units) -> Iterator[Window]:
-    with serving(units) as served:
-        served.window.enter()
-        yield served.window
+    with entered_window(units) as entered:
+        yield entered
 
 
 @pytest.fixture(scope="module")

@@ -15,7 +15,7 @@ from node.system.clock import wall_ms
 from node.text.formatting import when
 from node.text.labels import time_text
 from tests.support.cluster import seeded, until
-from tests.support.page_world import Units, Window, buttons, form_inputs, running_units, serving
+from tests.support.page_world import Units, Window, buttons, entered_window, form_inputs, running_units, serving
 
 pytestmark = pytest.mark.live
 SEIZURE = {"seized_at": "14.03.2025 22:40", "place": "Termiz", "items": "geroin 2 kg kukun"}
@@ -35,9 +35,8 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
 
 @pytest.fixture(scope="module")
 def window(units: Units) -> Iterator[Window]:
-    with serving(units) as served:
-        served.window.enter()
-        yield served.window
+    with entered_window(units) as entered:
+        yield entered
 
 
 def show(units: Units, address: str) -> Any:
@@ -79,12 +78,6 @@ def test_exhibit_is_tied_to_a_seizure_from_the_menu(units: Units, window: Window
     fields = show(units, window.send("/new/evidence", {"record": seizure_id[:10], "object": "bag"}))["fields"]
     assert fields["record"] == seizure_id
     assert fields["exhibit_no"].startswith("imt-4/")
-
-
-def test_exhibit_of_a_sealed_seizure_is_sealed_for_the_same_readers(units: Units, window: Window) -> None:
-    seizure = show(units, window.send("/new/seizure", SEIZURE | {":readers": "oct"}, press=["Yes"]))
-    exhibit = show(units, window.send("/new/evidence", {"record": seizure["id"], "object": "bag"}, press=["Yes"]))
-    assert exhibit["sealed"]["readers"] == seizure["sealed"]["readers"]
 
 
 def test_operation_is_checked_and_told_which_other_it_overlaps(units: Units, window: Window) -> None:
@@ -200,12 +193,6 @@ def test_exhibit_far_lighter_than_its_seizure_is_questioned(window: Window) -> N
     window.send("/new/evidence", form, press=["Yes"])
 
 
-def test_form_finds_a_phone_beside_a_name_in_a_sealed_record(window: Window) -> None:
-    window.send("/new/intel", INTEL | {"narrative": "Call +998 93 765 43 21", ":readers": "oct"}, press=["Yes"])
-    line = {"name": "suspects", "text": "Norqobilov +998 93 765 43 21", "finished": "1"}
-    assert "1 intelligence report" in window.post("/new/seizure/line", line).json["html"]
-
-
 def test_next_steps_carry_a_seizure_along(units: Units, window: Window) -> None:
     seizure = window.send("/new/seizure", SEIZURE | {"vehicles": "30K923EN", "suspects": "Kim Oleg"})
     exhibit = show(units, window.send("/new/evidence", form_inputs(window.follow(f"{seizure}/new/evidence"))))["fields"]
@@ -228,18 +215,6 @@ def test_short_id_that_looks_like_a_plate_names_its_record(window: Window) -> No
     prefix = next(record[:digits] for record in records for digits in (7, 8) if plates(record[:digits]))
     reading = window.post("/new/evidence/line", {"name": "record", "text": prefix, "finished": "1"}).json["html"]
     assert "not known here" not in reading
-
-
-def test_next_step_from_a_sealed_seizure_is_sealed_and_leaves_no_draft(units: Units, window: Window) -> None:
-    seizure = window.send("/new/seizure", SEIZURE | {"vehicles": "50C505CC", ":readers": "oct"}, press=["Yes"])
-    form = form_inputs(window.follow(f"{seizure}/new/rfi")) | {"to": "oct"}
-    unsealed = {name: texts for name, texts in form.items() if name != ":sealed"}
-    window.post("/new/rfi/draft", unsealed)
-    assert not units.key("tosheva").with_suffix(".key.drafts").exists()
-    assert "would reveal it" in window.post("/new/rfi", unsealed).json["dialog"]
-    question = show(units, window.send("/new/rfi", form, press=["Yes"]))
-    assert question["sealed"]
-    assert "50C505CC" in question["fields"]["question"]
 
 
 def test_uncertified_key_is_told_before_it_fills_in_a_form(units: Units, tmp_path: Path) -> None:
@@ -325,3 +300,30 @@ def test_yesterdays_events_have_their_hour_unless_none_was_given(units: Units, w
     story = window.get(window.send("/find", {"words": "75K917MA"}))
     assert re.findall("<time>(.*?)</time>", story)[:2] == ["yesterday 23:47", yesterday]
     assert "<small>yesterday 23:47</small>" in window.get("/?all=1")
+
+
+# Tests that seal a record come last, because each later screen takes longer for decrypting it.
+
+
+def test_exhibit_of_a_sealed_seizure_is_sealed_for_the_same_readers(units: Units, window: Window) -> None:
+    seizure = show(units, window.send("/new/seizure", SEIZURE | {":readers": "oct"}, press=["Yes"]))
+    exhibit = show(units, window.send("/new/evidence", {"record": seizure["id"], "object": "bag"}, press=["Yes"]))
+    assert exhibit["sealed"]["readers"] == seizure["sealed"]["readers"]
+
+
+def test_form_finds_a_phone_beside_a_name_in_a_sealed_record(window: Window) -> None:
+    window.send("/new/intel", INTEL | {"narrative": "Call +998 93 765 43 21", ":readers": "oct"}, press=["Yes"])
+    line = {"name": "suspects", "text": "Norqobilov +998 93 765 43 21", "finished": "1"}
+    assert "1 intelligence report" in window.post("/new/seizure/line", line).json["html"]
+
+
+def test_next_step_from_a_sealed_seizure_is_sealed_and_leaves_no_draft(units: Units, window: Window) -> None:
+    seizure = window.send("/new/seizure", SEIZURE | {"vehicles": "50C505CC", ":readers": "oct"}, press=["Yes"])
+    form = form_inputs(window.follow(f"{seizure}/new/rfi")) | {"to": "oct"}
+    unsealed = {name: texts for name, texts in form.items() if name != ":sealed"}
+    window.post("/new/rfi/draft", unsealed)
+    assert not units.key("tosheva").with_suffix(".key.drafts").exists()
+    assert "would reveal it" in window.post("/new/rfi", unsealed).json["dialog"]
+    question = show(units, window.send("/new/rfi", form, press=["Yes"]))
+    assert question["sealed"]
+    assert "50C505CC" in question["fields"]["question"]

@@ -8,7 +8,7 @@ import pytest
 
 from node.app.stick import drives
 from tests.support.cluster import until
-from tests.support.page_world import Units, Window, running_units, serving, stop_node
+from tests.support.page_world import Units, Window, entered_window, running_units, stop_node
 
 pytestmark = pytest.mark.live
 
@@ -24,9 +24,8 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
 
 @pytest.fixture(scope="module")
 def window(units: Units) -> Iterator[Window]:
-    with serving(units) as served:
-        served.window.enter()
-        yield served.window
+    with entered_window(units) as entered:
+        yield entered
 
 
 def row_of_oct(window: Window) -> str:

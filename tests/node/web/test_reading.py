@@ -9,7 +9,7 @@ from html import unescape
 import pytest
 
 from node.cli import main
-from tests.support.page_world import Units, Window, running_units, serving
+from tests.support.page_world import Units, Window, entered_window, running_units
 
 pytestmark = pytest.mark.live
 
@@ -29,9 +29,8 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
 
 @pytest.fixture(scope="module")
 def window(units: Units) -> Iterator[Window]:
-    with serving(units) as served:
-        served.window.enter()
-        yield served.window
+    with entered_window(units) as entered:
+        yield entered
 
 
 def on_terminal(units: Units, *words: str) -> str:

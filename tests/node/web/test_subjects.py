@@ -12,7 +12,7 @@ from node.app.reading import all_matches
 from node.app.subjects.identity import is_unlikely_name, read_subject
 from node.client import connection
 from protocol import list_limits
-from tests.support.page_world import Units, Window, form_inputs, running_units, serving
+from tests.support.page_world import Units, Window, entered_window, form_inputs, running_units
 from tests.support.subject_screens import SEIZURE, part, search, verdict
 
 
@@ -25,9 +25,8 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
 
 @pytest.fixture(scope="module")
 def window(units: Units) -> Iterator[Window]:
-    with serving(units) as served:
-        served.window.enter()
-        yield served.window
+    with entered_window(units) as entered:
+        yield entered
 
 
 def caveats(screen: str) -> dict[str, str]:
@@ -114,19 +113,6 @@ def test_unknown_phone_says_so_and_fills_in_the_forms(window: Window) -> None:
     assert form_inputs(window.follow(f"{address}/new/seizure"))["phones"][0] == "+998935550011"
     assert form_inputs(window.follow(f"{address}/new/alert"))["targets"][0] == "+998935550011"
     assert "+998935550011" in form_inputs(window.follow(f"{address}/new/rfi"))["question"][0]
-
-
-@pytest.mark.live
-def test_sealed_and_marked_records_keep_their_protection(units: Units, window: Window) -> None:
-    window.send("/new/vehicle", {"plate": "75H001HA", "owner": "Lochin Bek", ":readers": "oct"}, press=["Yes"])
-    units.write("karimov", "add", "vehicle", "plate=75H001HA", "make=Burgut", "handling.tlp=AMBER")
-    address = window.send("/find", {"words": "75H001HA"})
-    screen = window.get(address)
-    assert ("Lochin Bek" in screen, "Burgut" in screen, "sealed" in part(screen, "hits")) == (True, False, True)
-    assert ":sealed" in form_inputs(window.follow(f"{address}/new/alert"))
-    screen = window.get(window.send("/purpose", {"why": "case 7, duty officer", ":back": address}))
-    assert "Burgut" in screen
-    assert "AMBER" in screen.partition('class="banner')[2][:40]
 
 
 @pytest.mark.live
@@ -239,10 +225,12 @@ def test_chart_keeps_an_alert_beyond_all_bounds(window: Window, courier: str, mo
 
 
 @pytest.mark.live
-def test_later_namesake_does_not_hide_a_person(units: Units, window: Window) -> None:
+def test_later_namesake_does_not_hide_a_person(units: Units, window: Window, monkeypatch: pytest.MonkeyPatch) -> None:
+    for limit in ("PAGE_EVENTS", "CHART_FIRST_MATCHES"):
+        monkeypatch.setattr(list_limits, limit, 2)
     own = {"suspects": ["Ergashev Olim 1960"], "vehicles": ["85A001AA"]}
     add_seizures(
-        units, [own, *({"suspects": ["Ergashev Olim 1999"], "vehicles": [f"85B{n}BB"]} for n in range(100, 122))]
+        units, [own, *({"suspects": ["Ergashev Olim 1999"], "vehicles": [f"85B{n}BB"]} for n in range(100, 104))]
     )
     assert "85A001AA" in part(search(window, "Ergashev Olim 1960"), "associates")
     assert "85A001AA" in window.get(window.send("/links", {"entity": "Person:Ergashev Olim 1960"}))
@@ -269,13 +257,16 @@ def test_ordinary_words_are_searched_as_a_name_only_if_their_table_has_it(
 
 
 @pytest.mark.live
-def test_a_plate_with_many_records_keeps_its_older_alert_and_facts(units: Units, window: Window) -> None:
+def test_a_plate_with_many_records_keeps_its_older_alert_and_facts(
+    units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(list_limits, "PAGE_EVENTS", 3)
     plate = "90Y900YY"
     units.write("karimov", "alert", "send", "--to=imt-4", f"--target={plate}", "Search the tanks")
     units.write("karimov", "add", "vehicle", f"plate={plate}", "make=Kamaz")
-    add_seizures(units, [{"vehicles": [plate], "suspects": [f"Aliyev Olim {year}"]} for year in range(1960, 1985)])
+    add_seizures(units, [{"vehicles": [plate], "suspects": [f"Aliyev Olim {year}"]} for year in range(1960, 1963)])
     screen = search(window, plate)
-    assert "shown: 25 of 27" in screen
+    assert "shown: 3 of 5" in screen
     assert "Search the tanks" in verdict(screen)
     assert "Kamaz" in part(screen, "facts")
 
@@ -300,3 +291,19 @@ def test_a_suspects_line_shows_a_declined_or_a_near_alert(units: Units, window: 
     for name, caveat in (("Щеглов Яков", "similar spelling"), ("Щеглов Захар", "matches «Щеглов»")):
         line = window.post("/new/seizure/line", {"name": "suspects", "text": name, "finished": "1"}).json["html"]
         assert re.search(f"вооружён.*{caveat}", unescape(line)), name
+
+
+# Tests that seal a record come last, because each later screen takes longer for decrypting it.
+
+
+@pytest.mark.live
+def test_sealed_and_marked_records_keep_their_protection(units: Units, window: Window) -> None:
+    window.send("/new/vehicle", {"plate": "75H001HA", "owner": "Lochin Bek", ":readers": "oct"}, press=["Yes"])
+    units.write("karimov", "add", "vehicle", "plate=75H001HA", "make=Burgut", "handling.tlp=AMBER")
+    address = window.send("/find", {"words": "75H001HA"})
+    screen = window.get(address)
+    assert ("Lochin Bek" in screen, "Burgut" in screen, "sealed" in part(screen, "hits")) == (True, False, True)
+    assert ":sealed" in form_inputs(window.follow(f"{address}/new/alert"))
+    screen = window.get(window.send("/purpose", {"why": "case 7, duty officer", ":back": address}))
+    assert "Burgut" in screen
+    assert "AMBER" in screen.partition('class="banner')[2][:40]

@@ -6,7 +6,7 @@ from html import unescape
 
 import pytest
 
-from tests.support.page_world import Units, Window, form_inputs, running_units, serving
+from tests.support.page_world import Units, Window, entered_window, form_inputs, running_units
 
 pytestmark = pytest.mark.live
 
@@ -20,9 +20,8 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
 
 @pytest.fixture(scope="module")
 def window(units: Units) -> Iterator[Window]:
-    with serving(units) as served:
-        served.window.enter()
-        yield served.window
+    with entered_window(units) as entered:
+        yield entered
 
 
 def waiting_ids(html: str) -> list[str]:
@@ -79,17 +78,6 @@ def test_acknowledged_alert_stays_in_the_summary_for_the_next_shift(units: Units
     assert f"standing-{alert[:7]}" in window.get("/handover")
     cancellation = units.write("karimov", "alert", "cancel", alert, "found")
     assert f"open-{cancellation[:7]}" in window.get("/handover").partition("cancellations not acknowledged")[2]
-
-
-def test_sealed_reply_leaves_only_a_pointer_in_plain(units: Units, window: Window) -> None:
-    question = units.write("karimov", "ask", "imt-4", "Who owns the lorry?")
-    assert f"/r/{question}/step/reply-sealed" in window.get(f"/r/{question}")
-    window.send(f"/r/{question}/step/reply", {"answer": "Our source does", "sealed": "1"}, press=["Yes"])
-    plain_steps = units.nodes["karimov"].ask("show", prefix=question, plain=True)["steps"]
-    [pointer] = [step["fields"]["answer"] for step in plain_steps if step["type"] == "reply"]
-    assert pointer.startswith("The answer is sealed")
-    assert units.run("karimov", "show", pointer.split()[-1])["fields"]["answer"] == "Our source does"
-    assert question[:7] not in waiting_ids(window.get("/"))
 
 
 def test_form_with_two_outcomes_is_refused_unless_it_names_one(units: Units, window: Window) -> None:
@@ -167,6 +155,20 @@ def test_exhibit_that_is_given_lighter_than_it_was_registered_is_flagged(units: 
     units.write("karimov", "evidence", "give", exhibit, "--to=lab", "--seal=A1", "--mass=60")
     for address in ("/custody", f"/r/{exhibit}", f"/r/{seizure}"):
         assert "the mass differs: last recorded 70 g, now 60 g" in window.get(address), address
+
+
+# Tests that seal a record come last, because each later screen takes longer for decrypting it.
+
+
+def test_sealed_reply_leaves_only_a_pointer_in_plain(units: Units, window: Window) -> None:
+    question = units.write("karimov", "ask", "imt-4", "Who owns the lorry?")
+    assert f"/r/{question}/step/reply-sealed" in window.get(f"/r/{question}")
+    window.send(f"/r/{question}/step/reply", {"answer": "Our source does", "sealed": "1"}, press=["Yes"])
+    plain_steps = units.nodes["karimov"].ask("show", prefix=question, plain=True)["steps"]
+    [pointer] = [step["fields"]["answer"] for step in plain_steps if step["type"] == "reply"]
+    assert pointer.startswith("The answer is sealed")
+    assert units.run("karimov", "show", pointer.split()[-1])["fields"]["answer"] == "Our source does"
+    assert question[:7] not in waiting_ids(window.get("/"))
 
 
 def test_a_handover_offers_units_and_officers_and_shares_a_sealed_exhibit(units: Units, window: Window) -> None:
