@@ -4,7 +4,7 @@ import contextlib
 import io
 import json
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -32,6 +32,15 @@ class Office:
     @property
     def nodes(self) -> list[Node]:
         return self.cluster.nodes
+
+    def start_with_short_pauses(self, nodes: Sequence[Node] | None = None) -> None:
+        """Start nodes, all by default, that pause less than real ones, and wait until they are linked."""
+        from tests.support.short_pauses import shorten_pauses  # not above: it loads the daemon's code
+
+        # The smaller key dials. If it started first, it would find nobody and wait a second.
+        for node in sorted(nodes or self.nodes, key=lambda node: node.key.public, reverse=True):
+            node.before = shorten_pauses
+            self.cluster.start([node])
 
     def run(self, at: int, *words: object, by: int | None = None, lang: str = "en") -> tuple[int, str, str]:
         """Exit status and what is printed on both streams, of a command at a node, signed by an officer."""

@@ -25,7 +25,7 @@ SECRET_PLACE = "Hidden yard 17"
 @pytest.fixture(scope="module")
 def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
     made = Office(tmp_path_factory.mktemp("consulted"))
-    made.cluster.start()
+    made.start_with_short_pauses()
     yield made
     made.cluster.stop()
 
@@ -42,13 +42,19 @@ def marked(office: Office) -> str:
 def readings(office: Office, at: int, about: str = "") -> list[dict[str, Any]]:
     """What `hamkor consultations` says, once nothing waits."""
 
+    rows: list[dict[str, Any]] = []
+
     def answer() -> tuple[int, dict[str, Any]]:
         status, out, _ = office.run(at, "consultations", *([about] if about else []), "--json")
         return status, json.loads(out)
 
+    def load_all_rows() -> bool:
+        status, found = answer()
+        rows[:] = found["rows"]
+        return status != NOT_ALL
+
     until(lambda: not answer()[1]["pending"], 20, "the journal is empty")
-    until(lambda: answer()[0] != NOT_ALL, 20, "the index has all")
-    rows: list[dict[str, Any]] = answer()[1]["rows"]
+    until(load_all_rows, 20, "the index has all")
     return rows
 
 
@@ -72,17 +78,15 @@ def test_one_marked_record_is_not_shown_without_a_purpose(office: Office, marked
     assert len(readings(office, 0, marked)) == before
 
 
-@pytest.mark.parametrize("words", MANY)
-def test_lists_show_that_a_marked_record_is_there_and_not_what_it_says(
-    office: Office, marked: str, words: tuple[str, ...]
-) -> None:
+def test_lists_show_that_a_marked_record_is_there_and_not_what_it_says(office: Office, marked: str) -> None:
     before = len(readings(office, 0, marked))
-    out = office.run(0, *words)[1]
-    assert SECRET_PLACE not in out
-    if words[0] != "conflicts":
-        assert marked[:7] in out
-        assert "AMBER" in out
-        assert "Open road" in out
+    for words in MANY:
+        out = office.run(0, *words)[1]
+        assert SECRET_PLACE not in out, words
+        if words[0] != "conflicts":
+            assert marked[:7] in out, words
+            assert "AMBER" in out, words
+            assert "Open road" in out, words
     assert len(readings(office, 0, marked)) == before
 
 
@@ -94,8 +98,9 @@ def test_with_a_purpose_it_is_shown_and_one_entry_says_who_read_it_and_why(
 ) -> None:
     monkeypatch.setenv("HAMKOR_KEY", str(office.keys[2]))  # whose it is proves nothing: anybody can name a file
     typed = [marked if word == "ID" else word for word in words]
+    rows = readings(office, 0, marked)
     for by in (None,) if words[0] == "log" else (None, 2):
-        before = len(readings(office, 0, marked))
+        before = len(rows)
         assert SECRET_PLACE in office.ok(0, *typed, "--why", f"case 7, {words[0]}", by=by)
         rows = readings(office, 0, marked)
         assert len(rows) == before + 1
@@ -135,14 +140,13 @@ def test_words_and_figures_of_marked_records_are_told_for_a_purpose_only(office:
     before = len(readings(office, 0, marked))
     status, out, err = office.run(0, "find", "hidden", "--format", "ids")
     assert (status, out, "left out of this answer: 1" in err) == (1, "", True)
-    open_, left_out = (office.json(0, "stats")[name] for name in ("rows", "marked_left_out"))
-    assert (open_[0]["count"], left_out) == (1, 1)
+    figures = office.json(0, "stats")
+    assert (figures["rows"][0]["count"], figures["marked_left_out"]) == (1, 1)
     assert len(readings(office, 0, marked)) == before
     assert office.json(0, "stats", "--why", "yearly")["rows"][0]["count"] == 2
     assert marked in office.ok(0, "find", "hidden", "--format", "ids", "--why", "only ids")
-    assert [row["why"] for row in readings(office, 0, marked)][: len(readings(office, 0, marked)) - before] == [
-        "only ids", "yearly",
-    ]  # fmt: skip
+    rows = readings(office, 0, marked)
+    assert [row["why"] for row in rows[: len(rows) - before]] == ["only ids", "yearly"]
 
 
 def test_watch_tells_what_comes_and_no_word_of_what_is_marked(office: Office, marked: str) -> None:
@@ -198,8 +202,9 @@ def test_boards_leave_content_out_until_a_purpose_is_given(office: Office) -> No
     office.ok(0, "rfi", "new", "--to", "unit-1", "Who owns the yard?", "--key", office.keys[0], by=0)
     question = office.write(0, "add", "rfi", "to=unit-1", "urgency=normal", "question=Who is the secret source?",
                             "handling.tlp=AMBER", by=0)  # fmt: skip
-    assert "Who owns the yard?" in office.ok(0, "rfi", "list")
-    assert "secret source" not in office.ok(0, "rfi", "list") + office.ok(0, "rfi", "list", "--json")
+    board = office.ok(0, "rfi", "list")
+    assert "Who owns the yard?" in board
+    assert "secret source" not in board + office.ok(0, "rfi", "list", "--json")
     assert "secret source" in office.ok(0, "rfi", "list", "--why", "duty")
     assert readings(office, 0, question)[0]["command"] == "rfi list"
 

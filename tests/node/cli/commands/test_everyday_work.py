@@ -31,7 +31,7 @@ pytestmark = pytest.mark.live
 @pytest.fixture(scope="module")
 def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
     made = Office(tmp_path_factory.mktemp("office"))
-    made.cluster.start()
+    made.start_with_short_pauses()
     yield made
     made.cluster.stop()
 
@@ -132,8 +132,8 @@ def test_another_agencys_amendment_is_a_proposal_until_it_is_accepted(office: Of
     declined = office.write(1, "amend", record, "concealment=qop", by=1)
     office.both(declined)
     office.both(office.write(0, "accept", record, "--decline", "not so", by=0))
-    assert office.json(1, "show", record)["proposals"] == []
-    assert office.json(1, "show", record)["fields"]["concealment"] == "zapas g‘ildirak"
+    shown = office.json(1, "show", record)
+    assert (shown["fields"]["concealment"], shown["proposals"]) == ("zapas g‘ildirak", [])
     assert "this is a proposal" in office.run(1, "amend", record, "place=x", by=1)[2]
 
 
@@ -245,8 +245,9 @@ def test_file_is_fetched_only_when_asked_resumed_after_a_cut_and_verified(office
 
 
 def test_files_of_one_name_and_unsafe_ones_all_come_and_one_that_cannot_be_written_ends_nothing(
-    office: Office, tmp_path: Path
+    office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr("node.app.records.attachments._POLL_S", 0.02)
     record = office.write(0, "add", "case", "title=Ikki kamera", by=0)
     for text, name, by in (("theirs", "1.jpg", 1), ("ours", "1.jpg", 0), ("evil", ".profile", 1), ("plan", "p.txt", 0)):
         (tmp_path / "file").write_text(text)
@@ -419,8 +420,9 @@ def test_operations_that_meet_are_told_to_both_and_absence_is_unknown_while_a_no
     assert "no known operation overlaps another; every node is heard from" in err
     until(lambda: office.run(1, "op", "list")[0] == 0, 20, "the operation is known to both")
     with office.apart():
-        assert "UNKNOWN whether other operations overlap these" in office.run(1, "op", "list")[2]
-        assert "node-0 last heard from 20" in office.run(1, "op", "list")[2]
+        err = office.run(1, "op", "list")[2]
+        assert "UNKNOWN whether other operations overlap these" in err
+        assert "node-0 last heard from 20" in err
         assert office.json(1, "op", "list")["answer"] == "unknown"
         office.ok(1, "op", "add", "--kind", "checkpoint", "--at", "38.43,67.96", *window, by=1)
     for at, other in ((0, "unit-1"), (1, "unit-0")):

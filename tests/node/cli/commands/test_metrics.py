@@ -25,7 +25,7 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
     """Three nodes, of which the last has never run, and a record."""
     made = Office(tmp_path_factory.mktemp("metrics"), 3)
     try:
-        made.cluster.start(made.nodes[:2])
+        made.start_with_short_pauses(made.nodes[:2])
         made.write(0, "add", "case", "title=Boysun", by=0)
         until(lambda: made.run(1, "find", "boysun")[0] == 0, 20, "the record arrives")
         yield made
@@ -98,7 +98,7 @@ def test_promtool_accepts_the_metrics(office: Office) -> None:
 
 @needs_promtool
 def test_each_rule_fires_for_its_fault_and_not_for_a_healthy_node(tmp_path: Path) -> None:
-    day, now = 86_400, "0+60x1600"  # a sample each minute; Prometheus's test clock starts at 0
+    day, now = 86_400, "0+600x160"  # a sample for each evaluation; Prometheus's test clock starts at 0
     healthy = {
         "up": 1, "healthy": 1, "metrics_timestamp_seconds": now, "peer_lag_seconds": 60, "peer_reachable": 1,
         "peer_unlinked": 0, "peer_last_contact_timestamp_seconds": now, "disk_free_bytes": 10**11, "store_bytes": 10,
@@ -117,23 +117,22 @@ def test_each_rule_fires_for_its_fault_and_not_for_a_healthy_node(tmp_path: Path
         ("HamkorDiskLow", {"store_bytes": 90}),
         ("HamkorClockWrong", {"clock_error_seconds": -900}),
     ]
-    tests = [
-        {
-            "interval": "1m",
-            "input_series": [
-                {"series": f"hamkor_{name}", "values": value if value == now else f"{value}+0x1600"}
-                for name, value in (healthy | changes).items()
-            ],
-            "promql_expr_test": [
-                {
-                    "expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
-                    "eval_time": "26h",
-                    "exp_samples": [{"labels": f'{{alertname="{alert}"}}', "value": 1}] if alert else [],
-                }
-            ],
-        }
-        for alert, changes in cases
+    series = [  # each case is a node of its own
+        {"series": f'hamkor_{name}{{instance="{number}"}}', "values": value if value == now else f"{value}+0x160"}
+        for number, (_alert, changes) in enumerate(cases)
+        for name, value in (healthy | changes).items()
     ]
+    firing = [
+        {"labels": f'{{alertname="{alert}", instance="{number}"}}', "value": 1}
+        for number, (alert, _changes) in enumerate(cases)
+        if alert
+    ]
+    query = {
+        "expr": 'count by (alertname, instance) (ALERTS{alertstate="firing"})',
+        "eval_time": "26h",
+        "exp_samples": firing,
+    }
+    tests = [{"interval": "10m", "input_series": series, "promql_expr_test": [query]}]
     file = tmp_path / "rules-test.yml"
     file.write_text(json.dumps({"rule_files": [str(RULES)], "evaluation_interval": "10m", "tests": tests}))
     promtool("check", "rules", RULES)

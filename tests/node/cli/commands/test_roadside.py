@@ -25,8 +25,7 @@ ANSWER = "Two men crossed in it on 16.12 at 04:10 (o'zi; ha). " * 3 + "Rustamov 
 @pytest.fixture(scope="module")
 def office(tmp_path_factory):
     made = Office(tmp_path_factory.mktemp("roadside"))
-    made.cluster.start()
-    until(lambda: all(node.status()["peers"] == 1 for node in made.nodes), HANGS_S, "linked")
+    made.start_with_short_pauses()
     yield made
     made.cluster.stop()
 
@@ -37,6 +36,7 @@ def sit(office, monkeypatch):
     monkeypatch.setattr(
         sending, "await_delivery", lambda node, id_, units, wait_s: await_delivery(node, id_, units, wait_s * 30)
     )
+    monkeypatch.setattr("node.client.delivery._POLL_S", 0.015)
     monkeypatch.setenv("COLUMNS", "80")
     monkeypatch.setenv("LINES", "40")
 
