@@ -5,12 +5,15 @@ import fcntl
 import os
 import pty
 import re
+import signal
 import struct
 import subprocess
 import sys
 import termios
 import time
 from collections.abc import Iterator
+from functools import partial
+from multiprocessing.connection import Connection
 from pathlib import Path
 from typing import ClassVar
 
@@ -21,7 +24,9 @@ from node.home.health import has_passphrase
 from node.system.accounts import machine_home
 from node.system.descriptors import wait_readable
 from protocol.card import Card, encode_card_file
-from tests.support.cluster import HANGS_S, until
+from tests.support.cluster import CHEAP, HANGS_S, until
+from tests.support.forked import Forked
+from tests.support.forked_terminal import take_terminal
 from tests.support.office import Office
 from tests.support.paths import ROOT
 from tests.support.ports import free_ports
@@ -34,7 +39,7 @@ TEXT = re.compile(r"BEGIN HAMKOR (\w+)\r\n.*?END HAMKOR \1", re.S)
 class Terminal:
     """Somebody who types one command, and answers what it asks."""
 
-    begun: ClassVar[list[subprocess.Popen]] = []  # in this test
+    begun: ClassVar[list[subprocess.Popen | Forked]] = []  # in this test
 
     def __init__(self, folder: Path, command: str) -> None:
         self._folder = folder
@@ -45,15 +50,18 @@ class Terminal:
         folder.mkdir(exist_ok=True)
         if machine_home() is not None:  # the package is installed here, and its node is none of ours
             (folder / ".hamkor").mkdir(exist_ok=True)
-        self._process = subprocess.Popen(
-            [sys.executable, "-m", "node.cli", *command.split()[1:]], stdin=theirs, stdout=theirs, stderr=theirs,
-            cwd=folder, env=env, start_new_session=True,
-        )  # fmt: skip
+        self._process = self._start(command.split()[1:], theirs, env)
         os.close(theirs)
         self.seen = ""
         self._read = 0
         self._decoder = codecs.getincrementaldecoder("utf-8")()  # a letter may come in two pieces
         Terminal.begun.append(self._process)
+
+    def _start(self, words: list[str], terminal: int, env: dict[str, str]) -> subprocess.Popen | Forked:
+        return subprocess.Popen(
+            [sys.executable, "-m", "node.cli", *words], stdin=terminal, stdout=terminal, stderr=terminal,
+            cwd=self._folder, env=env, start_new_session=True,
+        )  # fmt: skip
 
     def _look(self) -> None:
         self.seen += self._decoder.decode(os.read(self._ours, 1 << 16))
@@ -91,22 +99,33 @@ class Terminal:
 
     def stop(self) -> None:
         """End a node."""
-        self._process.terminate()
+        self._process.send_signal(signal.SIGTERM)
         self._process.wait(HANGS_S)
         os.close(self._ours)
+
+
+class QuickTerminal(Terminal):
+    """The same with a forked command and cheap keys, for tests of the questions."""
+
+    def _start(self, words: list[str], terminal: int, env: dict[str, str]) -> Forked:
+        with Connection(os.dup(terminal)) as passed:  # multiprocessing passes its descriptor to the child
+            return Forked(words, Path(os.devnull), partial(take_terminal, passed, self._folder, env, CHEAP))
 
 
 @pytest.fixture(autouse=True)
 def _no_command_outlives_its_test() -> Iterator[None]:
     yield
     while Terminal.begun:
-        with Terminal.begun.pop() as process:
-            process.kill()
+        process = Terminal.begun.pop()
+        process.kill()
+        process.wait()
 
 
-def founder(folder: Path, command: str, agency: str, port: int, network: tuple[str, ...] = ()) -> Terminal:
+def founder(
+    folder: Path, command: str, agency: str, port: int, network: tuple[str, ...] = (), kind: type[Terminal] = Terminal
+) -> Terminal:
     """Types `hamkor found`, and answers what it asks first."""
-    at = Terminal(folder, f"{command} --no-passphrase --kdf interactive --listen /ip4/0.0.0.0/tcp/{port}")
+    at = kind(folder, f"{command} --no-passphrase --kdf interactive --listen /ip4/0.0.0.0/tcp/{port}")
     at.answers("short name", agency)
     at.answers("full name", f"Agency {agency.upper()}")
     if network:
@@ -243,7 +262,7 @@ def test_a_team_that_pays_for_each_megabyte_is_set_to_one_link(tmp_path: Path) -
     first = office.nodes[0]
     first.home.card_path.write_bytes(encode_card_file(Card("node", first.key.public, first.name, "mia"), first.key))
     office.ok(0, "invite", "-o", tmp_path / "invitation")
-    team = Terminal(tmp_path / "team", "hamkor setup ../invitation --agency mia --name Node-0 --unit v")
+    team = QuickTerminal(tmp_path / "team", "hamkor setup ../invitation --agency mia --name Node-0 --unit v")
     team.answers("the same words?", "y")
     team.reads("mia has a certified node called node-0 already")
     team.answers("node called? >", "v")
@@ -256,7 +275,7 @@ def test_a_team_that_pays_for_each_megabyte_is_set_to_one_link(tmp_path: Path) -
 
 def test_founder_is_asked_everything_before_the_others_are_called(tmp_path: Path) -> None:
     plan = "--agency mia --title M --network n --count 2 --name hq --unit hq --kdf interactive"
-    first = Terminal(tmp_path, f"hamkor found {plan} --listen /ip4/127.0.0.1/tcp/{free_ports(1)[0]}")
+    first = QuickTerminal(tmp_path, f"hamkor found {plan} --listen /ip4/127.0.0.1/tcp/{free_ports(1)[0]}")
     first.answers("[1] >", "")
     first.answers("start unattended, without a passphrase? [y/N]", "")
     for question in ("passphrase for M", "Repeat the passphrase", "passphrase for node hq", "Repeat the passphrase"):
@@ -267,7 +286,7 @@ def test_founder_is_asked_everything_before_the_others_are_called(tmp_path: Path
 
 
 def test_short_passphrase_gets_a_warning_in_time_to_choose_another(tmp_path: Path) -> None:
-    founder = Terminal(tmp_path, "hamkor agency new mia --title M --key mia.key --kdf interactive")
+    founder = QuickTerminal(tmp_path, "hamkor agency new mia --title M --key mia.key --kdf interactive")
     founder.answers("Choose a passphrase", "short")
     founder.reads("This passphrase is short")
     founder.answers("Repeat the passphrase", "")
@@ -280,13 +299,13 @@ def test_short_passphrase_gets_a_warning_in_time_to_choose_another(tmp_path: Pat
 
 def test_founder_is_asked_again_after_wrong_words_or_an_invalid_short_name(tmp_path: Path) -> None:
     host_port, guest_port = free_ports(2)
-    host = founder(tmp_path / "mia", "hamkor found", "mia", host_port, ("Uzbekistan", "2"))
+    host = founder(tmp_path / "mia", "hamkor found", "mia", host_port, ("Uzbekistan", "2"), QuickTerminal)
     host.reads("hamkor found")
     host.reads("\r\n")
     words = CODE.search(host.seen)[1]
     mistyped = ("b" if words[0] != "b" else "d") + words[1:]
     options = f"--no-passphrase --kdf interactive --listen 127.0.0.1:{guest_port}"
-    guest = Terminal(tmp_path / "scc", f"hamkor found 127.0.0.1:{host_port} {mistyped} {options}")
+    guest = QuickTerminal(tmp_path / "scc", f"hamkor found 127.0.0.1:{host_port} {mistyped} {options}")
     guest.answers("words again", words)
     guest.answers("short name", "Customs")
     guest.reads("small Latin letters")
