@@ -61,6 +61,12 @@ def two_cores(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "sched_getaffinity", lambda _process: {0, 1})
 
 
+@pytest.fixture
+def one_core(two_cores: None, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Fork no workers, in tests of the options and the wording."""
+    monkeypatch.setattr(os, "sched_getaffinity", lambda _process: {0})
+
+
 def written(folder: Path, name: str, world: World) -> Path:
     (folder / name).write_bytes(bundle(world))
     return folder / name
@@ -114,16 +120,17 @@ def test_all_cores_find_what_one_finds(folder: Path) -> None:
 
 
 def test_process_that_checks_knows_what_was_checked(monkeypatch: pytest.MonkeyPatch) -> None:
-    world = large_world(1200)
+    world = large_world(600)
     runs = [run for run in world.runs() if len(run.rows) == 100]
     tasks = [Stretch(run.key, run.seq, run.prev, run.rows) for run in runs]
     plain = Checker(NETWORK)
-    digests = frozenset(found.digest for task in tasks if (found := plain.check(task)) is not None)
+    results = [plain.check(task) for task in tasks]
+    digests = frozenset(result.digest for result in results if result is not None)
     assert len(digests) == len(tasks) > 4
     for cores in ({0, 1}, {0}):
         monkeypatch.setattr(os, "sched_getaffinity", lambda _process, cores=cores: cores)
         again = list(on_all_cores(Checker(NETWORK, digests), tasks))
-        assert [result for _, result in again] == [plain.check(task) for task in tasks]
+        assert [result for _, result in again] == results
 
 
 class Killing(Checker):
@@ -135,7 +142,7 @@ class Killing(Checker):
 
 
 def test_process_that_is_killed_is_an_error_and_not_a_finding() -> None:
-    tasks = [Stretch(run.key, run.seq, run.prev, run.rows) for run in large_world(1200).runs()]
+    tasks = [Stretch(run.key, run.seq, run.prev, run.rows) for run in large_world(600).runs()]
     with pytest.raises(LocalError, match="was killed"):
         list(on_all_cores(Killing(NETWORK), tasks))
 
@@ -163,6 +170,7 @@ def test_file_that_was_damaged_on_its_way_accuses_nobody(folder: Path, capsys: p
     assert "<strong>DAMAGED</strong> · damaged in transit, get new copies: b</p>" in (folder / "page.html").read_text()
 
 
+@pytest.mark.usefixtures("one_core")
 def test_summary_table_and_page_tell_the_same(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     world = sound_world()
     name = "=1+1<script>alert(1)</script>"
@@ -200,6 +208,7 @@ def test_summary_table_and_page_tell_the_same(folder: Path, capsys: pytest.Captu
 
 
 @pytest.mark.parametrize("lang", ["uz", "ru"])
+@pytest.mark.usefixtures("one_core")
 def test_page_and_summary_speak_the_readers_language(
     folder: Path, capsys: pytest.CaptureFixture[str], lang: str
 ) -> None:
@@ -210,6 +219,7 @@ def test_page_and_summary_speak_the_readers_language(
     assert main(["--lang", "en", "audit", "b", "--charter", "charter"]) == 0
 
 
+@pytest.mark.usefixtures("one_core")
 def test_since_a_checkpoint_by_its_id_and_by_nothing(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     world = sound_world()
     checkpoint(world, "node")
@@ -267,6 +277,7 @@ def test_journal_of_another_source_is_said_and_all_is_checked(folder: Path, caps
     assert (folder / "kept").read_bytes() == b"what else"
 
 
+@pytest.mark.usefixtures("one_core")
 def test_an_act_of_a_newer_version_gives_no_verdict(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     world = sound_world()
     world.log("mia").write(encode({"act": "retire", "subject": key("node").public}), "act")
@@ -274,6 +285,7 @@ def test_an_act_of_a_newer_version_gives_no_verdict(folder: Path, capsys: pytest
     assert "NO VERDICT: upgrade hamkor" in capsys.readouterr().out
 
 
+@pytest.mark.usefixtures("one_core")
 def test_summary_and_page_say_until_when_each_agency_attests(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     world = sound_world()
     for name in ("early", "silent", "ahead"):

@@ -27,15 +27,14 @@ QUESTIONS = ("find since:2000", "stats", f"consultations {PLATE}", "erased --all
 
 
 @pytest.fixture(scope="module")
-def written(tmp_path_factory):
+def written(town_folder):
     """A home with records in every state, a copy of it with its index, and a bundle. No test changes them."""
-    folder, town = tmp_path_factory.mktemp("auditor"), Town()
+    folder, town = town_folder, Town()
 
     def write(line, by="Karimov", at="mia-hq"):
         return town.json(line, by, at)["ids"][0]
 
     with chdir(folder):
-        town.found()
         ids = SimpleNamespace(folder=folder)
         ids.vehicle = write(f"add vehicle plate={PLATE} handling.tlp=AMBER --yes")
         ids.alert = write(f"alert send --to=imt-4 --yes Stop {PLATE}, tel. {PHONE}")
@@ -76,6 +75,14 @@ def ids(written, tmp_path, monkeypatch):
         shutil.copy(written.folder / name, tmp_path)
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     monkeypatch.chdir(tmp_path)
+    return written
+
+
+@pytest.fixture
+def shared_ids(written, monkeypatch):
+    """The original copy and one cache of it, for the tests that only ask questions."""
+    monkeypatch.setenv("XDG_CACHE_HOME", str(written.folder / "cache"))
+    monkeypatch.chdir(written.folder)
     return written
 
 
@@ -348,9 +355,9 @@ def test_change_to_any_table_of_an_index_is_found(ids):
 # -- the three questions ------------------------------------------------------------------------------
 
 
-def test_who_knew_lists_writers_readers_and_acknowledgements(ids):
+def test_who_knew_lists_writers_readers_and_acknowledgements(shared_ids):
     answer = ask(f"consultations --about '{PLATE[:2]} {PLATE[2:].lower()}' --why 'audit 7'")
-    assert [record["id"] for record in answer["records"]] == [ids.vehicle, ids.alert]
+    assert [record["id"] for record in answer["records"]] == [shared_ids.vehicle, shared_ids.alert]
     events = [(event["what"], event["who"]["name"]) for event in answer["events"] if event["who"]]
     expected = [("wrote", "Karimov")] * 2 + [("read", "Saidov"), ("wrote", "Saidov"), ("acknowledged", "Aliyev")]
     assert events == expected
@@ -360,26 +367,30 @@ def test_who_knew_lists_writers_readers_and_acknowledgements(ids):
     assert (page["events"], page["total"], page["cursor"]) == (answer["events"][1:3], answer["total"], 3)
 
 
-def test_who_knew_says_what_it_cannot_know(ids):
+def test_who_knew_says_what_it_cannot_know(shared_ids):
     status, out, err = run(f"consultations {PHONE}")
-    assert (status, ids.alert[:7] in out, ids.vehicle[:7] in out) == (0, True, False)
+    assert (status, shared_ids.alert[:7] in out, shared_ids.vehicle[:7] in out) == (0, True, False)
     assert "marked records left out of this answer: 1" in err
     assert "leaves no trace" in err
     assert "--why" in run("consultations 01A999BC")[2]
     assert [run(f"consultations 01A999BC {more}")[0] for more in ("", "--why 'audit 7'")] == [2, 1]
 
 
-def test_who_knew_takes_a_name_or_a_record(ids):
-    assert ids.seizure in [record["id"] for record in ask("consultations --about Олим Рахимов")["records"]]
+def test_who_knew_takes_a_name_or_a_record(shared_ids):
+    assert shared_ids.seizure in [record["id"] for record in ask("consultations --about Олим Рахимов")["records"]]
     assert not ask("consultations --about Rahimov Anvar --why 'audit 7'")["records"], "these are two people"
-    assert [record["id"] for record in ask(f"consultations --about {ids.comment[:8]}")["records"]] == [ids.alert]
-    assert ask(f"consultations --about {ids.vehicle}")["marked_left_out"] == 0, "the only marked record is listed"
+    assert [record["id"] for record in ask(f"consultations --about {shared_ids.comment[:8]}")["records"]] == [
+        shared_ids.alert
+    ]
+    assert ask(f"consultations --about {shared_ids.vehicle}")["marked_left_out"] == 0, (
+        "the only marked record is listed"
+    )
     assert "events" not in ask("consultations Saidov"), "a bare officer keeps its meaning"
 
 
-def test_log_of_a_period_has_what_an_officer_wrote_and_read(ids):
+def test_log_of_a_period_has_what_an_officer_wrote_and_read(shared_ids):
     answer = ask("log --key Saidov --since 1d")
-    assert [entry["id"] for entry in answer["entries"]] == [ids.comment]
+    assert [entry["id"] for entry in answer["entries"]] == [shared_ids.comment]
     assert [reading["why"] for reading in answer["readings"]["pending"]] == ["private interest"]
     assert run("log --key Karimov --since 2026-03 --until 2026-03")[0] == 1, "the seizure only happened in March"
     assert "total" not in ask("log --key Karimov --since 2"), "a number is a cursor"
@@ -387,20 +398,20 @@ def test_log_of_a_period_has_what_an_officer_wrote_and_read(ids):
     assert (page["entries"], page["total"]) == (whole["entries"][3:5], len(whole["entries"]))
 
 
-def test_erased_lists_what_was_removed_by_whom_and_why(ids):
+def test_erased_lists_what_was_removed_by_whom_and_why(shared_ids):
     def summarize(line):
         return {row["id"]: (row["status"], *(by["reason"] for by in row["by"])) for row in ask(line)["rows"]}
 
-    erased = {ids.erased: ("erased", "unfounded", "unfounded"), ids.closed: ("closed", "unfounded")}
+    erased = {shared_ids.erased: ("erased", "unfounded", "unfounded"), shared_ids.closed: ("closed", "unfounded")}
     assert summarize("erased") == erased
-    others = {ids.retracted: ("retracted", "typed twice"), ids.void: ("void", "stolen")}
-    steps = {ids.withdrawn: ("retracted", "not true"), ids.detached: ("retracted", "wrong file")}
+    others = {shared_ids.retracted: ("retracted", "typed twice"), shared_ids.void: ("void", "stolen")}
+    steps = {shared_ids.withdrawn: ("retracted", "not true"), shared_ids.detached: ("retracted", "wrong file")}
     assert summarize("erased --all") == erased | others | steps
     assert run("erased --all --until 2020")[0] == 1
     assert "shown: 1 of 6; more: --since-cursor 1" in run("erased --all --limit 1")[2]
 
 
-def test_word_that_is_not_understood_is_refused(ids):
+def test_word_that_is_not_understood_is_refused(shared_ids):
     lines = [
         "consultations nobody-here",
         "consultations fffffff",
