@@ -109,17 +109,17 @@ def find_later_alerts(ledger: Ledger, index: AlertSource, alert: Document) -> li
     later_alerts = follow_chain(ledger, index, alert.record, alert.agency)
     if relation_of(alert) == "updates":
         # Whoever cancels an earlier alert of a chain means its updates too.
-        reached_ids = set[bytes]()
-        for earlier_id in reversed(_list_ancestors(ledger, index, alert)):
-            following = [] if earlier_id in reached_ids else follow_chain(ledger, index, earlier_id, alert.agency)
-            reached_ids.update(later.document.record for later in following if later.is_binding)
-            later_alerts += [
-                later
-                for later in following
-                if relation_of(later.document) == "cancels" and later.document.time_ms >= alert.time_ms
-            ]
-    distinct = {later.document.record: later for later in later_alerts}.values()
-    return sorted(distinct, key=lambda later: rank(later.is_binding, later.order_ms, later.document.record))
+        following = _follow_in_rounds(ledger, index, _list_ancestors(ledger, index, alert), alert.agency, left_out=b"")
+        later_alerts += [
+            later
+            for later in following
+            if relation_of(later.document) == "cancels" and later.document.time_ms >= alert.time_ms
+        ]
+    later_alerts.sort(key=lambda later: rank(later.is_binding, later.order_ms, later.document.record))
+    distinct: dict[bytes, LaterAlert] = {}
+    for later in later_alerts:
+        distinct.setdefault(later.document.record, later)
+    return list(distinct.values())
 
 
 def rank(is_binding: bool, order_ms: int, record: bytes) -> tuple[bool, int, bytes]:  # noqa: FBT001  # a sort key
@@ -129,20 +129,35 @@ def rank(is_binding: bool, order_ms: int, record: bytes) -> tuple[bool, int, byt
 
 def follow_chain(ledger: Ledger, index: AlertSource, record: bytes, agency: str) -> list[LaterAlert]:
     """Return the alerts that cancel or update the alert `record` of `agency`, directly or through its updates."""
-    later_alerts: dict[bytes, LaterAlert] = {}
-    chain = [(record, 0)]
-    for current_id, since_ms in chain:
-        linking_ids = [source for source, relation in index.links_to(current_id) if relation in _RELATIONS.values()]
-        for later in load_alerts(ledger, index, linking_ids):
-            is_new = later.record != record and later.record not in later_alerts
-            if not is_new or later.retracted is not None or current_id not in earlier_alerts(later):
+    return _follow_in_rounds(ledger, index, [record], agency, left_out=record)
+
+
+def _follow_in_rounds(
+    ledger: Ledger, index: AlertSource, first_ids: Iterable[bytes], agency: str, *, left_out: bytes
+) -> list[LaterAlert]:
+    """Return the alerts that name one of `first_ids`, then those that name one of them that is of `agency`, and so on.
+
+    Each comes after the alerts of the round before that it names, whatever its clock says.
+    """
+    later_alerts: list[LaterAlert] = []
+    seen_ids = {left_out}
+    last_round = dict.fromkeys(first_ids, 0)  # id -> its time in this order
+    while last_round:
+        links = (link for earlier_id in last_round for link in index.links_to(earlier_id))
+        linking_ids = {source for source, relation in links if relation in _RELATIONS.values()}
+        this_round: dict[bytes, int] = {}
+        for later in load_alerts(ledger, index, sorted(linking_ids - seen_ids)):
+            named_times_ms = [last_round[named] for named in earlier_alerts(later) if named in last_round]
+            if later.retracted is not None or not named_times_ms:
                 continue
-            order_ms = max(later.time_ms, since_ms + 1)  # it comes after the alert that it names, whatever its clock
+            order_ms = max(later.time_ms, max(named_times_ms) + 1)
             is_binding = later.agency == agency
-            later_alerts[later.record] = LaterAlert(later, is_binding, order_ms)
+            seen_ids.add(later.record)
+            later_alerts.append(LaterAlert(later, is_binding, order_ms))
             if is_binding:
-                chain.append((later.record, order_ms))
-    return list(later_alerts.values())
+                this_round[later.record] = order_ms
+        last_round = this_round
+    return later_alerts
 
 
 def relation_of(alert: Document) -> str:

@@ -70,21 +70,30 @@ export const receiptsOwed = (documents, key, standing) => documents.filter((one)
   ["alert", "rfi", "sop"].includes(one.type) && listOf(one.field("to")).includes(unitOf(standing)) &&
   !one.steps.some(({ step, author }) => step === "receipt" && author.key === key && unitOf(author) === unitOf(standing))).map(({ id }) => id);
 
-/** The ids of the alerts that end an alert, ascending. */
-export function endersOf(alert, documents) {
+/** The alerts that end an alert, each with its adjusted time. A cancellation may come twice. */
+function timedEndersOf(alert, documents) {
   const alerts = documents.filter(({ type }) => type === "alert");
   const names = (later, one) => later.links(RELATIONS[later.field("kind")]).some(([to, by]) => to === one.id && by === later.originator);
-  const reached = (start, next) => {
-    const found = new Set([start]);
-    for (const one of found) for (const other of next(one)) found.add(other);
-    return [...found].slice(1);
+  const own = alerts.filter((later) => !later.isGone && later.originator === alert.originator && !later.isRetracted);
+  const inRounds = (first, candidates) => {
+    const found = [];
+    for (let round = first.map((one) => [one, 0]); round.length > 0; found.push(...round)) {
+      const before = round;
+      round = candidates.filter((later) => !found.some(([one]) => one === later)).flatMap((later) => {
+        const times = before.filter(([one]) => names(later, one)).map(([, time]) => time);
+        return times.length ? [[later, Math.max(later.written, Math.max(...times) + 1)]] : [];
+      });
+    }
+    return found;
   };
-  const after = (start) => reached(start, (one) =>
-    alerts.filter((later) => !later.isGone && later.originator === alert.originator && !later.isRetracted && names(later, one)));
-  const before = alert.field("kind") === "update" ? reached(alert, (later) => alerts.filter((one) => names(later, one))) : [];
-  const cancellations = before.flatMap(after).filter((one) => one.field("kind") === "cancel" && one.written >= alert.written);
-  return [...new Set([...after(alert), ...cancellations])].map(({ id }) => id).sort();
+  const earlier = new Set(alert.field("kind") === "update" ? [alert] : []);
+  for (const later of earlier) for (const one of alerts.filter((other) => names(later, other))) earlier.add(one);
+  const cancellations = inRounds([...earlier].slice(1), own).filter(([one]) => one.field("kind") === "cancel" && one.written >= alert.written);
+  return [...inRounds([alert], own.filter((one) => one !== alert)), ...cancellations];
 }
+
+/** The ids of the alerts that end an alert, ascending. */
+export const endersOf = (alert, documents) => [...new Set(timedEndersOf(alert, documents).map(([{ id }]) => id))].sort();
 
 /** The ends with this cause that hold on a plain alert. */
 function endsOf(alert, cause, ledger) {
@@ -108,7 +117,7 @@ export function causeOf(alert, documents, ledger) {
         return isCancelled(earlier, Math.max(since, isBound ? 0 : one.written));
       }));
   if (isCancelled(alert, 0)) return "cancelled";
-  const latest = documents.filter(({ id }) => endersOf(alert, documents).includes(id)).sort((a, b) => a.written - b.written).at(-1);
+  const [latest] = timedEndersOf(alert, documents).sort(([a, timeA], [b, timeB]) => timeB - timeA || (a.id < b.id ? -1 : 1))[0] ?? [];
   if (latest) return latest.field("kind") === "cancel" ? "cancelled" : "replaced";
   return endsOf(alert, "replaced", ledger).length ? "replaced" : "";
 }

@@ -195,6 +195,19 @@ def _make_condition_cases() -> Iterator[Case]:
     name = "a give is compared with its unit's latest take"
     yield story.expect(name, "mia-hq", differing=[lighter, resealed], changed=[changed])
 
+    story = _CustodyStory()
+    lost = story.give(_POLICE, "scc-hq")
+    story.take(_CUSTOMS, lost, seal_no="")
+    yield story.expect("a take without the seal differs", "scc-hq", differing=[lost])
+    story.take(_CENTRE, story.give(_CUSTOMS, "ncdc-hq"))
+    yield story.expect("a give may state a seal where none was recorded", "ncdc-hq", differing=[lost])
+
+    story = _CustodyStory()
+    unsealed = story.give(_POLICE, "scc-hq", seal_no="")
+    story.take(_CUSTOMS, unsealed)
+    name = "a give without the recorded seal differs, and so does a take that states one again"
+    yield story.expect(name, "scc-hq", differing=[unsealed], changed=[unsealed])
+
 
 def _make_correction_cases() -> Iterator[Case]:
     """Yield cases about which corrections came before a handover."""

@@ -273,6 +273,49 @@ def _make_cancellation_cases() -> Iterator[Case]:
     story.step(_ASKER, middle, "retract", reason="a mistake")
     yield story.ending_case("a cancellation of any earlier alert ends an update", {last: [cancel]})
 
+    story = _WorkflowStory().at(1)
+    foreign = story.alert()
+    update = story.at(2).alert("update", foreign, who=_OFFICER)
+    cancel = story.at(3).alert("cancel", foreign, who=_OFFICER)
+    ends = {foreign: [], update: [cancel]}
+    yield story.ending_case("who cancels another agency's alert ends only their own update of it", ends)
+
+
+def _make_cause_order_cases() -> Iterator[Case]:
+    """Yield cases about which of several later alerts gives the cause."""
+    fast, slow = "mia/mia-north officer", "mia/mia-south officer"
+
+    def begin() -> _WorkflowStory:
+        story = _WorkflowStory().at(1)
+        for who in (_ASKER, fast, slow):  # or a certificate would bear its officer's wrong date
+            story.ensure_certified(who)
+        return story
+
+    story = begin()
+    first = story.at(9).alert(who=fast)
+    story.at(2).alert("cancel", first)
+    story.at(3).alert("update", first)
+    second = story.at(9).alert(who=fast)
+    story.at(4).alert("update", second)
+    story.at(5).alert("cancel", second)
+    causes = {first: "replaced", second: "cancelled"}
+    yield story.cause_case("an alert's own time does not order those that name it", causes)
+
+    story = begin()
+    first = story.alert()
+    early, late = story.at(3).alert("update", first), story.at(9).alert("update", first, who=fast)
+    cancel = story.at(2).alert("cancel", early, who=slow)
+    story.step(slow, cancel, "link", to=late.hex(), relation="cancels")
+    yield story.cause_case("a cancellation is later than all the updates that it names", {first: "cancelled"})
+    story.step(slow, cancel, "link", to=first.hex(), relation="cancels")
+    yield story.cause_case("one that names the alert itself keeps its time", {first: "replaced"})
+
+    story = begin()
+    first = story.alert()
+    update, cancel = story.at(2).alert("update", first, who=fast), story.alert("cancel", first, who=slow)
+    cause = "replaced" if update < cancel else "cancelled"
+    yield story.cause_case("of equal times the smallest id gives the cause", {first: cause})
+
 
 def _make_end_cases() -> Iterator[Case]:
     """Yield cases about the step that ends an alert."""
@@ -430,6 +473,7 @@ def make_workflow_vectors() -> tuple[str, list[Case], list[Case]]:
         *_make_amended_alert_cases(),
         *_make_amended_request_cases(),
         *_make_cancellation_cases(),
+        *_make_cause_order_cases(),
         *_make_end_cases(),
         *_make_abandoned_alert_cases(),
         *_make_review_cases(),
