@@ -27,6 +27,11 @@ _ANNOTATIONS: Final = frozenset(
         "happened",
         "ends",
         "review_months",
+        "holds",
+        "tie",
+        "matched",
+        "never_matched",
+        "looked_up",
     }
 )
 

@@ -7,10 +7,9 @@ from keys.errors import UsageError
 from ledger.hits.forms import find_numbers, read_selectors, unique_selectors
 from ledger.hits.keeping import NamedSelectors
 from protocol.codec import Value
+from protocol.field_meanings import field_meanings, is_never_matched, list_field_texts, texts_holding
 from protocol.hit import Selector
 
-_NUMBER_FIELDS: Final = ("plate", "vehicles", "vin", "msisdn", "phones", "imei", "imsi")
-_PHRASE_FIELDS: Final = ("persons", "suspects", "targets")  # typed freely: "white Nexia 01A777BC"
 _MARKED: Final = "marked "
 
 
@@ -30,12 +29,12 @@ class RecordVersion(NamedTuple):
 
 
 def read_record(type_name: str, fields: Mapping[str, Value]) -> RecordSelectors:
-    """Read those fields of a record that are meant for plates, phones, numbers and persons.
+    """Read those fields of a record that its schema declares as `matched`.
 
     Free text is ignored, because it may name a source. Witnesses and victims yield no selectors.
     """
     selectors, unread = list[Selector](), list[str]()
-    if type_name != "person" or fields.get("role") not in ("witness", "victim"):
+    if not is_never_matched(type_name, fields):
         for text in _list_values(type_name, fields):
             try:
                 text_selectors = read_selectors(text)
@@ -67,17 +66,11 @@ def mark_of_reason(why: str) -> str:
 
 
 def _list_values(type_name: str, fields: Mapping[str, Value]) -> Iterator[str]:
-    for name in (*_NUMBER_FIELDS, *(("number",) if type_name == "document" else ())):
-        yield from _list_texts(fields.get(name))
-    birth_year = "".join(_list_texts(fields.get("date_of_birth")))[:4]
-    for person_name in (*_list_texts(fields.get("names")), *_list_texts(fields.get("aliases"))):
-        yield person_name if birth_year in person_name else f"{person_name} {birth_year}"
-    for name in _PHRASE_FIELDS:
-        yield from _list_texts(fields.get(name))
-
-
-def _list_texts(field_value: Value) -> list[str]:
-    """Return the strings in a field's value, which may be a list. A map stands for its "name"."""
-    elements = field_value if isinstance(field_value, list) else [field_value]
-    candidates = (element.get("name") if isinstance(element, dict) else element for element in elements)
-    return [text for text in candidates if isinstance(text, str)]
+    birth_year = "".join(list_field_texts(fields.get("date_of_birth")))[:4]
+    for field, text in texts_holding(fields, "plate", "phone", "number", "own_name", "person", "target"):
+        # In a type that is unknown here, a field called `number` may count anything.
+        is_doubtful = field.kind == "number" and field.path not in field_meanings(type_name)
+        if is_doubtful or not field.is_matched:
+            continue
+        lacks_year = field.kind == "own_name" and birth_year not in text
+        yield f"{text} {birth_year}" if lacks_year else text

@@ -14,9 +14,11 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.name_words import is_surname
 from ledger.search.language.same_name import NameAgreement, compare_words
 from protocol.codec import Value
+from protocol.field_meanings import fields_holding
 
-_PEOPLE_FIELDS: Final = ("suspects", "persons", "targets", "owner", "holder")  # each element is another person
-OWN_NAME_FIELDS: Final = ("names", "aliases")  # all of these are one person's
+_TARGET_FIELDS: Final = tuple(fields_holding("target"))
+_PEOPLE_FIELDS: Final = (*fields_holding("person"), *_TARGET_FIELDS)  # each element is another person
+OWN_NAME_FIELDS: Final = tuple(fields_holding("own_name"))  # all of these are one person's
 _NAME_FIELDS: Final = frozenset(_PEOPLE_FIELDS + OWN_NAME_FIELDS)
 _BETWEEN_PEOPLE: Final = "\x1e"  # in `pack_names`; a name that contains it makes its record be read in full
 _BETWEEN_TEXTS: Final = "\x1f"
@@ -75,7 +77,7 @@ class NameCheck:
         in_people = [self._find_in(_words_in(person)) for person in people]
         in_names = frozenset[str]().union(*in_people)
         if self.is_name:
-            targets = _list_texts(fields.get("targets"))  # they are typed freely, and may be declined
+            targets = _list_texts([fields.get(name) for name in _TARGET_FIELDS])  # typed freely, and perhaps declined
             in_people = [
                 words if person in targets else words - self._find_relatives(person, words)
                 for person, words in zip(people, in_people, strict=True)

@@ -1,19 +1,21 @@
-"""Finds the names, plates and phone numbers of a record in another text, in any script and with any blanks."""
+"""Finds the names, plates, phones and other numbers of a record in another text, in any script and with any blanks."""
 
 import re
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import coarse
 from ledger.search.language.selectors import phone_key, phones, plate_key, plates
 from protocol.codec import Value
+from protocol.field_meanings import fields_holding, list_field_texts
 
-_NAME_FIELDS: Final = frozenset({"aliases", "name", "names", "owner", "persons", "subscriber", "suspects"})  # fields
-_PROSE_FIELDS: Final = frozenset(
-    {"answer", "headline", "instruction", "narrative", "question", "synopsis", "text", "title"}
-)
+_NAME_FIELDS: Final = fields_holding("person", "own_name", "target", "officer", "file_name")
+_NUMBER_FIELDS: Final = fields_holding("plate", "phone", "number")
+_PROSE_FIELDS: Final = fields_holding("prose")
 _WORD: Final = re.compile(r"\+?\w[\w'‘’ʻʼ`]*")
 _NUMBER_WORDS_MAX: Final = 6  # +998 90 123 45 67
+_NUMBER_CHARS_MIN: Final = 4  # a permit "12" would take every 12 out of a text
 _LETTERS_MIN: Final = 3
 _STEM_LETTERS_MIN: Final = 5  # such a name is also found with an ending: Qorayevning, Кораева
 
@@ -24,9 +26,7 @@ def find_personal_spans(text: str, records: Iterable[Value], *, prose: bool = Tr
     With `prose`, a word that is capitalised both in the records' running text and in `text` counts as a name too.
     """
     field_texts = [pair for fields in records for pair in _walk_texts(fields, "")]
-    names = {
-        coarse(word) for field, field_text in field_texts if field in _NAME_FIELDS for word in _WORD.findall(field_text)
-    }
+    names = {name for field, field_text in field_texts if field in _NAME_FIELDS for name in _list_names(field_text)}
     capitals = {
         coarse(word)
         for field, field_text in field_texts
@@ -35,18 +35,25 @@ def find_personal_spans(text: str, records: Iterable[Value], *, prose: bool = Tr
         if word[0].isupper()
     }
     numbers = {number for _, field_text in field_texts for number in (*plates(field_text), *phones(field_text))}
+    numbers |= {compact_number(field_text) for field, field_text in field_texts if field in _NUMBER_FIELDS}
+    numbers = {number for number in numbers if len(number) >= _NUMBER_CHARS_MIN}
     words, spans, index = list(_WORD.finditer(text)), [], 0
     while index < len(words):
         start, word = words[index].start(), words[index][0]
         matched_words = int(_is_among(word, names) or (word[0].isupper() and _is_among(word, capitals)))
         for word_count, last_word in enumerate(words[index : index + _NUMBER_WORDS_MAX] if numbers else (), 1):
             part = text[start : last_word.end()]
-            if not matched_words and not numbers.isdisjoint((plate_key(part), phone_key(part))):
+            if not matched_words and not numbers.isdisjoint((plate_key(part), phone_key(part), compact_number(part))):
                 matched_words = word_count
         if matched_words:
             spans.append((start, words[index + matched_words - 1].end()))
         index += matched_words or 1
     return spans
+
+
+def _list_names(text: str) -> list[str]:
+    """Return the coarse forms of the words in a field that names people. A year of birth is no name."""
+    return [coarse(word) for word in _WORD.findall(text) if not word.lstrip("+").isdigit()]
 
 
 def _is_among(word: str, names: set[str]) -> bool:
@@ -60,6 +67,8 @@ def _walk_texts(field_value: Value, field: str) -> Iterator[tuple[str, str]]:
     """Yield (name of the enclosing field, text) for every text in a value, at any depth."""
     if isinstance(field_value, str):
         yield field, field_value
+    elif isinstance(field_value, dict) and field in _NAME_FIELDS and "name" in field_value:
+        yield from ((field, name) for name in list_field_texts(field_value))
     elif isinstance(field_value, list):
         for element in field_value:
             yield from _walk_texts(element, field)

@@ -3,30 +3,22 @@
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-_ENTITY_FIELDS: Final = {  # field -> (kind of entity, its relation to the record)
-    "suspects": ("Person", "suspect"),
-    "names": ("Person", "name"),
-    "owner": ("Person", "owner"),
-    "vehicles": ("Vehicle", "vehicle"),
-    "plate": ("Vehicle", "plate"),
-    "phones": ("Phone", "phone"),
-    "msisdn": ("Phone", "number"),
-    "place": ("Location", "place"),
-    "region": ("Location", "region"),
-    "persons": ("Person", "person"),
-    "aliases": ("Person", "alias"),
-    "holder": ("Person", "holder"),
+from protocol.field_meanings import FieldKind, texts_holding
+
+_ENTITY_KINDS: Final[Mapping[FieldKind, str]] = {
+    "own_name": "Person",
+    "person": "Person",
+    "plate": "Vehicle",
+    "phone": "Phone",
+    "place": "Location",
+    "region": "Location",
 }
 
 
 def entities_in(fields: Mapping[str, object]) -> Iterator[tuple[str, str, str, str]]:
     """Yield (field, kind of entity, its relation to the record, its name) for each entity that the fields name."""
-    for field, (kind, tie) in _ENTITY_FIELDS.items():
-        content = fields.get(field)
-        for element in content if isinstance(content, list) else [content]:
-            name = element.get("name") if isinstance(element, dict) else element
-            if isinstance(name, str) and name:
-                yield field, kind, tie, name
+    for field, name in texts_holding(fields, *_ENTITY_KINDS):
+        yield field.name, _ENTITY_KINDS[field.kind], field.tie, name
 
 
 def people_in(fields: Mapping[str, object]) -> list[str]:

@@ -10,6 +10,7 @@ from ledger.search.language.unused_words import SIGNS, WordReading, accept_readi
 from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _
 from protocol.codec import Value
+from protocol.field_meanings import texts_holding
 
 
 def read_dialled_digits(text: str) -> WordReading[str]:
@@ -43,10 +44,7 @@ def impossible_phone_error(text: str) -> UsageError:
 
 def list_stored_phones(fields: Mapping[str, Value]) -> list[str]:
     """Return the phones in a record's fields. An earlier release may have signed one that no country has."""
-    phones = fields.get("phones")
-    return [
-        text for text in (*(phones if isinstance(phones, list) else ()), fields.get("msisdn")) if is_stored_phone(text)
-    ]
+    return [text for _field, text in texts_holding(fields, "phone") if is_stored_phone(text)]
 
 
 def is_stored_phone(text: Value) -> TypeGuard[str]:

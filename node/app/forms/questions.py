@@ -23,6 +23,7 @@ from node.system.clock import wall_ms
 from node.text.i18n import _, noted
 from node.text.labels import amount_text, code_label, describe_item, value_text
 from protocol.codec import Value
+from protocol.field_meanings import FieldKind, declared_kind
 from protocol.schema import resolve, step_schemas, type_schema
 
 _NEVER_ASKED: Final = frozenset(
@@ -44,6 +45,12 @@ _ASKED_FIRST: Final = {  # what is asked at once, in this order, before the othe
     "alert": ("to", "instruction", "targets"),
     "rfi": ("to", "question"),
     "seizure": ("seized_at", "place", "vehicles", "suspects", "items", "narrative", "photos"),
+}
+_ABOUT_KINDS: Final[Mapping[FieldKind | None, str]] = {
+    "plate": "plate",
+    "phone": "phone",
+    "person": "name",
+    "own_name": "name",
 }
 DAY_ONLY_FIELDS: Final = ("seized_at", "activity_at", "at")  # fields that take a day alone; `fill_record` adds the hour
 
@@ -215,7 +222,7 @@ def _derive_question(
     many = field_schema.get("type") == "array"
     answer_schema: Mapping[str, Any] = field_schema.get("items", {}) if many else schema["properties"][name]
     kind = str(answer_schema.get("$ref", "")).rpartition("/")[2]
-    about = kind if kind in ("plate", "phone") else "name" if name in ("names", "suspects", "persons") else ""
+    about = _ABOUT_KINDS.get(declared_kind(field_schema), "")
 
     codes: Sequence[str] = resolve(answer_schema).get("enum", ())
 

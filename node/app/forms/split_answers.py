@@ -11,8 +11,9 @@ from node.app.core.interaction import Choose, Unranked
 from node.app.forms.countries import country_written
 from node.app.forms.parse_values import is_one_item, names_a_drug, plate_written
 from node.text.i18n import _
+from protocol.field_meanings import fields_holding
 
-PEOPLE_FIELDS: Final = ("suspects", "persons")
+PEOPLE_FIELDS: Final = tuple(name for name, field in fields_holding("person").items() if field.is_list)
 _SEPARATOR: Final = re.compile(  # a comma between digits is a decimal separator
     r"((?:,(?!\d)|(?<!\d),)(?: ?(?:and|va|hamda|и|ва|ҳамда) )?| (?:and|va|hamda|и|ва|ҳамда|[&+]) )", re.IGNORECASE
 )

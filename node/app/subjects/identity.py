@@ -12,7 +12,6 @@ from functools import lru_cache, reduce
 from itertools import product
 from typing import Final, NamedTuple
 
-from ledger.records.field_values import names
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import substance_of
 from ledger.search.language.name_words import FILLERS, is_given_name, is_surname
@@ -26,6 +25,7 @@ from node.api.calls.search import SearchMatch
 from node.text.entities import entities_in
 from node.text.field_lines import lines_of
 from node.text.i18n import _
+from protocol.field_meanings import texts_holding
 
 _NUMBER_FILTER: Final = re.compile(r"(?:(plate|phone):)?([^:]*)", re.IGNORECASE)
 _PHONE_LETTERS: Final = re.compile(r"[\d\s()+.-]+")
@@ -155,9 +155,9 @@ def mentions_in(fields: Fields, kinds: Collection[str] = ("Person", "Vehicle", "
         else:
             key = (plate_key(text) if kind == "Vehicle" else phone_written(text)) or text
             yield Mention(Subject(kind, key, name=key), name, text)
-    for text in names(fields.get("targets")):
+    for target_field, text in texts_holding(fields, "target"):
         if (subject := read_subject(text)) is not None and subject.kind in kinds:
-            yield Mention(subject, "targets", text)
+            yield Mention(subject, target_field.name, text)
 
 
 def judge_match(subject: Subject, match: SearchMatch, mentions: Sequence[Mention]) -> Likeness:

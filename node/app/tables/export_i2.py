@@ -13,12 +13,14 @@ from typing import IO, Any, Final, NamedTuple
 
 from node.app.core.interaction import count_on, notify, progress
 from node.app.records.entity import Entity
+from node.app.subjects.identity import mentions_in
 from node.app.tables.cells import split_long, would_change
 from node.app.tables.write_workbook import Rows, mark_cell, open_table_writer
 from node.text.entities import entities_in
 from node.text.formatting import bytes_as_hex
 from node.text.i18n import _
 from node.text.notices import Notice
+from protocol.field_meanings import texts_holding
 from protocol.schema import happened
 from protocol.zone import local as local_time
 
@@ -121,6 +123,7 @@ class _Chart:
         """Yield the cells of each link of a record, in all columns."""
         fields, start = row["fields"], self.records[row["id"]]
         ends = [(relation, self._find_point(kind, text)) for _name, kind, relation, text in entities_in(fields)]
+        ends += [(relation, self._find_point(kind, text)) for relation, kind, text in _list_targets(fields)]
         ends += [(link["relation"], self.records[link["to"]]) for link in row["links"] if link["to"] in self.records]
         details = [_event_time(row), " ".join(str(fields.get("narrative") or "").split())]
         source = [row["agency"] or "", _short_id(row["id"]), mark_cell(row)]
@@ -133,6 +136,14 @@ class _Chart:
     def _find_point(self, kind: str, text: str) -> _Point:
         entity = Entity.named(kind, text)
         return self._points.setdefault(entity, _Point(kind, entity.text, f"{kind} {entity.key}"))
+
+
+def _list_targets(fields: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
+    """Yield (relation, kind of entity, its text) for the plates, phones and persons that a record has as targets."""
+    for field, text in texts_holding(fields, "target"):
+        for mention in mentions_in({field.name: text}):
+            is_person = mention.subject.kind == "Person"
+            yield field.tie, mention.subject.kind, text if is_person else mention.subject.key
 
 
 def _short_id(record_id: str) -> str:

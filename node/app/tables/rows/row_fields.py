@@ -19,6 +19,7 @@ from node.app.tables.column_maps import FieldSource, Map, schema_of
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
 from node.app.tables.workbooks.layout import SCALED, cell_name
 from protocol.codec import Value
+from protocol.field_meanings import fields_holding
 from protocol.schema import Schema, resolve, type_schema
 
 _DATE_CHARS: Final = 10  # of a date without a time
@@ -26,7 +27,7 @@ _KNOWN_CELLS_MAX: Final = 500  # a column of drugs, units or regions has fewer d
 _KNOWN_CELL_CHARS_MAX: Final = 100
 _NUMBERS: Final = ("amount", "decimal")
 _COORDINATES: Final = ("latitude", "longitude")
-_NAME_FIELDS: Final = ("suspects", "names", "aliases", "persons", "owner", "officer")
+_NAME_FIELDS: Final = fields_holding("person", "own_name", "target", "officer")
 _LOST_LETTER: Final = re.compile(r"\?[^\W\d_]|\ufffd")  # what a program writes for a letter that its encoding lacks
 _ERROR_CELL: Final = re.compile(  # as spreadsheets show it in English and Russian. #N/A counts as an empty cell
     r"#(?:(?:REF|DIV/0|VALUE|NUM|NULL|SPILL|CALC|ССЫЛКА|ДЕЛ/0|ЗНАЧ|ЧИСЛО|ПУСТО)!|(?:NAME|ИМЯ)\?|#{2,})"
