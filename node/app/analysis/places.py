@@ -13,8 +13,8 @@ from node.api.calls.rows import EntryView, Fields
 from node.api.calls.search import FindRequest
 from node.api.request import send
 from node.app.core.session import Session
+from node.app.forms.place_names import read_place_names
 from node.app.forms.points import TownCentre, describe_vicinity, list_towns
-from node.app.forms.regions import list_places_named
 from node.app.subjects.events import event_time_ms
 from node.client import Node
 from node.reports.map import is_on_map, region_centre
@@ -101,7 +101,7 @@ def _find_town(text: str, region: str) -> TownCentre | None:
     towns = []
     for part in text.split(","):
         is_region = any(map(means_region, words_of(fold(part))))  # most regions have the names of their capitals
-        for concept in (concept for concepts in list_places_named(part) for concept in concepts):
+        for concept in (concept for name in read_place_names(part) for concept in name.concepts):
             town = _towns_by_concept().get(concept)
             if town is not None and region in ("", town.region) and ("/" in concept or not is_region):
                 towns.append((concept, town))
@@ -116,7 +116,7 @@ def _towns_by_concept() -> Mapping[str, TownCentre]:
     return {
         concept: town
         for town in list_towns()
-        for concepts in list_places_named(town.names[0])
-        for concept in concepts
+        for name in read_place_names(town.names[0])
+        for concept in name.concepts
         if concept.startswith(town.region)
     }

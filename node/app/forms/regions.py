@@ -6,31 +6,13 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.gazetteer import (
-    UNKNOWN_REGION,
-    concepts,
-    is_kind,
-    named,
-    places_spelt_like,
-    region_codes,
-    region_name,
-    region_of,
-)
-from ledger.search.language.unused_words import is_negation
+from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, region_name, region_of
 from node.app.core.interaction import Choose, Unranked
+from node.app.forms.place_names import PlaceName, read_place_names
 from node.text.i18n import _, language
 from protocol.country import COUNTRY
 
 _REGION_CODE: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
-_ROUTE_WORDS: Final = frozenset(
-    fold(  # next to these words, a place name does not say where the event happened
-        "ул улица улице пр проспект проспекте шоссе трасса трассе трассы дорога дороге автодорога автодороге рынок "
-        "рынке поезд поезде рейс из ko‘cha ko‘chasi ko‘chasida yo‘l yo‘li yo‘lida bozor bozori bozorida poyezdi "
-        "poyezdida reysi street st avenue road highway market train flight from"
-    ).split()
-)
-# Next to a word that begins like this, a name is that of a border post, even if a district elsewhere has it too.
-_POST_WORDS: Final = tuple(fold("тамож погран кпп пост bojxona chegara customs border checkpoint").split())
 
 
 def find_regions(place: str) -> list[str]:
@@ -40,12 +22,38 @@ def find_regions(place: str) -> list[str]:
     """
     if _REGION_CODE.fullmatch(place.upper()):
         return [place.upper()]
-    last_part = place.rpartition(",")[2]
-    if (region := region_of(last_part)) and (region != UNKNOWN_REGION or last_part == place):
+    first_parts, _comma, last_part = place.rpartition(",")
+    region = region_of(last_part)
+    if region and not first_parts:
         return [region]
-    known_codes = set(region_codes())
-    candidates = [codes for names in list_places_named(place) if (codes := _regions_of(names) & known_codes)]
-    return sorted(set.intersection(*candidates) or set.union(*candidates)) if candidates else []
+    if region not in (None, UNKNOWN_REGION) and not _may_be_street(last_part, first_parts):
+        return [str(region)]
+    names = [name for name in read_place_names(place) if _regions_of(name)]
+    stated = _common_regions([name for name in names if name.is_stated])
+    bare = _common_regions([name for name in names if not name.is_stated])
+    if stated & bare or not stated:
+        return sorted(stated & bare or bare)
+    # A village may have the name of a district elsewhere, but «в Бухарской и Навоийской области» is two regions.
+    return sorted(stated.union(*(_regions_of(name) for name in names if name.is_region and not name.is_stated)))
+
+
+def _may_be_street(last_part: str, first_parts: str) -> bool:
+    """Return whether a region's bare name follows that of another region, as in «Ташкент, Навои»."""
+    own_names = read_place_names(last_part)
+    if not own_names or own_names[0].is_stated:
+        return False
+    other_regions = (_regions_of(name) for name in read_place_names(first_parts) if name.is_region)
+    return any(codes and codes.isdisjoint(_regions_of(own_names[0])) for codes in other_regions)
+
+
+def _common_regions(names: Sequence[PlaceName]) -> set[str]:
+    """Return the regions that have all of these names, or else those that have any."""
+    candidates = [*map(_regions_of, names)]
+    return (set.intersection(*candidates) or set.union(*candidates)) if candidates else set()
+
+
+def _regions_of(name: PlaceName) -> set[str]:
+    return {concept.partition("/")[0] for concept in name.concepts}.intersection(region_codes())
 
 
 def is_abroad(place: str) -> bool:
@@ -56,25 +64,6 @@ def is_abroad(place: str) -> bool:
         for start, end, names in named(words)
         for name in names
     )
-
-
-def _regions_of(names: Sequence[str]) -> set[str]:
-    return {name.partition("/")[0] for name in names}
-
-
-def list_places_named(place: str) -> list[Sequence[str]]:
-    """Return, for each name in a text, the gazetteer's concepts that it may stand for."""
-    candidates: list[Sequence[str]] = []
-    for part in place.split(","):
-        words = words_of(fold(part))
-        if not _ROUTE_WORDS.isdisjoint(words) or any(word != "no" and is_negation(word) for word in words):
-            continue
-        is_post = any(word.startswith(_POST_WORDS) for word in words)
-        posts = [name for word in words if is_post for name in concepts(["post", word]) if name.endswith("posti")]
-        exact = [posts] if posts else [names for _start, _end, names in named(words)]
-        own_words = [word for word in words if not is_kind(word)]
-        candidates += exact or [places_spelt_like("".join(own_words))]
-    return candidates
 
 
 def parse_region(place: str, choose: Choose) -> str:

@@ -1,0 +1,127 @@
+"""Finds the names in a text that say where something happened, and not what a street or a market is called."""
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
+
+from ledger.search.language.case_endings import plain_forms
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.gazetteer import concepts, is_kind, named, places_spelt_like
+from ledger.search.language.unused_words import is_negation
+
+# All patterns are for folded words.
+_JOURNEY: Final = re.compile(  # beside these, a name says where somebody lives, came from or was going
+    r"iz|poezd[aeu]?|poyezd[a-z]*|reys[a-z]*|napravleni[a-z]+|soobsheni[a-z]+|yonalish[a-z]*|train|flight|from|towards"
+    r"|jitel[a-z]*|urojen[a-z]+|yashovchi[a-z]*|resident"
+)
+_NAMESAKE: Final = re.compile(  # things that are named after a town, a region or a person, wherever they are
+    r"ul|ulis[a-z]{1,2}|pr|prospekt[aeu]?|prosp|shosse|trass[aeiu]|(?:avto)?dorog[aeiu]|(?:avto)?magistral[a-z]*"
+    r"|pereul(?:ok|k[aeu])|per|proyezd[aeu]?|tupik[aeu]?|bulvar[aeu]?|ploshad[a-z]*|rin(?:ok|k[aeu])|bazar[aeu]?"
+    r"|metro[a-z]*|massiv[a-z]*|mkr|mikrorayon[aeu]?|kvartal[a-z]*|ma[hx]all[a-z]+|mfy|msg|ssg|qfy|park[aeu]?"
+    r"|skver[aeu]?|kafe|restoran[a-z]*|chay[hx]an[aeiu]|choy[hx]ona[a-z]*|gostinis[aeiu]|otel[a-z]*|me[hx]mon[hx]ona[a-z]*"
+    r"|magazin[a-z]*|dokon[a-z]*|teatr[a-z]*|stadion[a-z]*|sanatori[a-z]+|kanal[a-z]*|rek[aeiu]|daryosi[a-z]*|imeni|im"
+    r"|nomidagi|nomli|(?:shoh)?kocha[a-z]*|(?:avto)?yol(?:i[a-z]*|da)?|trassa[a-z]+|bozor[a-z]*|bekat[a-z]*|mavze[a-z]*"
+    r"|daha[a-z]*|maydon[a-z]*|bogi(?:da)?|xiyobon[a-z]*|ooo|mchj"
+    r"|street|st|avenue|road|highway|market|bazaar|subway|square|hotel|cafe|restaurant|theatre|stadium|canal|river"
+)
+_POST: Final = re.compile(r"(?:tamoj|pogran|kpp|post|bojxona|chegara|customs|border|checkpoint)[a-z]*")
+_OF_A_TOWN: Final = re.compile(  # they leave a region's bare name the name of its capital: «в аэропорту Самарканда»
+    r"vo?|na|u|po|pri|i|va|gor|bliz|vblizi|vozle|okolo|sentr[aeu]?|okrain[aeu]|territori[a-z]+|prigorod[aeu]?|star[a-z]+"
+    r"|mejdunarodn[a-z]+|aeroport[a-z]*|(?:avto)?vokzal[a-z]*|(?:avto)?stansi[a-z]+|jeleznodorojn[a-z]+|jd|j|d|port[a-z]*"
+    r"|v[iy]*ezd[aeu]?|respublik[a-z]*|uzbekist[a-z]+|ozbekist[a-z]+|ruz|uz|uvd|ovd|guvd|iib|iibb|gruzov[a-z]+|ved|tif"
+    r"|markaz[a-z]*|hudud[a-z]*|xalqaro|stansiya[a-z]*|yaqin(?:ida)?|chekka[a-z]*|shahar[a-z]*"
+    r"|in|at|on|of|the|near|centre|center|outskirts|international|airport|railway|bus|station|town|republic"
+)
+_TO_OR_FROM: Final = re.compile(r".{3,}(?:dan|ga|gacha)")  # "Termizdan", "Buxoroga"
+_HOUSE: Final = re.compile(r"\s*(?:(?:д|дом|uy)\.? ?)?\d{1,3}[^\W\d]?(?:-uy|-уй)?\s*", re.IGNORECASE)
+_REWORDED: Final = (  # into what the gazetteer and these rules know
+    (re.compile(r"\b(?:v tashkente|v stolise|stolisi|poytaxt(?:imiz)?(?:da|ning)?)\b"), "gorod tashkent"),
+    (re.compile(r"\br-n[aeu]?\b"), "rayon"),
+    (re.compile(r"\b(?:temir ?yol|jeleznoy dorogi)\b"), "railway"),  # whose station is in the town of its name
+)
+
+
+class PlaceName(NamedTuple):
+    """A name, with the gazetteer's concepts that it may stand for."""
+
+    concepts: Sequence[str]
+    is_stated: bool  # the text says that it is a region, a city, a district or a post
+
+    @property
+    def is_region(self) -> bool:
+        return all("/" not in concept for concept in self.concepts)
+
+
+def read_place_names(place: str) -> list[PlaceName]:
+    """Return the names that say where a place is. «улица Навои», «из Термеза» and «кроме Навои» have none."""
+    parts = place.split(",")
+    names: list[PlaceName] = []
+    for part, next_part in zip(parts, [*parts[1:], ""], strict=True):
+        words = _split_words(part)
+        if any(_JOURNEY.fullmatch(word) or (word != "no" and is_negation(word)) for word in words):
+            continue
+        is_street = _HOUSE.fullmatch(next_part) is not None  # «Навои, 12»
+        names += (name for name in _read_part(words) if name.is_stated or not (is_street and name.is_region))
+    return names
+
+
+def _split_words(part: str) -> list[str]:
+    folded = fold(part)
+    for pattern, usual_words in _REWORDED:
+        folded = pattern.sub(usual_words, folded)
+    return words_of(folded)
+
+
+def _read_part(words: Sequence[str]) -> Iterator[PlaceName]:
+    """Yield the names in the words between two commas."""
+    bare_names, other_words, free_words = list[PlaceName](), [*words], [*words]
+    spans = list(named(words))
+    for start, end, name_concepts in spans:
+        other_words[start:end] = [""] * (end - start)
+        if _is_passed_through(words, end):
+            continue
+        if _is_stated(words, start, end):
+            free_words[start:end] = [""] * (end - start)
+            yield PlaceName(name_concepts, is_stated=True)
+        else:
+            bare_names.append(PlaceName(name_concepts, is_stated=False))
+    if posts := _find_posts(free_words):
+        yield PlaceName(posts, is_stated=True)
+    elif not any(map(_NAMESAKE.fullmatch, other_words)):
+        own_words = [word for word in other_words if word and not _is_kind_in_any_case(word)]
+        has_unknown_word = not all(_OF_A_TOWN.fullmatch(word) or _POST.fullmatch(word) for word in own_words)
+        # No list has everything that is named after a region, so beside an unknown word such a name is none.
+        yield from (name for name in bare_names if not (has_unknown_word and name.is_region))
+        if not spans and (alike := _find_spelt_like(own_words)):
+            yield PlaceName(alike, is_stated=False)
+
+
+def _is_stated(words: Sequence[str], start: int, end: int) -> bool:
+    """Return whether a name has a word for a region, a city or a district: within it, after it, or as «г.» before."""
+    if any(map(_is_kind_in_any_case, words[start:end])):
+        return True
+    is_preceded = start > 0 and words[start - 1] in ("g", "gor", "gorod", "goroda", "gorode", "gorodu")
+    is_followed = end < len(words) and words[end] != "g" and _is_kind_in_any_case(words[end])
+    return is_preceded or (is_followed and not words[end].startswith("gorod"))
+
+
+def _is_passed_through(words: Sequence[str], end: int) -> bool:
+    """Return whether the name that ends here has the Uzbek ending for "from" or "to", perhaps on "shahri"."""
+    last_word = words[end] if end < len(words) and _is_kind_in_any_case(words[end]) else words[end - 1]
+    return _TO_OR_FROM.fullmatch(last_word) is not None
+
+
+def _is_kind_in_any_case(word: str) -> bool:
+    return is_kind(word) or any(len(form) > 3 and is_kind(form) for form in plain_forms(word))
+
+
+def _find_posts(words: Sequence[str]) -> list[str]:
+    """Return the border posts that are named. Beside a word for a post, a district of that name is not meant."""
+    if not any(map(_POST.fullmatch, words)):
+        return []
+    return [name for word in words if word for name in concepts(["post", word]) if name.endswith("posti")]
+
+
+def _find_spelt_like(own_words: Sequence[str]) -> list[str]:
+    """Return the places whose name these words are in another transliteration, perhaps after «в»."""
+    return places_spelt_like("".join(word for word in own_words if word not in ("v", "in")))
