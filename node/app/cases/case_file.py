@@ -23,7 +23,8 @@ from node.app.reading.linked import load_linked
 from node.app.records.drug_totals import add_up_drugs
 from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
-from node.app.teamwork.exhibits import last_condition, move_doubts
+from node.app.teamwork.exhibits import move_doubts
+from node.app.writing.exhibit_condition import last_condition
 from node.client import Node
 from node.text.changes import describe_condition_changes, describe_handover_differences, describe_uncertain_condition
 from node.text.i18n import _

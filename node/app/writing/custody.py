@@ -1,6 +1,7 @@
-"""Refuses handovers that would not count. `ledger/records/exhibits.py` has the rule, which the node applies."""
+"""Refuses handovers that would not count, and warns of doubtful ones. `ledger/records/exhibits.py` says what counts."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
@@ -16,6 +17,11 @@ from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
 from node.app.writing.target import Target
+from node.text.changes import caveat_text
+from node.text.formatting import when, who_of
+from node.text.i18n import _
+from node.text.labels import amount_text
+from node.text.notices import Notice
 from protocol.codec import Value
 
 
@@ -82,11 +88,71 @@ def _check_may_hand_on(session: Session, unit: str, agencies: Sequence[str]) -> 
         )
 
 
-def check_taker(session: Session, target: Target, give_ids: Sequence[str]) -> None:
-    """Raise UsageError if one of these `give` steps is pending, and the officer is not its addressee."""
-    for move in load_moves(session, target):
-        if move["give"]["id"] in give_ids and not move.get("may_take", True):
-            raise not_addressee_error(move)
+def warn_before_giving(moves: Sequence[CustodyMove], for_dissolved: Mapping[str, Value]) -> Iterator[Notice]:
+    """Yield what a giver must know whatever they state. The arguments are the result of `check_holder`."""
+    if for_dissolved:
+        message = _("No officer serves in {unit} now. You hand this exhibit on for that unit.")
+        yield Notice(message.format(unit=for_dissolved["for_unit"]))
+    for move in moves:
+        if is_pending(move) and move.get("doubt") != "not_held":
+            command = f"hamkor evidence withdraw {move['give']['short']}"
+            advice = _("To withdraw that handover first: {command}").format(command=command)
+            yield replace(given_twice_notice(str(move["give"].get("to", "-"))), advice=advice)
+
+
+def given_twice_notice(earlier_taker: str) -> Notice:
+    text = _("The exhibit was already given to {taker}, who has not taken it yet. It will be marked as given twice.")
+    return Notice(text.format(taker=earlier_taker), is_alarm=True, kind="custody")
+
+
+def summarize_giving(give: Mapping[str, Value]) -> Notice:
+    mass = amount_text(str(give["net_mass_g"]), "g")
+    return Notice(_("To {unit}: seal {seal}, {mass}").format(unit=give["to"], seal=give["seal_no"], mass=mass))
+
+
+def find_move(session: Session, target: Target, give_id: str) -> MoveRow | None:
+    """Return the handover that begins with this `give` step, or None if the exhibit has no such step."""
+    return next((move for move in load_moves(session, target) if move["give"]["id"] == give_id), None)
+
+
+def is_called_off(move: CustodyMove) -> bool:
+    """Return whether a handover was withdrawn or declined, and not taken all the same."""
+    return move["take"] is None and bool(move.get("called_off"))
+
+
+def check_taker(session: Session, target: Target, give_id: str) -> MoveRow:
+    """Return the handover that begins with this `give` step. Raises UsageError unless the officer can complete it.
+
+    One that was called off can be completed, since the exhibit may have arrived all the same.
+    """
+    move = find_move(session, target, give_id)
+    if move is None or not (is_pending(move) or is_called_off(move)):
+        raise UsageError("no handover is pending")
+    if not move.get("may_take", True):
+        raise UsageError(
+            "{unit} gave this exhibit to {taker}. Only the receiver can accept it.",
+            unit=_unit_or_agency(move["give"]["author"]),
+            taker=str(move["give"].get("to", "-")),
+        )
+    return move
+
+
+def warn_before_taking(move: CustodyMove) -> list[Notice]:
+    """Return what a receiver must know whatever they state: that the handover is in doubt, or was called off."""
+    doubts = [caveat_text(doubt)] if (doubt := move.get("doubt")) else []
+    return [Notice(text, is_alarm=True, kind="custody") for text in (*doubts, *describe_calling_off(move))]
+
+
+def describe_calling_off(move: CustodyMove) -> list[str]:
+    """Say who has withdrawn or declined a handover, when and why."""
+    texts = {
+        "recall": _("WITHDRAWN by {who} on {time}: {reason}"),
+        "reject": _("DECLINED by {who} on {time}: {reason}"),
+    }
+    return [
+        texts[step["step"]].format(who=who_of(step), time=when(step["time_ms"]), reason=step.get("reason") or "-")
+        for step in move.get("called_off", ())
+    ]
 
 
 def may_call_off(move: CustodyMove, step: str) -> bool:
@@ -96,7 +162,7 @@ def may_call_off(move: CustodyMove, step: str) -> bool:
 
 def check_calling_off(session: Session, target: Target, step: str, give_id: str) -> None:
     """Raise UsageError unless this `give` step is pending, and the officer may withdraw or decline it."""
-    move = next((move for move in load_moves(session, target) if move["give"]["id"] == give_id), None)
+    move = find_move(session, target, give_id)
     if move is not None and move["take"] is not None:
         raise UsageError(
             "{name} has already signed for this exhibit; nothing was written",
@@ -123,14 +189,6 @@ def list_reclaimable(session: Session, target: Target, give_id: str | None = Non
     if not gives:
         raise UsageError("no handover of this exhibit in your unit's place is in effect")
     return gives
-
-
-def not_addressee_error(move: MoveRow) -> UsageError:
-    return UsageError(
-        "{unit} gave this exhibit to {taker}. Only the receiver can accept it.",
-        unit=_unit_or_agency(move["give"]["author"]),
-        taker=str(move["give"].get("to", "-")),
-    )
 
 
 def _unit_or_agency(author: Author) -> str:

@@ -33,7 +33,7 @@ class ReceiverCheck:
         else:
             text = _("{name} is no unit or officer of this network, so the exhibit will wait for nobody.")
             question = _("Is the receiver outside the network?")
-        notify(Notice(text.format(name=f"«{to}»"), is_alarm=True))
+        notify(Notice(text.format(name=f"«{to}»"), is_alarm=True, kind="custody"))
         if give.is_sealed:
             notify(Notice(_("The exhibit is sealed, so only one of its readers can sign for them.")))
         if self._session.is_answering and not give.position and not agreed(question, default=False):

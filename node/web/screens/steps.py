@@ -19,7 +19,6 @@ from node.app.teamwork.alert_ends import restore_alert
 from node.app.teamwork.alerts import send_alert
 from node.app.teamwork.assets import move_asset, record_service
 from node.app.teamwork.exhibits import (
-    ExhibitCondition,
     begin_calling_off,
     begin_taking,
     call_off_handover,
@@ -32,6 +31,7 @@ from node.app.teamwork.rfi import delay, refuse, reply_to
 from node.app.teamwork.sending import Audience, stated_fields
 from node.app.teamwork.steps import acknowledge, available_steps
 from node.app.teamwork.waiting import own_unit
+from node.app.writing.exhibit_condition import ExhibitCondition
 from node.app.writing.path import write_step
 from node.app.writing.receivers import list_receivers
 from node.app.writing.target import target_of

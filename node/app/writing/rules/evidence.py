@@ -4,18 +4,35 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
+from keys.errors import UsageError
+from ledger.records.exhibits import ANSWER_STEPS, RECALL, REJECT
 from ledger.records.field_values import decimal, names
 from ledger.records.seized_items import mass_of
 from node.api.calls.records import ShowRequest
+from node.api.calls.teamwork import CustodyMove
 from node.api.request import send
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.writing.change import RecordChange
-from node.app.writing.custody import check_calling_off, check_holder, check_taker, list_reclaimable
+from node.app.writing.custody import (
+    check_calling_off,
+    check_holder,
+    check_taker,
+    find_move,
+    given_twice_notice,
+    is_called_off,
+    list_reclaimable,
+    summarize_giving,
+    warn_before_giving,
+    warn_before_taking,
+)
+from node.app.writing.exhibit_condition import last_condition
 from node.app.writing.read import read_steps
 from node.app.writing.rules.amounts import doubt_large_changes
 from node.app.writing.rules.common import RuleFinding, Rules
+from node.app.writing.target import Target
+from node.text.changes import describe_condition_changes, describe_handover_differences
 from node.text.i18n import _
 from node.text.labels import amount_text, describe_item
 from node.text.notices import Notice
@@ -29,20 +46,62 @@ _RATIO_MAX: Final = 100  # one packet of many is usual, and a wrong unit makes a
 
 
 class ExhibitRules(Rules):
+    def __init__(self, session: Session) -> None:
+        super().__init__(session)
+        self._first_steps: dict[tuple[EntryId, Value], RecordChange] = {}  # by exhibit and the `give` that they answer
+
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         yield from super().check(change)
-        if change.target is not None and change.step == "take":
-            check_taker(self.session, change.target, [str(change.fields["give"])])
-        if change.target is not None and change.step == "reclaim":
-            list_reclaimable(self.session, change.target, str(change.fields["give"]))
-        if change.target is not None and change.step in ("recall", "reject"):
-            check_calling_off(self.session, change.target, change.step, str(change.fields["give"]))
+        if change.target is not None:
+            yield from self._check_handover(change, change.target)
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
         is_single = not (change.position or change.is_imported)  # each row of a file would cost a reading
         is_compared = is_single and change.alters("net_mass_g", "record")
         if is_compared and (warning := _describe_mismatch(self.session, change.after)):
             yield RuleFinding(Notice(warning, is_alarm=True), question=_("Is this mass right?"))
+
+    def _check_handover(self, step: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
+        give_id = str(step.fields.get("give"))
+        if step.step == "give":
+            yield from self._check_giving(step, exhibit)
+        elif step.step == "take":
+            yield from _check_taking(step, check_taker(self.session, exhibit, give_id))
+        elif step.step == "reclaim":
+            [give] = list_reclaimable(self.session, exhibit, give_id)
+            text = _("This undoes the handover {id}, and all that follow from it.").format(id=give["short"])
+            yield RuleFinding(Notice(text, kind="custody"), question=_("Does your unit still have the exhibit?"))
+        elif step.step in (RECALL, REJECT) and not self._is_called_off_already(step):
+            check_calling_off(self.session, exhibit, step.step, give_id)
+        if step.step in ANSWER_STEPS and self._find_earlier_in_file(step, exhibit):
+            raise UsageError("no handover is pending")
+
+    def _check_giving(self, give: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
+        moves, for_dissolved = check_holder(self.session, exhibit)
+        yield from map(RuleFinding, warn_before_giving(moves, for_dissolved))
+        if earlier := self._find_earlier_in_file(give, exhibit):
+            yield RuleFinding(given_twice_notice(str(earlier.fields["to"])))
+        last = last_condition(exhibit.values, moves, self.session.officer.unit)
+        changes = describe_condition_changes({"seal_no": last.seal_no, "net_mass_g": last.mass_g}, {**give.fields})
+        yield from (RuleFinding(Notice(text, is_alarm=True, kind="differs")) for text in changes)
+        if changes and self.session.is_answering:
+            yield RuleFinding(summarize_giving(give.fields), question=_("Hand it over?"))
+
+    def _find_earlier_in_file(self, step: RecordChange, exhibit: Target) -> RecordChange | None:
+        """Return an earlier line that gives the same exhibit, or answers the same handover. The node knows neither."""
+        first = self._first_steps.setdefault((exhibit.record, step.fields.get("give")), step)
+        return None if first.position == step.position else first
+
+    def _is_called_off_already(self, step: RecordChange) -> bool:
+        if step.target is None or step.step not in (RECALL, REJECT):
+            return False
+        move = find_move(self.session, step.target, str(step.fields["give"]))
+        return move is not None and is_called_off(move)
+
+    def describe_held_state(self, step: RecordChange) -> str:
+        if self._is_called_off_already(step):
+            return _("the handover is already withdrawn or declined")
+        return super().describe_held_state(step)
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         return [self._complete_giving(change) if change.step == "give" else change for change in changes]
@@ -83,9 +142,33 @@ class ExhibitRules(Rules):
 
     def follow_up(self, signed: Sequence[tuple[RecordChange, EntryId]]) -> Iterator[Notice]:
         yield from super().follow_up(signed)
+        for step, _entry_id in signed:
+            if step.target is not None and step.step in (RECALL, REJECT):
+                yield self._describe_calling_off(step.target, str(step.fields["give"]))
         (change, entry_id), *others = signed
         if not (change.step or others) and can_ask():
             yield Notice("", _("To hand it over: hamkor evidence give {id}").format(id=entry_id.hex()[:7]))
+
+    def _describe_calling_off(self, exhibit: Target, give_id: str) -> Notice:
+        move = find_move(self.session, exhibit, give_id)
+        assert move is not None, "it was checked before signing"
+        give = move["give"]
+        text = _("The handover to {taker} is called off, and the exhibit stays with {unit}.")
+        return Notice(text.format(taker=give.get("to", "-"), unit=give["author"]["unit"] or give["author"]["agency"]))
+
+
+def _check_taking(take: RecordChange, move: CustodyMove) -> Iterator[RuleFinding]:
+    """Compare the seal and the mass with those that the giver stated."""
+    yield from map(RuleFinding, warn_before_taking(move))
+    give = move["give"]
+    differences = describe_handover_differences(give, {**take.fields})
+    for text in differences:
+        question = _("Accept the exhibit and record this difference?") if text == differences[-1] else ""
+        yield RuleFinding(Notice(text, is_alarm=True, kind="differs"), question=question)
+    if not differences and can_ask():
+        text = _("Seal and mass match the handover: {seal}, {mass}")
+        mass = amount_text(str(give.get("net_mass_g", "")), "g")
+        yield RuleFinding(Notice(text.format(seal=give.get("seal_no"), mass=mass)))
 
 
 def _describe_mismatch(session: Session, fields: Mapping[str, Value]) -> str:

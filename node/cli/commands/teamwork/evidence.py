@@ -12,14 +12,13 @@ from node.app.teamwork.exhibits import (
     begin_calling_off,
     begin_taking,
     call_off_handover,
-    condition_in,
     describe_corrections,
     find_held_exhibit,
     give_exhibit,
-    last_condition,
     move_warnings,
     take_exhibit,
 )
+from node.app.writing.exhibit_condition import condition_in, last_condition
 from node.cli.commands.teamwork.boards import ShortList, add_all, is_shortened, option_fields, print_board
 from node.cli.commands.teamwork.exhibit_questions import (
     ask_condition,

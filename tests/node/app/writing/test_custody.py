@@ -34,9 +34,9 @@ def test_exhibit_is_held_by_a_unit_or_by_the_agency_of_an_officer_without_one(ow
 
 def test_taker_is_refused_only_for_a_handover_that_they_name_and_that_is_for_somebody_else():
     exhibit = exhibit_with(make_move("ours", may_take=True), make_move("theirs", unit="", may_take=False))
-    check_taker(Session(), exhibit, ["ours"])
+    check_taker(Session(), exhibit, "ours")
     with pytest.raises(UsageError, match=r"^mia gave this exhibit to scc-hq\. Only the receiver"):
-        check_taker(Session(), exhibit, ["ours", "theirs"])
+        check_taker(Session(), exhibit, "theirs")
 
 
 @pytest.mark.parametrize(
