@@ -4,29 +4,26 @@ The index finds a record that has all the words anywhere. But a seizure from "Ra
 nothing about a "Boboyev Botir". If in doubt, the match stays.
 """
 
-import re
 from collections.abc import Iterable, Mapping, Sequence, Set
 from functools import cache, lru_cache
 from itertools import takewhile
 from typing import Final
 
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.name_words import is_surname
+from ledger.search.language.name_words import CLAUSE_END, CONJUNCTIONS, is_surname
 from ledger.search.language.same_name import NameAgreement, compare_words
 from protocol.codec import Value
 from protocol.field_meanings import fields_holding
 
 _TARGET_FIELDS: Final = tuple(fields_holding("target"))
 _PEOPLE_FIELDS: Final = (*fields_holding("person"), *_TARGET_FIELDS)  # each element is another person
-OWN_NAME_FIELDS: Final = tuple(fields_holding("own_name"))  # all of these are one person's
-_NAME_FIELDS: Final = frozenset(_PEOPLE_FIELDS + OWN_NAME_FIELDS)
+_OWN_NAME_FIELDS: Final = tuple(fields_holding("own_name"))  # all of these are one person's
+_NAME_FIELDS: Final = frozenset(_PEOPLE_FIELDS + _OWN_NAME_FIELDS)
 _BETWEEN_PEOPLE: Final = "\x1e"  # in `pack_names`; a name that contains it makes its record be read in full
 _BETWEEN_TEXTS: Final = "\x1f"
 _BEFORE_OTHER_TEXTS: Final = "\x1d"
 _OTHER_CHARS_MAX: Final = 2000  # a record with more text is read in full
 _CACHED_NAMES_MAX: Final = 4096
-_CLAUSE_END: Final = re.compile(r"[,;:()/\n]|(?<=\w\w)[.!?]")
-_CONJUNCTIONS: Final = frozenset({"va", "hamda", "bilan", "i", "s", "and", "with"})  # they part two names
 _SURNAME_ENDINGS: Final = ("ov", "ev", "ova", "eva")
 _WORDS_BETWEEN_MAX: Final = 1  # in a text, among the words of one name; such as a patronymic
 
@@ -87,7 +84,7 @@ class NameCheck:
             return False
         other_values = [value for name, value in fields.items() if name not in _NAME_FIELDS]
         texts = _list_texts([*other_values, *remarks])
-        clauses = [words_of(fold(clause)) for text in texts for clause in _CLAUSE_END.split(text)]
+        clauses = [words_of(fold(clause)) for text in texts for clause in CLAUSE_END.split(text)]
         judged = in_names.union(*map(self._find_in, clauses)) if self.is_name else in_names
         return not self._is_harmless(judged, in_people) and not any(
             self._has_together(clause, judged) for clause in clauses
@@ -129,7 +126,7 @@ class NameCheck:
         size = len(judged) + _WORDS_BETWEEN_MAX
         windows = (clause[start : start + size] for start, first in enumerate(clause) if self._find_in_word(first))
         return any(
-            judged <= self._find_in(takewhile(lambda word: word not in _CONJUNCTIONS, window)) for window in windows
+            judged <= self._find_in(takewhile(lambda word: word not in CONJUNCTIONS, window)) for window in windows
         )
 
     def _find_in(self, text_words: Iterable[str]) -> frozenset[str]:
@@ -163,8 +160,8 @@ def _list_people(fields: Mapping[str, Value]) -> list[Value]:
     for name in _PEOPLE_FIELDS:
         if name in fields and (value := fields[name]):
             people += value if isinstance(value, list) else [value]
-    if not fields.keys().isdisjoint(OWN_NAME_FIELDS):
-        people.append([fields[name] for name in OWN_NAME_FIELDS if name in fields])
+    if not fields.keys().isdisjoint(_OWN_NAME_FIELDS):
+        people.append([fields[name] for name in _OWN_NAME_FIELDS if name in fields])
     return people
 
 

@@ -56,6 +56,10 @@ SECOND_HALVES: Final = _folded(
     "mirza murod murad berdi"
 )
 
+# What parts two names in a running text.
+CONJUNCTIONS: Final = frozenset({"va", "hamda", "bilan", "i", "s", "and", "with"})
+CLAUSE_END: Final = re.compile(r"[,;:()/\n]|(?<=\w\w)[.!?]")
+
 COUNTRY: Final = re.compile(
     r"(?:[ou]zbek|t[ao](?:d?j|dzh)ik|[kq][ao]z[ao](?:kh|[xqgk])|[kq][iy]rg[iy]z|turkmen|afgh?[ao]n|p[ao]k)i?st[ao]n\w{0,4}"
     r"|rossi\w{1,5}|russian?|kirgizi\w|kyrgyz|turkmeni[iy]a?|(?:ir|er)[ao]na|tur[sk]i\w{1,2}|kitaya|xitoy|federa[ts]\w+"
@@ -94,6 +98,25 @@ _GIVEN_NAMES: Final = frozenset(
         | SECOND_HALVES,
     )
 )
+# Men's names that become a woman's with -а, so that «Азиза» may be either. Those of `_GIVEN_NAMES` need no row.
+_WITH_WOMANS_FORM: Final = frozenset(
+    map(
+        _name_key,
+        _folded(
+            "adib aleksandr alim amin amir anis asil aziz bashir dilshod diyor evgeniy yevgeniy farid fozil "
+            "habib hafiz hakim halim hamid hilol jalil jamil kamol karim komil latif mahbub malik manzur "
+            "masud mavlud muattar mubin mukarram munavvar munir munis muslim nafis naim najib nasib nasim nazir "
+            "nodir nozim obid odil oqil rafiq rahim rashid renat ruslan sadiq said sakin salim samir "
+            "shafiq shahzod sharif shoir shokir sobir stanislav tohir umid valentin valeriy vasil "
+            "vladislav vohid xolid xurshid yan yaroslav yulian yuliy zarif zohid zokir"
+        ),
+    )
+)
+
+
+def may_be_womans_name(word: str) -> bool:
+    """Return True if a folded given name in -а may be a woman's, and not only a man's with a case ending."""
+    return _NAME_KEYS[word] in _GIVEN_NAMES or _NAME_KEYS[word[:-1]] in _WITH_WOMANS_FORM
 
 
 def is_given_name(word: str) -> bool:

@@ -16,6 +16,7 @@ from typing import Final, Literal, NamedTuple
 from unicodedata import normalize
 
 from ledger.search.language import name_words
+from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import fold, mend_hard_signs
 from ledger.search.language.labels import split_label
 from ledger.search.language.name_words import is_given_name, is_surname
@@ -28,6 +29,7 @@ _O_WITH_MARK: Final = re.compile(rf"o{_APOSTROPHE}|ў", re.IGNORECASE)
 _INITIAL: Final = re.compile(r".|y[aoue]|[^aeiouy]{2}|dzh")
 _PERSIAN_SPELLING: Final = re.compile("oo|^moh.m|hoss")
 _ARTICLE: Final = re.compile(r"^abd[ueo]l(?=[^aeiouyl])")  # Abdulrahman is pronounced, and often written, Abdurahman
+_DECLINED_PATRONYMIC: Final = re.compile(r"ich.|[vw]n.")  # spares most words the rules for case endings
 _TEXT_CHARS_MAX: Final = 400
 _LETTERS_MAX: Final = 40
 _UNMARKED_WORDS_MAX: Final = 4  # more words than this, without a surname among them, are a sentence
@@ -55,12 +57,14 @@ class PersonName(NamedTuple):
 
     `pairs` has the plausible readings, the likeliest first, and is empty unless the text has two names. `variants` are
     other ways in which the same names are written. `year` is "" unless the text has exactly one year.
+    `fathers` are its patronymics, in their plain form.
     """
 
     pairs: tuple[NamePair, ...] = ()
     variants: tuple[NamePair, ...] = ()
     year: str = ""
     has_initials: bool = False
+    fathers: tuple[NameWord, ...] = ()
 
 
 def read_person(text: str) -> PersonName:
@@ -71,12 +75,14 @@ def read_person(text: str) -> PersonName:
     years = _YEAR.findall(text)
     runs, has_initials = _split_into_runs(_TOKEN.findall(mend_hard_signs(text)))
     pairs, variants = list[NamePair](), list[NamePair]()
-    for run in _select_runs([_join_parts(run) for run in runs]):
+    runs = [_join_parts(run) for run in runs]
+    for run in _select_runs(runs):
         run_pairs, run_variants = _pair_up(run)
         pairs += run_pairs
         variants += [*run_variants, *(variant for pair in run_pairs for variant in _respell(pair, run))]
     year = years[0] if len(years) == 1 else ""
-    return PersonName(tuple(dict.fromkeys(pairs)), tuple(dict.fromkeys(variants)), year, has_initials)
+    fathers = tuple(father for run in runs for word in run for father in _read_as_father(word, pairs))
+    return PersonName(tuple(dict.fromkeys(pairs)), tuple(dict.fromkeys(variants)), year, has_initials, fathers)
 
 
 def pair_keys(pair: NamePair, *, all_sounds: bool = False) -> list[str]:
@@ -182,6 +188,14 @@ def _join_parts(run: Sequence[NameWord]) -> list[NameWord]:
 def _name_father(father: NameWord, typed: str, *, is_son: bool) -> NameWord:
     """Return "son of" or "daughter of" the father as one word, the same in all the Turkic languages."""
     return NameWord(typed, father.folded + ("uulu" if is_son else "kyzy"), "father", father)
+
+
+def _read_as_father(word: NameWord, pairs: Sequence[NamePair]) -> list[NameWord]:
+    """Return the patronymic that a word is, in whatever case; none if it is another word, or serves as the surname."""
+    if word.role != "name":
+        return [] if pairs and word in pairs[0] else [word]
+    forms = plain_forms(word.folded) if _DECLINED_PATRONYMIC.search(word.folded) else []
+    return [NameWord(word.typed, form, "patronymic") for form in forms if name_words.PATRONYMIC.fullmatch(form)]
 
 
 def _select_runs(runs: Sequence[list[NameWord]]) -> list[list[NameWord]]:

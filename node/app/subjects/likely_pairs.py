@@ -2,10 +2,12 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import product
 from typing import Final, TypedDict
 
 from ledger.records.field_values import names
 from ledger.records.same_person import PERSON_RELATIONS
+from ledger.search.language.person_comparison import PersonDescription, compare_persons, without_birth
 from ledger.search.same_event import find_components
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import Author, Fields
@@ -14,7 +16,7 @@ from node.api.request import send
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch
 from node.app.reading.linked import load_linked
-from node.app.subjects.identity import Likeness
+from node.app.subjects.identity import grade_verdict
 from node.app.subjects.person_groups import list_names, load_group_of
 from node.app.subjects.person_ties import PersonRow, PersonTie, TieLoader, is_standing_person
 from node.text.i18n import _
@@ -131,17 +133,21 @@ def _group_by_shared_values(persons: Iterable[SearchMatch]) -> list[list[SearchM
 
 
 def _compare(own: PersonRow, other: PersonRow) -> LikelyPair | None:
-    own_names, other_names = (
-        [replace(mention.subject, year="") for mention in list_names(person["fields"])] for person in (own, other)
-    )
-    own_born, other_born = (str(person["fields"].get("date_of_birth") or "") for person in (own, other))
-    shorter, longer = sorted((own_born, other_born), key=len)  # one agency may know only the year
-    if shorter and longer.startswith(shorter) and not set(own_names).isdisjoint(other_names):
+    own_names, other_names = ([*_list_persons(record["fields"])] for record in (own, other))
+    pairs = [*product(own_names, other_names)]
+    are_dated = all(record["fields"].get("date_of_birth") for record in (own, other))
+    verdicts = (compare_persons(*pair) for pair in pairs if are_dated)
+    if any(verdict.sameness and verdict.is_spelt_alike and verdict.doubt != "date_of_birth" for verdict in verdicts):
         return LikelyPair(own, other, "date_of_birth")
     if set(names(own["fields"].get("phones"))).isdisjoint(names(other["fields"].get("phones"))):
         return None
-    is_similar = any(name.compare(other_name) >= Likeness.SIMILAR for name in own_names for other_name in other_names)
+    # Whoever keeps his phone may still give another date of birth.
+    is_similar = any(grade_verdict(compare_persons(*map(without_birth, pair))) for pair in pairs)
     return LikelyPair(own, other, "phones") if is_similar else None
+
+
+def _list_persons(fields: Fields) -> Iterator[PersonDescription]:
+    return filter(None, (mention.subject.person for mention in list_names(fields)))
 
 
 def _drop_answered(search: DiscreetSearch, pairs: Iterable[LikelyPair], agency: str) -> Iterator[LikelyPair]:

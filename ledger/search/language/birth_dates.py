@@ -1,0 +1,120 @@
+"""Reads when a text says that somebody was born: «05.07.1975 г.р.», "1975-yilda tug‘ilgan", "born 5 July 1975".
+
+This file finds the date, and knows the words for "born". `date_words.py` reads the date itself.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
+
+from ledger.search.language.date_words import date_parts
+from ledger.search.language.folding import fold
+from ledger.search.language.name_words import MONTH
+
+# All patterns are for folded text.
+_YEAR: Final = r"(?:19|20)\d\d"
+_YEAR_WORD: Final = r"(?:goda?|godu|gg?|yil(?:da|gi|i)?|y|soli?|jili|year)(?![a-z])\.?"
+_BORN_WORD: Final = (
+    r"(?:rojd(?:eniya|yeniya|en|ena)?|rodilsya|rodilas|rod|tug(?:ilgan)?|tugan|tuulgan|tavallud|born|birth|dob"
+    r"|[gd][./] ?r|y[./] ?t|t[./] ?y|d\.o\.b)(?![a-z])\.?"
+)
+_DATE: Final = re.compile(
+    rf"(?<![\d+])(?<!\d[./])(?:\d\d?(?P<gap>[./-])\d\d?(?P=gap)(?:{_YEAR}|\d\d)|{_YEAR}[./-]\d\d(?:[./-]\d\d)?"
+    rf"|\d\d[./]{_YEAR}|(?:\d\d?[ -]+|(?<![a-z]))(?:{MONTH.pattern})\.? (?:\d\d?,? )?{_YEAR}"
+    rf"|{_YEAR}(?:[ -]?{_YEAR_WORD})? \d\d?[ -]?(?:{MONTH.pattern})(?![a-z])|{_YEAR}"
+    rf"|\d\d(?= ?(?:g[./] ?r|goda rojd)))(?!\d)"
+)
+_AFTER: Final = re.compile(rf"[ -]*(?:(?:{_YEAR_WORD} ?)?(?P<born>{_BORN_WORD}|r\.|gr(?![a-z])\.?)|{_YEAR_WORD})")
+_BEFORE: Final = re.compile(
+    rf"(?<![a-z])(?:(?:data|god|date of|year of) )?{_BORN_WORD}(?: (?:sanasi|yili|in|on|v))?[ :-]*$"
+)
+_OTHER_EVENT_BEFORE: Final = re.compile(r"(?<![a-z])(?:so?|vo?|ot|do|since|in|until|from) $")  # «в розыске с 2024»
+_OTHER_EVENT_AFTER: Final = re.compile(r"[ -]*(?:yil)?(?:dan|gacha)(?![a-z])")
+_BIRTH_WORD: Final = re.compile(rf"{_YEAR_WORD}|{_BORN_WORD}|data|date|sanasi|gr|in|on")
+_CONTEXT_CHARS: Final = 30  # that are read before a date
+_SHORT_YEAR_PIVOT: Final = 30  # 29 is 2029, and 30 is 1930
+
+
+class BirthDate(NamedTuple):
+    """A date in a folded text. `start` and `end` include its words for "born" and "year"."""
+
+    date: str  # "1975", "1975-07" or "1975-07-05"
+    start: int
+    end: int
+    is_stated: bool  # a word beside it says "born"
+
+    @property
+    def year(self) -> str:
+        return self.date.partition("-")[0]
+
+
+def find_birth(folded: str) -> BirthDate | None:
+    """Return the date of birth in a text about one person: the date with a word for "born", or else the only one."""
+    dates = [*list_possible_births(folded)]
+    dates = [date for date in dates if date.is_stated] or dates
+    if len({date.year for date in dates}) != 1:
+        return None
+    return max(dates, key=lambda date: len(date.date))
+
+
+def list_possible_births(folded: str) -> Iterator[BirthDate]:
+    """Yield the dates in a folded text, except those that a word beside them gives to another event."""
+    for match in _DATE.finditer(folded):
+        context_start = max(0, match.start() - _CONTEXT_CHARS)
+        before = _BEFORE.search(folded, context_start, match.start())
+        after = _AFTER.match(folded, match.end())
+        is_stated = bool(before or (after and after["born"]))
+        follows_preposition = _OTHER_EVENT_BEFORE.search(folded, context_start, match.start())
+        if not is_stated and (follows_preposition or _OTHER_EVENT_AFTER.match(folded, match.end())):
+            continue
+        if date := _read_date(match[0]):
+            yield BirthDate(date, (before or match).start(), (after or match).end(), is_stated)
+
+
+def is_birth_word(word: str) -> bool:
+    """Return whether a word can only go with a date of birth, if it stands beside one."""
+    return _BIRTH_WORD.fullmatch(fold(word)) is not None
+
+
+def drop_birth_words(words: Sequence[tuple[str, bool]]) -> list[tuple[str, bool]]:
+    """Return a query's (word, is it a phrase) without the words that say "born". A record may have others, or none."""
+    if not any(re.search(r"\d", word) for word, _is_phrase in words):
+        return [*words]
+    folded = ['"' if is_phrase else fold(word) for word, is_phrase in words]
+    text = " ".join(folded)
+    births = [birth for birth in list_possible_births(text) if birth.is_stated]
+    kept, end = list[tuple[str, bool]](), -1
+    for (word, is_phrase), folded_word in zip(words, folded, strict=True):
+        start, end = end + 1, end + 1 + len(folded_word)
+        if not any(birth.start < end and start < birth.end for birth in births):
+            kept.append((word, is_phrase))
+        elif number := re.search(r"\d(?:[\d./-]*\d)?", word):  # «1979г.р.» is typed as one word
+            kept.append((word if MONTH.search(folded_word) else number[0], False))
+        elif MONTH.fullmatch(folded_word.strip(".,")) or _are_initials(word, kept):
+            kept.append((word, False))
+    return kept
+
+
+def _are_initials(word: str, earlier: Sequence[tuple[str, bool]]) -> bool:
+    """Return whether a word is the «Г.Р.» of «Каримов Г.Р. 1979», and not that of «КАРИМОВ 1979 Г.Р.»."""
+    is_after_date = any(map(str.isdigit, "".join(text for text, _is_phrase in earlier)))
+    return word.isupper() and word[1:2] == "." and not is_after_date
+
+
+def _read_date(text: str) -> str:
+    """Return a date as the schema writes it. If its day or month is impossible, only the year is returned."""
+    numbers = re.split("[./-]", text)
+    if not all(map(str.isdecimal, numbers)):
+        readings = date_parts(text)
+        month, day = (readings[0].month, readings[0].day) if readings else (None, None)
+        return _write_date(max(re.findall(r"\d+", text), key=len), month, day)
+    year, *rest = numbers if len(numbers[0]) == 4 else numbers[::-1]
+    if len(year) == 2:
+        year = ("20" if int(year) < _SHORT_YEAR_PIVOT else "19") + year
+    return _write_date(year, *map(int, rest))
+
+
+def _write_date(year: str, month: int | None = None, day: int | None = None) -> str:
+    if not month or month > 12:
+        return year
+    return f"{year}-{month:02}-{day:02}" if day and day <= 31 else f"{year}-{month:02}"

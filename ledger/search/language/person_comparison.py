@@ -1,0 +1,233 @@
+"""Decides whether two persons are the same, possibly the same, or different. Nothing else answers that question.
+
+| the two texts                                                        | `compare_persons` |
+|----------------------------------------------------------------------|-------------------|
+| have different years of birth, or different names                    | DIFFERENT         |
+| have the same surname and given name, in any spelling, case or order | SAME              |
+| the same, and only one has a patronymic or a date of birth           | SAME              |
+| the same, and both have a patronymic or a whole date, which differ   | POSSIBLY          |
+| the same, but one has only initials, or only the surname             | POSSIBLY          |
+| may be a man in the accusative, or his sister: «Каримова Азиза»      | POSSIBLY          |
+
+`describe_person` reads a text. `ledger/search/record_persons.py` applies the comparison to a whole record.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from enum import IntEnum
+from functools import lru_cache
+from itertools import product
+from typing import Final, Literal, NamedTuple, TypeAlias
+
+from ledger.search.language import name_words
+from ledger.search.language.birth_dates import find_birth
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.person_names import NameWord, PersonName, read_person
+from ledger.search.language.same_name import NameAgreement, compare_names, compare_words
+from ledger.search.language.sounds import respellings, spell_hard_signs
+
+_YO_OR_YE: Final = re.compile("y[oe]")  # ё and е are one letter
+_INITIAL: Final = re.compile(r"(?<![^\W\d_])(?:[^\W\d_]|Sh|Ch|Kh|Zh|Y[aoue])(?![^\W\d_])")
+_CACHED_PERSONS_MAX: Final = 64  # the records of one person repeat a few names, which are slow to read
+_PARTIAL_WORDS_MAX: Final = 3  # of a text that may be a part of a name
+
+# Why two persons are only possibly the same. Programs get these words (docs/api.md).
+Doubt: TypeAlias = Literal["", "patronymic", "date_of_birth", "gender", "part_of_name"]
+
+
+class Sameness(IntEnum):
+    """Whether two persons are one, from least to most."""
+
+    DIFFERENT = 0
+    POSSIBLY = 1
+    SAME = 2
+
+
+class PersonVerdict(NamedTuple):
+    """The answer of a comparison, and what it rests on."""
+
+    sameness: Sameness
+    doubt: Doubt = ""
+    is_spelt_alike: bool = False  # the names differ at most in script, order and ё
+    is_dated: bool = False  # both have a year of birth; without one, even the same name may be a namesake's
+    is_namesake: bool = False  # they are different only by the year of birth
+    is_in_text: bool = False  # a record has the person only in a running text
+
+    @property
+    def rank(self) -> tuple[int, ...]:
+        """What orders the verdicts about one person, from the weakest to the surest."""
+        is_whole_name = self.doubt != "part_of_name"
+        return self.sameness, is_whole_name, not self.is_in_text, self.is_spelt_alike, self.is_dated, self.is_namesake
+
+
+DIFFERENT: Final = PersonVerdict(Sameness.DIFFERENT)
+
+
+class Father(NamedTuple):
+    """A patronymic, folded. `name` is the father's own, by which Алиевич agrees with "Ali o‘g‘li"."""
+
+    word: str
+    name: str
+    is_of_daughter: bool | None  # None if the word does not say
+
+
+@dataclass(frozen=True, slots=True)
+class PersonDescription:
+    """What a text says about who somebody is."""
+
+    name: str  # the surname and the given name as they are typed; the whole text if it has no two names
+    key: str  # equal for the names that differ only in script, order and ё
+    readings: tuple[tuple[str, str], ...]  # each folded surname and given name that the text may be read and spelt as
+    words: tuple[str, ...]  # all of its folded words that may be names
+    fathers: tuple[Father, ...] = ()
+    born: str = ""  # "1975", "1975-07" or "1975-07-05"
+    initial: str = ""  # the first, folded
+    may_be_declined: bool = False  # it is from a running text or an alert's target
+
+    @property
+    def year(self) -> str:
+        return self.born.partition("-")[0]
+
+
+@lru_cache(_CACHED_PERSONS_MAX)
+def describe_person(text: str, born: str = "", *, may_be_declined: bool = False) -> PersonDescription:
+    """Read a text that names one person. `born` is a date of birth from another field. Cost: about 0.2 ms."""
+    person, folded = read_person(text), fold(text)
+    birth = find_birth(folded)
+    without_birth = f"{folded[: birth.start]} {folded[birth.end :]}" if birth else folded
+    name = " ".join(word.typed for word in person.pairs[0]) if person.pairs else text
+    initials = filter(str.istitle, _INITIAL.findall(text) if person.has_initials else ())
+    return PersonDescription(
+        name=name,
+        key=" ".join(sorted(words_of(_YO_OR_YE.sub("e", fold(name))))),
+        readings=tuple(dict.fromkeys(_list_readings(person))),
+        words=tuple(filter(_may_be_name, words_of(without_birth))),
+        fathers=tuple(map(_read_father, person.fathers)),
+        born=born or (birth.date if birth else ""),
+        initial=fold(next(initials, "")),
+        may_be_declined=may_be_declined,
+    )
+
+
+def compare_persons(one: PersonDescription, other: PersonDescription) -> PersonVerdict:
+    """Return whether two persons are the same. Their order does not matter."""
+    verdict = _compare_names(one, other)
+    if verdict.sameness == Sameness.DIFFERENT:
+        return DIFFERENT
+    is_dated = bool(one.born and other.born)
+    if is_dated and one.year != other.year:
+        return verdict._replace(sameness=Sameness.DIFFERENT, is_dated=True, is_namesake=not verdict.doubt, doubt="")
+    if doubt := verdict.doubt or _find_contradiction(one, other):
+        verdict = verdict._replace(sameness=Sameness.POSSIBLY, doubt=doubt)
+    return verdict._replace(is_dated=is_dated)
+
+
+def without_birth(person: PersonDescription) -> PersonDescription:
+    """Return a person for a comparison of the names alone."""
+    return replace(person, born="")
+
+
+def _find_contradiction(one: PersonDescription, other: PersonDescription) -> Doubt:
+    """Return what two persons of one name and year disagree in. What only one of them states contradicts nothing."""
+    shorter, longer = sorted((one.born, other.born), key=len)
+    if not longer.startswith(shorter):
+        return "date_of_birth"
+    fathers = [*product(one.fathers, other.fathers)]
+    return "patronymic" if fathers and not any(_is_same_father(*both) for both in fathers) else ""
+
+
+# -- names --------------------------------------------------------------------------------------------
+
+
+def _compare_names(one: PersonDescription, other: PersonDescription) -> PersonVerdict:
+    if one.key and one.key == other.key:
+        return PersonVerdict(Sameness.SAME, is_spelt_alike=True)
+    verdicts = [*_compare_one_way(one, other), *_compare_one_way(other, one)]
+    return max(verdicts, key=lambda verdict: verdict.rank, default=DIFFERENT)
+
+
+def _compare_one_way(plain: PersonDescription, written: PersonDescription) -> Iterator[PersonVerdict]:
+    """Yield a verdict for each way in which `written` may be a spelling, a case or a fuller form of `plain`."""
+    if not plain.readings:
+        yield _compare_part(plain, written)
+    for ours, theirs in product(plain.readings, written.readings):
+        agreement = compare_names(ours, theirs)
+        if agreement == NameAgreement.SAME:
+            yield PersonVerdict(Sameness.SAME)
+        elif agreement == NameAgreement.WRITTEN_DECLINED:
+            yield _judge_case_ending(ours, theirs, written)
+
+
+def _judge_case_ending(plain: Sequence[str], declined: Sequence[str], written: PersonDescription) -> PersonVerdict:
+    """Judge a name that agrees only if it has a case ending. The ending -а may also make it a woman's."""
+    changed = [word for word in declined if not _is_among(word, plain)]
+    may_be_woman = all(word.endswith("a") and _is_among(word[:-1], plain) for word in changed)
+    genders = {father.is_of_daughter for father in written.fathers}
+    if not may_be_woman or genders == {False}:  # «Каримовым Азизом», «Каримова Азиза Олимовича»
+        return PersonVerdict(Sameness.SAME)
+    if genders == {True} or not written.may_be_declined:
+        return DIFFERENT
+    given_names = [word for word in changed if not name_words.is_surname(word)]
+    if given_names and not any(map(name_words.may_be_womans_name, given_names)):  # «Турсунова Бахтиёра»
+        return PersonVerdict(Sameness.SAME)
+    return PersonVerdict(Sameness.POSSIBLY, "gender")
+
+
+def _compare_part(part: PersonDescription, whole: PersonDescription) -> PersonVerdict:
+    """Compare a text that has no two names, such as a nickname or a surname with initials, with any other."""
+    if not 0 < len(part.words) <= _PARTIAL_WORDS_MAX or not all(_is_among(word, whole.words) for word in part.words):
+        return DIFFERENT
+    if not whole.readings and len(part.words) == len(whole.words) and part.initial == whole.initial:
+        return PersonVerdict(Sameness.SAME)
+    if len(part.words) == 1 and name_words.is_given_name(part.words[0]):  # too many people share it
+        return DIFFERENT
+    beginnings = [given_name for _surname, given_name in whole.readings] or [whole.initial]
+    is_initial_right = not part.initial or any(_may_begin(word, part.initial) for word in beginnings)
+    return PersonVerdict(Sameness.POSSIBLY, "part_of_name") if is_initial_right else DIFFERENT
+
+
+def _may_begin(word: str, initial: str) -> bool:
+    """Return whether a given name, which may be unknown, can have this initial in some spelling."""
+    groups = ("aou", "hxkqg", "eiy", "jdz", "vw")
+    return not word or word[0] == initial[0] or any(word[0] in group and initial[0] in group for group in groups)
+
+
+def _is_among(word: str, others: Sequence[str]) -> bool:
+    return any(compare_words(word, other) == NameAgreement.SAME for other in others)
+
+
+def _may_be_name(word: str) -> bool:
+    return len(word) > 2 and word.isalpha() and word not in name_words.FILLERS
+
+
+def _list_readings(person: PersonName) -> Iterator[tuple[str, str]]:
+    for pair in (*person.pairs, *person.variants):
+        surnames, given_names = (
+            [word.folded, *respellings(word.typed), *spell_hard_signs(word.typed)] for word in pair
+        )
+        yield from product(surnames, given_names)
+
+
+# -- patronymics --------------------------------------------------------------------------------------
+
+
+def _read_father(word: NameWord) -> Father:
+    if word.role == "patronymic":
+        return Father(word.folded, name_words.PATRONYMIC.sub(r"\1\2", word.folded), word.folded.endswith("na"))
+    if word.stem is None:  # after "bin" or "s/o"
+        return Father(word.folded, word.folded, None)
+    return Father(word.folded, word.folded[: -len("uulu")], word.folded.endswith("kyzy"))
+
+
+def _is_same_father(one: Father, other: Father) -> bool:
+    if {one.is_of_daughter, other.is_of_daughter} == {True, False}:
+        return False
+    if _is_among(one.word, [other.word]):
+        return True
+    # A Russian patronymic swallows the end of the name: Юрьевич, Мусаевич, Сергеевич.
+    return any(
+        _is_among(shorter.name + ending, [longer.name])
+        for shorter, longer in ((one, other), (other, one))
+        for ending in ("", "y", "iy")
+    )
