@@ -13,6 +13,7 @@ from itertools import pairwise
 from typing import Final
 
 from keys.translatable import translatable
+from ledger.search.sqlite.process import claim_process
 from node.cli.toplevel.errors import fail
 from node.cli.toplevel.parser import command_in, parse
 from node.text.i18n import translate, use
@@ -26,6 +27,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     """Run one command and return its exit status."""
     if argv is None:
         _restart_in_utf8_mode()
+        claim_process()
     _prepare_output()
     if argv is None and (word := command_in(sys.argv[1:])) not in ("run", "demo", "sim"):
         if word == "page":

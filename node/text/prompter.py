@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 class Prompter:
     """Asks the person questions and shows them notices. The terminal and the page each have a subclass.
 
-    This base class stands for a program: it refuses every question, and logs the notices.
+    This base class stands for a program: it refuses every question, and logs the kinds of the notices.
     """
 
     can_type_commands = True
@@ -41,9 +41,7 @@ class Prompter:
 
     def notify(self, notice: "Notice") -> None:
         """Show a notice now, before any further question."""
-        import logging  # imported late: the front ends have a prompter of their own
-
-        logging.getLogger("hamkor").warning("%s", notice.with_advice())
+        log_notice(notice, is_warning=True)
 
     def choose(self, question: str, options: Sequence[str]) -> int:
         """Return the index of the option that the person picks."""
@@ -141,6 +139,18 @@ def prompting(prompter: Prompter) -> Iterator[None]:
         yield
     finally:
         _block_prompter.reset(token)
+
+
+def log_notice(notice: "Notice", *, is_warning: bool) -> None:
+    """Log that a program got a notice. Its text and ids may be sealed or marked, and a log protects neither."""
+    import logging  # imported late: the terminal and the page log none
+
+    logging.getLogger("hamkor").log(
+        logging.WARNING if is_warning else logging.INFO,
+        "a notice of kind %s; records that it names: %d",
+        notice.kind or "other",
+        len(notice.records),
+    )
 
 
 def shows_codes() -> bool:

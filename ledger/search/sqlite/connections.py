@@ -11,6 +11,7 @@ from urllib.parse import quote
 from weakref import finalize
 
 from keys.errors import IndexDamagedError, LocalError, StorageError
+from ledger.search.sqlite.process import is_own_process
 
 _DAMAGED: Final = frozenset({sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_CORRUPT_VTAB})
 Connection: TypeAlias = sqlite3.Connection  # so that other modules need not know which database this is
@@ -19,11 +20,6 @@ _FREE_BYTES_MIN: Final = 64 * 1024  # with less free disk space, SQLite fails in
 _IDLE_MAX: Final = 4  # connections kept open: each holds up to 2 MB of the file
 _LOG_BYTES_MAX: Final = 8 * 1024 * 1024  # that the write-ahead log keeps once it is copied into the file
 _File: TypeAlias = tuple[int, int] | None
-
-# For each parameter that is neither a number nor a text, Python looks for an adapter first, which costs as much as
-# inserting a small row. These adapters change nothing, but are found at once.
-sqlite3.register_adapter(bytes, bytes)
-sqlite3.register_adapter(type(None), lambda nothing: nothing)
 
 
 def check_sqlite_version() -> None:
@@ -116,7 +112,7 @@ class IndexFile:
         try:
             db.execute("PRAGMA synchronous = NORMAL")  # whatever a power cut loses is indexed again
             db.execute(f"PRAGMA journal_size_limit = {_LOG_BYTES_MAX}")
-            _keep_temporary_files_in(db, self._path.parent)
+            set_up_connection(db, self._path.parent)
             db.execute("PRAGMA schema_version")  # the first statement that needs SQLite's side files
         except sqlite3.OperationalError as error:
             db.close()
@@ -156,11 +152,18 @@ class _ReadOnlyConnection(sqlite3.Connection):
 _SIDE_FILE_ERRORS: Final = (sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY, sqlite3.SQLITE_FULL)
 
 
-def _keep_temporary_files_in(db: sqlite3.Connection, folder: Path) -> None:
+def set_up_connection(db: sqlite3.Connection, folder: Path) -> None:
     """Keep large sorts, which hold readable text, out of the system's temporary folder: in `folder`, or else in memory.
 
-    The folder is one setting for the whole process, so it is written only if it differs.
+    The folder and the adapters are settings of the whole process, so they are left alone in another program's.
     """
+    if not is_own_process():
+        db.execute("PRAGMA temp_store = MEMORY")
+        return
+    # For each parameter that is neither a number nor a text, Python looks for an adapter first, which costs as much as
+    # inserting a small row. These adapters change nothing, but are found at once.
+    sqlite3.register_adapter(bytes, bytes)
+    sqlite3.register_adapter(type(None), lambda nothing: nothing)
     name = str(folder.absolute())
     with suppress(sqlite3.OperationalError, UnicodeError):  # it is not writable, or SQL cannot name it
         if db.execute("PRAGMA temp_store_directory").fetchone() != (name,):

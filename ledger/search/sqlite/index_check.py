@@ -11,7 +11,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from ledger.search.sqlite.connections import problem
+from ledger.search.sqlite.connections import problem, set_up_connection
 from ledger.search.sqlite.projection import SCHEMA_VERSION
 from protocol.entry import EntryId
 
@@ -88,6 +88,7 @@ def find_differences(derived: Path, found: Path) -> Iterator[Difference]:
     Both files are changed, so they must be the caller's own. Cost: each table is read twice.
     """
     with closing(sqlite3.connect(derived, isolation_level=None)) as db:
+        set_up_connection(db, derived.parent)
         db.execute("ATTACH ? AS found", (str(found),))
         db.executescript("PRAGMA main.synchronous = OFF; PRAGMA found.synchronous = OFF")
         _match_authors(db)

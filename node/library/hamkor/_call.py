@@ -1,6 +1,5 @@
 """The surroundings of one call: it asks nobody, collects its notices, and changes nothing in the host's process."""
 
-import logging
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
@@ -11,13 +10,11 @@ from node.app.core.signed_entries import SignedEntries
 from node.system.clock import separate_clock
 from node.text import notices
 from node.text.i18n import speaking
-from node.text.prompter import Prompter, prompting
-
-_log = logging.getLogger("hamkor")
+from node.text.prompter import Prompter, log_notice, prompting
 
 
 class NoticeCollector(Prompter):
-    """Keeps the notices of one call, and logs them."""
+    """Keeps the notices of one call, and logs their kinds."""
 
     can_type_commands = False
 
@@ -27,7 +24,7 @@ class NoticeCollector(Prompter):
     def notify(self, notice: notices.Notice) -> None:
         if text := notice.text.strip():  # the others only advise what to type
             self.notices.append(Notice(text, notice.kind, notice.records, is_alarm=notice.is_alarm))
-            _log.log(logging.WARNING if notice.is_alarm else logging.INFO, "%s", text)
+            log_notice(notice, is_warning=notice.is_alarm)
 
     def add(self, later_notices: Iterable[notices.Notice]) -> tuple[Notice, ...]:
         """Keep the notices of an action's result too, and return all."""

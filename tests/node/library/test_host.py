@@ -15,13 +15,16 @@ from tests.support.sealed_town import PASSPHRASE
 from tests.support.sealed_town import town as town
 
 HOST = """
-import ctypes, gc, gettext, locale, logging, os, signal, sys, warnings
+import csv, ctypes, decimal, gc, gettext, locale, logging, os, signal, socket, sqlite3, sys, tempfile, warnings
 
 def state():
     handlers = [signal.getsignal(number) for number in signal.valid_signals()]
     is_dumpable = ctypes.CDLL(None).prctl(3, 0, 0, 0, 0)
     return [dict(os.environ), handlers, locale.setlocale(locale.LC_ALL), gettext.textdomain(), is_dumpable,
-            gc.get_threshold(), gc.get_freeze_count(), os.getcwd(), [*sys.path], [*logging.root.handlers]]
+            gc.get_threshold(), gc.get_freeze_count(), os.getcwd(), [*sys.path], [*logging.root.handlers],
+            sqlite3.connect(":memory:").execute("PRAGMA temp_store_directory").fetchone(), dict(sqlite3.adapters),
+            csv.field_size_limit(), decimal.getcontext().prec, sys.getrecursionlimit(), socket.getdefaulttimeout(),
+            [*warnings.filters], sys.excepthook, logging.root.level, logging.raiseExceptions, tempfile.gettempdir()]
 
 before = state()
 import hamkor.testing
@@ -30,7 +33,10 @@ with hamkor.testing.network() as net:
     record = client.add("vehicle", {"plate": "01A777BC"}, to=["mia program"], once="1").id
     client.feed("vehicle", {1: {"plate": "01A888BC"}}, source="register")
     assert len(client.find("type:vehicle")) == len(next(client.changes())["rows"]) == 2
-    hamkor.audit(net.home("mia"), charter=net.charter)
+    net.stop("mia")  # now this process opens the index itself
+    client.feed("vehicle", {2: {"plate": "01A999BC"}}, source="register")
+    assert len(client.find("type:vehicle")) == 3
+    hamkor.audit(net.home("mia"), charter=net.charter, answers=True)
     try:
         client.fix(record, {"colur": "oq"})
     except hamkor.RefusedError as error:
@@ -65,6 +71,16 @@ def test_a_client_never_uses_the_key_or_the_purpose_of_its_account(town, monkeyp
             assert own.get(own.add("vehicle", {"plate": "01A999BC"}).id)["author"]["name"] == "Saidov"
     with pytest.raises(hamkor.RefusedError, match="rank"):
         hamkor.Client("mia-hq", key="mia-hq/node.key")
+
+
+def test_the_log_of_a_program_has_no_word_and_no_id_of_a_sealed_record(town, caplog):
+    alert = town.json("alert send --to mia-hq --target 01A777BC Oqtepa --sealed --yes", "Karimov")["ids"][0]
+    client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)
+    with caplog.at_level("DEBUG", "hamkor"):
+        written = client.add("vehicle", {"plate": "01A777BC"}, to=["mia-hq"])
+    assert any("01A777BC" in notice and alert in notice.records for notice in written.notices)
+    assert "kind wanted" in caplog.text
+    assert not [word for word in ("Oqtepa", "01A777BC", alert[:7], written.id[:7]) if word in caplog.text]
 
 
 def test_a_call_leaves_the_clock_of_an_exercise_in_the_same_process(net, tmp_path):

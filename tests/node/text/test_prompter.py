@@ -10,9 +10,15 @@ from node.web.core.dialogue import Dialogue
 NOTICE = Notice("Two are hidden", advice="add --why")
 
 
-def test_a_program_finds_notices_in_the_log(caplog: pytest.LogCaptureFixture) -> None:
+def test_a_programs_log_has_the_kind_of_a_notice_but_neither_its_words_nor_its_ids(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
     Prompter().notify(NOTICE)
-    assert caplog.messages == ["Two are hidden; add --why"]
+    Prompter().notify(Notice("Yusupov is wanted", kind="wanted", records=("ab" * 32,)))
+    assert caplog.messages == [
+        "a notice of kind other; records that it names: 0",
+        "a notice of kind wanted; records that it names: 1",
+    ]
 
 
 def test_an_absent_person_is_shown_nothing_but_text_is_still_worded_for_them(caplog: pytest.LogCaptureFixture) -> None:

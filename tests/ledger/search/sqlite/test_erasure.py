@@ -240,12 +240,17 @@ def test_index_is_rebuilt_before_it_has_been_merged_too_often(archive, monkeypat
         assert archive.index.rebuilds == rebuilds
 
 
-def test_temporary_files_stay_in_the_folder_of_the_index(archive):
+@pytest.mark.parametrize("is_own_process", [True, False])
+def test_temporary_files_stay_in_the_folder_of_the_index_or_in_memory(archive, monkeypatch, is_own_process):
+    monkeypatch.setattr("ledger.search.sqlite.process._is_own", is_own_process)
     archive.index.close()
     with archive.index.connection() as db:
         db.execute("CREATE TEMP TABLE large AS SELECT zeroblob(5e6)")
         opened = [path.readlink() for path in Path("/proc/self/fd").iterdir() if path.exists()]
-    assert {path.parent for path in opened if path.name.startswith("etilqs")} == {archive.folder}
+        db.execute("DROP TABLE large")
+        db.execute("PRAGMA temp_store_directory = ''")
+    folders = {path.parent for path in opened if path.name.startswith("etilqs")}
+    assert folders == ({archive.folder} if is_own_process else set())
 
 
 def test_an_index_in_memory_writes_no_file_after_an_erasure(tmp_path, monkeypatch):
