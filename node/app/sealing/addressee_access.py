@@ -53,7 +53,8 @@ def offer_to_share(session: Session, view: DecryptedView, record: EntryId, names
     else:
         if session.is_answering:
             notify(cannot_read_notice(names))
-            notify_of_sharing(view.sealed, [audience])
+            with session.node() as node:
+                notify_of_sharing(session, node, view, [record], [audience])
             if agreed(_("Share {id} with them?").format(id=record.hex()[:7]), default=False):
                 return audience
     raise UsageError("{units} cannot read it, so nothing was written", units=", ".join(names), hint=hint)

@@ -22,6 +22,7 @@ from node.app.reading.sealed import cannot_decrypt_error, share_step_keys, sign_
 from node.app.reading.suggestions import no_such
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error, warn_of_old_nodes, warn_of_open_list
+from node.app.sealing.shown_ties import describe_shown_ties
 from node.client import Node
 from node.client.sealed_access import DecryptedView, Sealed
 from node.client.sealed_threads import complete_threads, fetch_threads, refetch_threads
@@ -99,7 +100,7 @@ def _share(
         warn_of_old_nodes(node, sealed, audience, "grant")
         marks = [decrypted.opened.mark(access.record) for access in pending[audience]]
         warn_of_open_list(sealed, audience, marks)
-    if not is_agreed and not _confirm_sharing(session, decrypted, list(records), audiences):
+    if not is_agreed and not _confirm_sharing(session, node, decrypted, list(records), audiences):
         return ShareResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
     signed_ids: list[EntryId] = []
     for audience, unshared in pending.items():
@@ -127,9 +128,14 @@ def tell_command(record: EntryId, names: Sequence[str]) -> str:
     return f"hamkor tell {record.hex()[:10]} --to {quote(','.join(names))}"
 
 
-def notify_of_sharing(sealed: Sealed, audiences: Sequence[Definition]) -> None:
-    """Say who the new readers are, and what they get."""
-    notify(Notice(describe_audiences(sealed, audiences)))
+def notify_of_sharing(
+    session: Session, node: Node, decrypted: DecryptedView, records: Sequence[EntryId], audiences: Sequence[Definition]
+) -> None:
+    """Say who the new readers of these records are, and what they get."""
+    notify(Notice(describe_audiences(decrypted.sealed, audiences)))
+    for record in records:
+        for notice in describe_shown_ties(session, node, decrypted, record):
+            notify(notice)
     notify(Notice(_("They also get its comments and files, and everything added later. This cannot be undone.")))
 
 
@@ -221,7 +227,7 @@ def _may_add_reader(decrypted: DecryptedView, access: Audiences, audience: Defin
 
 
 def _confirm_sharing(
-    session: Session, decrypted: DecryptedView, records: Sequence[EntryId], audiences: Sequence[Definition]
+    session: Session, node: Node, decrypted: DecryptedView, records: Sequence[EntryId], audiences: Sequence[Definition]
 ) -> bool:
     """Show the records and their new readers, and return whether the person agrees."""
     for record in records:
@@ -231,7 +237,7 @@ def _confirm_sharing(
         about = view["marked"] or view.get("summary", "")  # the text of a marked record is shown only for a purpose
         line = f"{record.hex()[:7]} {type_label(view['type'])}: {about}"
         notify(Notice(" ".join(line.split())))
-    notify_of_sharing(decrypted.sealed, audiences)
+    notify_of_sharing(session, node, decrypted, records, audiences)
     if not session.yes and not can_ask():
         raise unconfirmed_readers_error()
     return confirmed(yes=session.yes)

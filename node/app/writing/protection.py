@@ -7,19 +7,20 @@ the keys of sealed records is in `record_readers.py`, which most commands never 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.handling import handling_level, strictest, with_mark
 from ledger.records.sharing_limits import sealed_level
 from node.api.request import as_value
+from node.app.core.ids_in_text import ID_DIGITS, find_ids
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
-from node.app.writing.sources import RecordFinder, RecordSource, find_ids, list_source_ids
+from node.app.writing.sources import RecordFinder, RecordSource, list_source_ids
 from node.app.writing.target import Target
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -29,8 +30,6 @@ from protocol.codec import Value
 if TYPE_CHECKING:
     from node.app.writing.record_readers import ReaderPlanner
     from protocol.compartment import Definition
-
-_ID_DIGITS: Final = 64
 
 
 @dataclass(frozen=True, slots=True)
@@ -165,14 +164,15 @@ class Protector:
     def _refuse_sealed_ids(self, change: RecordChange) -> None:
         """Raise UsageError if a plain change brings in the id of a sealed record, which would show everybody a tie."""
         is_bulk = change.is_imported or bool(change.position)
-        for prefix in dict.fromkeys(find_ids(dict(change.fields))):
-            if is_bulk and prefix.isdigit() and len(prefix) < _ID_DIGITS:
-                continue  # a register has a phone or a number in every row
+        for word in dict.fromkeys(find_ids(dict(change.fields))):
+            if is_bulk and not word.islower() and len(word) < ID_DIGITS:
+                continue  # a register has a phone or a number such as AA1234567 in every row
+            prefix = word.lower()
             sealed_id = self._finder.find_sealed(prefix)
-            if sealed_id is None or any(map(sealed_id.hex().startswith, _list_public_ids(change))):
+            if sealed_id is None or any(sealed_id.hex().startswith(id_.lower()) for id_ in _list_public_ids(change)):
                 continue
             view = self._finder.decrypt(sealed_id)
-            if view is None and len(prefix) < _ID_DIGITS:
+            if view is None and len(prefix) < ID_DIGITS:
                 continue  # somebody who cannot read a record may ask for it in a text
             if view is not None and change.target and view.opened.records.record_of(sealed_id) == change.target.record:
                 continue  # a plain reply points to the sealed one on the same question

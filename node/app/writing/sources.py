@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Final
 from keys.errors import UsageError
 from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.field_values import names
-from ledger.records.imported import IMPORT_FIELDS
 from ledger.records.same_person import PERSON_RELATIONS
 from node.api.calls.records import RecordAnswer, RecordRequest, ShowRequest
 from node.api.calls.status import WRITTEN_AGAIN
@@ -21,8 +20,7 @@ if TYPE_CHECKING:
     from node.client.sealed_access import DecryptedView
 
 _SOURCE_RELATIONS: Final = (*ENDING_RELATIONS, WRITTEN_AGAIN, *PERSON_RELATIONS)
-_HASH_FIELDS: Final = IMPORT_FIELDS | {"sha256", "chunks", "key"}  # they look like ids, and are none
-_ID: Final = re.compile(r"(?<!\+)\b[0-9a-f]{7,64}\b")  # no output shows fewer digits, and + begins a phone number
+_ID: Final = re.compile("[0-9a-f]{7,64}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,19 +49,6 @@ def list_source_ids(type_name: str, fields: Mapping[str, Value]) -> list[str]:
         if isinstance(link, dict) and link.get("relation") in _SOURCE_RELATIONS:
             ids.append(str(link.get("to")))
     return [id_ for id_ in map(str.lower, ids) if _ID.fullmatch(id_)]
-
-
-def find_ids(value: Value) -> list[str]:
-    """Return each word in a value that may be an id or its beginning, whichever field or text it stands in."""
-    texts, values = [], [value]
-    for part in values:  # it grows meanwhile; one search of all texts is much quicker than one of each
-        if isinstance(part, str):
-            texts.append(part)
-        elif isinstance(part, list):
-            values += part
-        elif isinstance(part, dict):
-            values += [element for name, element in part.items() if name not in _HASH_FIELDS]
-    return _ID.findall("\n".join(texts))
 
 
 class RecordFinder:

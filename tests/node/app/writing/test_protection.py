@@ -8,10 +8,10 @@ from unittest.mock import patch
 import pytest
 
 from keys.errors import UsageError
+from node.app.core.ids_in_text import find_ids
 from node.app.core.session import Session
 from node.app.writing.protection import Protection, Protector
 from node.app.writing.read import read_record, read_step
-from node.app.writing.sources import find_ids
 from protocol.schema import step_schemas, type_names, type_schema
 from tests.support.record_examples import add_example
 from tests.support.sealed_town import answering
