@@ -18,7 +18,7 @@ import pytest
 from node.home import Home
 from tests.support.paths import ROOT
 
-RELEASES = ("b68b5eb", "3799082", "7219bace", "e7bafbae", "70a128e7", "38131e16")
+RELEASES = ("b68b5eb", "3799082", "7219bace", "e7bafbae", "70a128e7", "38131e16", "3ac64ff4")
 RELEASED = RELEASES[0]
 
 
