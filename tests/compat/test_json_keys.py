@@ -56,13 +56,14 @@ if has_sealing:
 TYPES = {
     "seizure": "seized_at=2026-03-14T22:40:00+05:00 region=UZ-SU place=Denov items[0].substance=heroin"
                " items[0].amount=2 items[0].unit=kg items[0].form=powder",
-    "alert": "kind=alert status=actual to[0]=post instruction=Denov targets[0]=01A777BC",
-    "rfi": "to[0]=post urgency=routine question=Denov",
+    "alert": "kind=alert status=actual to[0]={unit} instruction=Denov targets[0]=01A777BC",
+    "rfi": "to[0]={unit} urgency=routine question=Denov",
 }
 ids = {}
 for state, options in STATES.items():
     key = "--key " + {"void": "Umarov", "sealed for an officer": "Aliyev"}.get(state, "Tosheva") + ".key"
     for type_name, fields in TYPES.items():
+        fields = fields.format(unit="hq" if "--to hq" in options else "post")  # an addressee must be a reader
         record = ids[f"{state} {type_name}"] = ok(f"add {type_name} {fields} {options} {key}")["ids"][0]
         if type_name == "seizure":
             ids[f"comment on the {state} seizure"] = ok(f"comment {record} Termiz {key}")["ids"][0]
@@ -130,7 +131,10 @@ def test_a_lost_key_is_found_at_any_depth() -> None:
     assert [*find_lost_keys(then, today)] == ["/rows/a/gone/by", "/rows/b/tags", "/total"]
 
 
-@pytest.mark.parametrize("commit", [pytest.param(c, marks=pytest.mark.ci) if c == "70a128e7" else c for c in RELEASES])
+_IN_CI = ("70a128e7", RELEASES[-1])
+
+
+@pytest.mark.parametrize("commit", [pytest.param(c, marks=pytest.mark.ci) if c in _IN_CI else c for c in RELEASES])
 def test_no_key_of_a_release_is_lost(commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
     release = released_program(tmp_path_factory.getbasetemp(), commit)
     ids = run(release, tmp_path, WRITE, "sealing" if commit != RELEASES[0] else "plain")

@@ -206,7 +206,12 @@ def test_lists_shared_records_and_targets_read_as_they_did(release: Path, homes:
 def test_usb_drive_and_example_programs_of_the_release_work(release: Path, homes: Path) -> None:
     type_commands(ROOT, homes, "--home imt-4 stick usb", "export ledger.bundle")
     (manual,) = [*release.glob("node/programs.md"), *release.glob("docs/api.md")]
-    finding, auditing = re.findall(r"```python\n(.*?)```", manual.read_text(), re.DOTALL)
+    examples = re.findall(r"```python\n(.*?)```", manual.read_text(), re.DOTALL)
+    if (release / "node/library").exists():  # `test_library.py` tries the calls that write
+        (totals,) = [example for example in examples if ".stats(" in example]
+        assert run_program(ROOT, homes, totals).startswith("2026-03 1 2000\n")
+        return
+    finding, auditing = examples
     assert "Tosheva" in run_program(ROOT, homes, finding)
     assert run_program(ROOT, homes, auditing) == run_program(release, homes, auditing)
 
