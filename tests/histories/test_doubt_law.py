@@ -118,7 +118,10 @@ NO_ANSWER = {  # they send a file that an earlier request has prepared, or belon
 }  # fmt: skip
 # These describe the node itself and its entries, so they differ between any two nodes that differ at all.
 ABOUT_THE_NODE = {"status: ", "metrics: ", "/network: /network"}
-_FRAME = r'(?s)<details id="(doubt|purpose)".*?</details>|<footer id="state".*|<(header|title).*?</\2>'
+_FRAME = (
+    r'(?s)<details id="(doubt|purpose)".*?</details>|<footer id="state".*|<(header|title).*?</\2>'
+    r'|<p class="notice">Your access is logged.*?</p>'
+)
 
 
 class World(Past):
@@ -218,7 +221,8 @@ def ask_terminal(world: World, *options: str, then: Callable[[str], None] = lamb
 
 
 def ask_page(world: World, then: Callable[[str], None] = lambda _name: None) -> dict[str, Answer]:
-    answers, key = {}, Path(os.environ["HAMKOR_KEY"])
+    """Open every screen. The page ignores HAMKOR_WHY and unsets it, so a purpose is typed in for each screen."""
+    answers, key, purpose = {}, Path(os.environ["HAMKOR_KEY"]), os.environ.get("HAMKOR_WHY")
     with serving_home(world.home, key, world.folder) as served:
         window = served.window
         passphrase = "" if read_cost(key) == COSTS["none"] else SECRET.decode()
@@ -229,6 +233,8 @@ def ask_page(world: World, then: Callable[[str], None] = lambda _name: None) -> 
         names = {**world.names, **{name: address.rpartition("/")[2] for name, address in tokens.items()}}
         for address, variants in SCREENS.items():
             for path in variants:
+                if purpose:
+                    window.send("/purpose", {"why": purpose, ":back": path.format(**names)})
                 reply = window.request("GET", path.format(**names))
                 reply = window.request("GET", reply.headers["location"]) if reply.status == 303 else reply
                 assert reply.status != 500, path
@@ -348,7 +354,7 @@ WORLDS = {
     "for the node": ("--to=unit-0",),
     "for the officer": (FOR_READER,),
 }
-MARKED = "[Mm]arked|Restricted records|purpose|--why"
+MARKED = '[Mm]arked|Restricted records|purpose|--why|"coverage": {[^}]*"masked"'
 LOCKED = 'sealed entries for|"locked"|unlock|passphrase|key is needed'
 READINGS = frozenset({"consultations: "})  # only the healthy reader has added to them
 CASES = {
