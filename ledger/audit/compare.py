@@ -6,13 +6,15 @@ difference is searched for only if they do not.
 
 A fault is `held-back` (a source lacks entries that another has and that would count) or `fork` (two sources have two
 signed versions of an entry, which neither shows alone). A missing entry that would not count is a note, and so is a
-fork that a cutoff has settled; a source with the wrong branch then lacks the endorsed one.
+fork that a cutoff has settled; a source with the wrong branch then lacks the endorsed one. A source that is
+altered or damaged is searched only for forks, because the damage may be why it lacks something.
 
 Cost: a few reads per log. A bundle takes one pass, and about 20 more if any log diverges.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Container, Sequence
 from dataclasses import dataclass
+from itertools import combinations
 from typing import TypeAlias
 
 from keys.signing import PublicKey
@@ -58,15 +60,15 @@ class _Divergence:
     high: int
 
 
-def compare(sources: Sequence[Compared]) -> Comparison:
+def compare(sources: Sequence[Compared], damaged: Container[str] = ()) -> Comparison:
     """Compare audited sources, and return the entries that one lacks and the forks that none shows alone.
 
-    An altered source is left out, because its ids may accuse an author of a fork.
+    `damaged` has the names of the sources that were damaged in transit.
     """
-    sources = _drop_altered(sources)
+    intact = [source for source in _drop_altered(sources) if source.name not in damaged]
     findings = Findings()
     divergences: list[_Divergence] = []
-    for longest, others in _group_by_longest(sources).values():
+    for longest, others in _group_by_longest(intact).values():
         divergences += _compare_with(longest, others, findings)
     for divergence in _bisect(divergences):
         cutoff = _find_cutoff(divergence)
@@ -74,6 +76,7 @@ def compare(sources: Sequence[Compared]) -> Comparison:
             _report_settled_fork(divergence, cutoff, findings)
         elif not _is_reported(divergence.key, divergence.low, divergence.first, divergence.second):
             _report_fork(divergence, findings)
+    _report_forks_despite_damage(sources, intact, divergences, findings)
 
     def find_owner(key: bytes | None) -> tuple[str | None, str | None]:
         candidates = (source.audited.owners(key) for source in sources)
@@ -96,6 +99,28 @@ def count_missing(sources: Sequence[Compared]) -> dict[str, int]:
 
 def _drop_altered(sources: Sequence[Compared]) -> list[Compared]:
     return [source for source in sources if not source.audited.report.altered]
+
+
+def _report_forks_despite_damage(
+    sources: Sequence[Compared], intact: Sequence[Compared], reported: Sequence[_Divergence], findings: Findings
+) -> None:
+    """Report the further forks that a source shows which is not `intact`, in the parts of its logs that verify."""
+    intact_ids = set(map(id, intact))
+    pairs = [pair for pair in combinations(sources, 2) if not intact_ids.issuperset(map(id, pair))]
+    divergences: list[_Divergence] = []
+    for pair in pairs:
+        for longest, logs in _group_by_longest(pair).values():
+            divergences += _compare_with(longest, logs, Findings())  # what one of them lacks is not reported
+    places = {(divergence.key, divergence.low) for divergence in reported}
+    for divergence in _bisect(divergences):
+        place = divergence.key, divergence.low
+        if place in places or _is_reported(*place, *sources):
+            continue
+        places.add(place)
+        if _find_cutoff(divergence) is None:
+            _report_fork(divergence, findings)
+        else:
+            _note_settled_fork(divergence, findings)
 
 
 def _group_by_longest(
@@ -205,19 +230,7 @@ def _report_settled_fork(divergence: _Divergence, cutoff: Cutoff, findings: Find
     """Note a fork that `cutoff` has settled, and report a fault if only one source has the endorsed branch."""
     key, seq = divergence.key, divergence.low
     if not _is_reported(key, seq, divergence.first, divergence.second):
-        observed = translatable(
-            "{source} and {other} hold two versions of this entry",
-            source=divergence.first.name,
-            other=divergence.second.name,
-        )
-        findings.note(
-            "fork",
-            key,
-            seq,
-            None,
-            observed,
-            translatable("the author signed both; the key's cutoff decides which is valid"),
-        )
+        _note_settled_fork(divergence, findings)
     if cutoff.id is None or cutoff.seq < seq:
         return
     place = key, cutoff.seq
@@ -243,6 +256,16 @@ def _report_settled_fork(divergence: _Divergence, cutoff: Cutoff, findings: Find
             means,
             source=incomplete.name,
         )
+
+
+def _note_settled_fork(divergence: _Divergence, findings: Findings) -> None:
+    observed = translatable(
+        "{source} and {other} hold two versions of this entry",
+        source=divergence.first.name,
+        other=divergence.second.name,
+    )
+    means = translatable("the author signed both; the key's cutoff decides which is valid")
+    findings.note("fork", divergence.key, divergence.low, None, observed, means)
 
 
 def _report_fork(divergence: _Divergence, findings: Findings) -> None:

@@ -130,7 +130,7 @@ class Opener:
         outsiders = outside_people | outside_circles
         if outsiders and reader_keys:
             observed = translatable(
-                "this entry gives a key to {count} who were never readers; the first is {one}",
+                "this entry gives a key to {count} whom no reader list in this copy includes; the first is {one}",
                 count=len(outsiders),
                 one=min(outsiders).hex()[:12],
             )

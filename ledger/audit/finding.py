@@ -3,7 +3,7 @@
 The texts of a finding are translatable: English in JSON, the user's language elsewhere.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container, Mapping
 from dataclasses import dataclass, replace
 from typing import Final, Literal, TypeAlias
 
@@ -13,8 +13,14 @@ from ledger.audit.reach import AgencyReach
 LISTED_MAX: Final = 10_000  # the most faults that are listed, and the most notes; further ones are only counted
 
 # "altered": it shows that the source was changed after it was signed. "follows": that change may be its only cause.
-FindingCause: TypeAlias = Literal["altered", "follows"]
+# "incomplete": it shows that the source lacks entries. "unchecked": those entries may be its only cause.
+FindingCause: TypeAlias = Literal["altered", "follows", "incomplete", "unchecked"]
 Owners: TypeAlias = "Callable[[bytes | None], tuple[str | None, str | None]]"  # key -> name and agency
+
+_SHOW_A_LACK: Final = frozenset({"held-back", "gap"})  # the kinds of faults that name entries which the source lacks
+# Findings which rest on what was not found. A certificate could explain the first, and anybody's entry the second.
+_NEED_ALL_CERTIFICATES: Final = frozenset({"uncertified", "stand-in"})
+_NEED_ALL_ENTRIES: Final = frozenset({"given", "foreign", "hit"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,6 +88,11 @@ class Report:
     reach: tuple[AgencyReach, ...] | None = None  # None if the source is altered, or of another network
 
     @property
+    def lacks_certificates(self) -> bool:
+        """True if some entries are unchecked, because their author's certificate is not in the source."""
+        return any(fault.kind == "uncertified" and fault.cause == "unchecked" for fault in self.faults)
+
+    @property
     def sound(self) -> bool:
         """True if the audit found no fault."""
         return self.fault_count == 0
@@ -101,6 +112,7 @@ class Report:
             "notes": [note.to_json() for note in self.notes],
             "note_count": self.note_count,
             "altered": self.altered,
+            "lacks_certificates": self.lacks_certificates,
             "reach": None if self.reach is None else [agency.to_json() for agency in self.reach],
         } | ({} if self.sealed is None else {"sealed": self.sealed})
 
@@ -198,6 +210,38 @@ class Findings:
     def _may_follow(self, note: Finding) -> bool:
         """Return whether a note is about an altered log, or may rest on a certificate or checkpoint in one."""
         return note.key in self._altered_logs or note.kind not in ("erased", "void", "since")
+
+    def blame_missing_entries(self, certifying_keys: Container[bytes | None]) -> None:
+        """If the source lacks entries that could explain a finding, list that first, and call the finding unchecked.
+
+        No node admits an author without a certificate, so such a log shows a defect of the copy, whether or not a
+        checkpoint attests what is missing. Call this after all checks.
+        """
+        if self.is_altered or self.is_other_network:
+            return
+        lacks = [fault for fault in self.faults if fault.kind in _SHOW_A_LACK]
+        lacks_of_acts = [fault for fault in lacks if fault.key in certifying_keys]
+        if lacks_of_acts or any(fault.kind == "uncertified" for fault in self.faults):
+            doubtful_kinds = _NEED_ALL_CERTIFICATES | _NEED_ALL_ENTRIES
+        else:
+            doubtful_kinds = _NEED_ALL_ENTRIES if lacks else frozenset()
+        accusing_notes = (note for note in self.notes if note.kind != "hit")  # that one already says what is absent
+        unchecked = {finding for finding in (*self.faults, *accusing_notes) if finding.kind in doubtful_kinds}
+        if not unchecked:
+            return
+        needs_any_entry = any(finding.kind in _NEED_ALL_ENTRIES for finding in unchecked)
+        causes = set(lacks if needs_any_entry else lacks_of_acts)
+        means = translatable(
+            "this is unchecked, and no evidence against the author: the copy may lack what explains it"
+        )
+
+        def excuse(finding: Finding) -> Finding:
+            if finding in causes:
+                return replace(finding, cause="incomplete")
+            return replace(finding, means=means, cause="unchecked") if finding in unchecked else finding
+
+        self.faults = sorted(map(excuse, self.faults), key=lambda fault: fault.cause != "incomplete")
+        self.notes = [*map(excuse, self.notes)]
 
     def named(self, owners: Owners) -> tuple[tuple[Finding, ...], tuple[Finding, ...]]:
         """Return the faults and the notes, with the owner and agency of each filled in from `owners`."""

@@ -56,7 +56,9 @@ def note_late(
         except FormatError:
             continue  # noted as malformed
         if (space, epoch) in sealing.foreign and row.author in sealing.keys_of(sealing.ever(space)):
-            observed = translatable("this entry is sealed with a key that none of its readers created")
+            observed = translatable(
+                "this entry is sealed with a key that, by the entries in this copy, none of its readers created"
+            )
             findings.note(
                 "foreign",
                 row.author,

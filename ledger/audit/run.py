@@ -29,7 +29,8 @@ the checks in the order in which they run, each under the kind of fault that it 
                    What nodes attest matches the source (`checkpoint.py`).
 14. `index`        In a store, all other tables match the rows (`store_tables.py`), and the stored entries of other
                    branches hash and chain correctly too.
-15. `since`        The entries of an earlier audit, named by a checkpoint, are unchanged.
+15. `since`        The entries of an earlier audit, named by a checkpoint, are unchanged. The checkpoint of a signed
+                   note is in the source.
 16. `sealed`, `boxes`, `given`
                    With a reader's key: sealed entries decrypt, and only readers got their keys (`decryption.py`).
                    Without a key, `sealed_inventory.py` counts them and lists their readers.
@@ -41,7 +42,8 @@ follow from them (SPEC.md 4.4.4). `reach.py` says until when each agency's nodes
 compares several sources.
 
 A fault that no node would have admitted shows that the source itself is altered. Such faults are listed first, and the
-others are then charged to nobody (`Findings.blame_alterations`).
+others are then charged to nobody (`Findings.blame_alterations`). If the source only lacks entries, such as
+certificates, what these could explain is called unchecked (`Findings.blame_missing_entries`).
 
 Notes are not faults. They report erased or withheld bodies (`erased`), bodies that do not parse (`malformed`), stored
 entries that do not count (`void`, `disputed`, `uncertified`), settled forks (`fork`), checkpoints that attest entries
@@ -67,12 +69,13 @@ work, spread over all cores.
 
 from typing import BinaryIO, Final
 
-from ledger.audit.earlier_audit import find_mark
+from ledger.audit.earlier_audit import find_mark, look_up_mark
 from ledger.audit.finding import Report
 from ledger.audit.source import BundleSource, StoreSource
 from ledger.audit.state import Audit, Audited, Options
 from ledger.storage import Storage
 from protocol.charter import Charter
+from protocol.checkpoint import Note
 
 AS_USUAL: Final = Options()
 
@@ -81,7 +84,7 @@ def audit_bundle(stream: BinaryIO, charter: Charter, options: Options = AS_USUAL
     """Audit a bundle as a complete ledger, so that entries missing at the start of a log are a gap.
 
     `stream` is a file at its first byte. It must be seekable, for the progress and for `options.since`.
-    Raises UsageError if it is not or lacks the checkpoint `options.since`, OSError if the disk fails, and LocalError
+    Raises UsageError if it is not or `options.since` is of no use, OSError if the disk fails, and LocalError
     if the temporary file cannot be written.
     """
     return audit_source(BundleSource(stream, charter), charter, options).report
@@ -90,7 +93,7 @@ def audit_bundle(stream: BinaryIO, charter: Charter, options: Options = AS_USUAL
 def audit_storage(storage: Storage, charter: Charter, options: Options = AS_USUAL) -> Report:
     """Audit a store and its tables within one consistent view.
 
-    Raises StorageError if it cannot be read at all, and UsageError if it lacks the checkpoint `options.since`.
+    Raises StorageError if it cannot be read at all, and UsageError if `options.since` is of no use.
     """
     with storage.read() as view:
         return audit_source(StoreSource(view, charter), charter, options).report
@@ -98,9 +101,15 @@ def audit_storage(storage: Storage, charter: Charter, options: Options = AS_USUA
 
 def audit_source(source: "BundleSource | StoreSource", charter: Charter, options: Options) -> Audited:
     """Audit a source. If the part that `options.since` covers has changed, report a fault and audit everything."""
-    earlier_audit = None if options.since is None else find_mark(options.since, charter.network_id, source.marks())
+    earlier_audit = None
+    if isinstance(options.since, Note):
+        earlier_audit = look_up_mark(options.since, charter.network_id, source.marks())
+    elif options.since is not None:  # an id that is not there may be mistyped, so it is no fault of the source
+        earlier_audit = find_mark(options.since, charter.network_id, source.marks())
     audit = Audit(charter, options, earlier_audit)
     source.read(audit)
+    if isinstance(options.since, Note) and earlier_audit is None:
+        return audit.conclude(source, absent_note=options.since)
     audited = audit.conclude(source)
     if earlier_audit is None or audit.as_before():
         return audited

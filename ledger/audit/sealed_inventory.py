@@ -202,7 +202,8 @@ def note_strangers(sealing: SealedInventory, findings: Findings) -> None:
             outsiders = keys.people.keys() - reader_keys
             if outsiders and row.counts and row.author in reader_keys:
                 observed = translatable(
-                    "this entry says that it gives a key to {count} who were never readers", count=len(outsiders)
+                    "this entry says that it gives a key to {count} whom no reader list in this copy includes",
+                    count=len(outsiders),
                 )
                 means = translatable("to check this, audit with a reader's key (--key)")
                 findings.note("given", row.author, row.seq, row.fact.id, observed, means)

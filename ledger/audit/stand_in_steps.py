@@ -55,7 +55,7 @@ def note_stand_ins(people: Readership, logs: Logs, findings: Findings) -> None:
         if _is_vacant(people, careers, signed, step, predecessor):
             means = translatable("they can have seen it without an officer; ask whether that was so")
         else:
-            means = translatable("the acts show that it had an officer, so the step has no effect")
+            means = translatable("the acts in this copy show that it had an officer, so the step has no effect")
         findings.note("stand-in", writer.subject, signed.seq, signed.fact.id, observed, means)
 
 

@@ -42,7 +42,7 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "late": noted("sealed for a revoked key"),
     "boxes": noted("encryption key cannot be decrypted"),
     "sealed": noted("sealed text cannot be decrypted"),
-    "uncertified": noted("author without certificate"),
+    "uncertified": noted("author's certificate is not in this copy"),
     "checkpoint": noted("checkpoint malformed"),
     "checkpoint-note": noted("checkpoint's note not signed"),
     "alarm": noted("alarm"),
@@ -58,13 +58,25 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "erased": noted("text erased or withheld"),
     "resumed": noted("changed since the interruption"),
 }
+_NOTE_TITLES: Final = {  # of the kinds that are faults too
+    "since": noted("unchanged since the earlier audit"),
+    "fork": noted("two versions, settled by a revocation"),
+    "parts": noted("checkpoint of entries that are not valid"),
+    "held-back": noted("entries that would not be valid are absent"),
+    "given": noted("encryption key that needs a further check"),
+    "hit": noted("a desk's entry that could not be checked"),
+    "boxes": noted("encryption key offered without effect"),
+    "uncertified": noted("certificate not valid"),
+    "checkpoint": noted("checkpoint by a key that is not a node's"),
+    "alarm": noted("alarm that this copy does not refute"),
+}
 _INDEX_STATES: Final = {
     "unchecked": noted("not checked; to check it, add --answers"),
     "agrees": noted("agrees with the entries"),
     "differs": noted("DIFFERS from the entries"),
     "outdated": noted("not compared: this version would build it again"),
 }
-_FAULTS_OF_THE_COPY: Final = frozenset({"held-back", "gap", "missing", "index", "answers"})  # in any source
+_FAULTS_OF_THE_COPY: Final = frozenset({"held-back", "gap", "missing", "since", "index", "answers"})  # in any source
 _DIGEST_DIGITS: Final = 32  # that are read out over the telephone
 _COLUMNS: Final = ("source", "class", "kind", "owner", "agency", "key", "seq", "id", "found", "expected", "means")
 _SENTENCE_COLUMNS: Final = ("found", "expected", "means")
@@ -167,7 +179,13 @@ def headline(report: Mapping[str, Any]) -> str:
     """Return the verdict on one source, which says at once if the copy itself is at fault."""
     if is_altered(report):
         return _("{verdict}: this copy was altered").format(verdict=verdict_text(report))
+    if _lacks_certificates(report):
+        return _("{verdict}: this copy lacks certificates").format(verdict=verdict_text(report))
     return verdict_text(report)
+
+
+def _lacks_certificates(report: Mapping[str, Any]) -> bool:
+    return bool(report.get("lacks_certificates")) and "damaged" not in report
 
 
 def is_altered(report: Mapping[str, Any]) -> bool:
@@ -176,7 +194,15 @@ def is_altered(report: Mapping[str, Any]) -> bool:
 
 
 def alteration_lines(report: Mapping[str, Any], *, is_compared: bool) -> list[str]:
-    """Say what it means that a source is altered, and what to do. Return [] for any other source."""
+    """Say what it means that a source is altered or lacks certificates, and what to do. Otherwise return []."""
+    if _lacks_certificates(report):
+        return [
+            _(
+                "Certificates were left out of this copy, or entries were put into it without them. The entries that "
+                "depend on them are unchecked. That is no evidence against their authors. Audit a copy from "
+                "another node."
+            )
+        ]
     if not is_altered(report):
         return []
     lines = [
@@ -186,7 +212,7 @@ def alteration_lines(report: Mapping[str, Any], *, is_compared: bool) -> list[st
         )
     ]
     if is_compared:
-        lines.append(_("It is not compared with the other sources."))
+        lines.append(_("It is compared with the other sources only for forks, as far as its logs verify."))
     return lines
 
 
@@ -239,6 +265,8 @@ def _summary_html(audit: Mapping[str, Any]) -> str:
     damaged = [str(source["source"]) for source in sources if "damaged" in source]
     altered = [str(source["source"]) for source in sources if is_altered(source)]
     reasons = [_("altered after signing: {names}").format(names=", ".join(altered))] if altered else []
+    if lacking := [str(source["source"]) for source in sources if _lacks_certificates(source)]:
+        reasons.append(_("certificates are missing from: {names}").format(names=", ".join(lacking)))
     if faults:
         reasons.append(f"{_('faults')}: {faults}")
     if damaged:
@@ -302,18 +330,31 @@ def compartment_lines(report: Mapping[str, Any]) -> list[str]:
 
 
 def finding_sections(report: Mapping[str, Any]) -> list[FindingSection]:
-    """Return the sections that have findings: what was altered, the other faults, the notes, and what may follow."""
+    """Return the sections that have findings: the copy's defects, the other faults, the notes, and what may follow."""
 
-    def select(key: str, cause: str | None) -> list[Mapping[str, Any]]:
-        return [finding for finding in report[key] if finding.get("cause") == cause]
+    def select_faults(cause: str | None) -> list[Mapping[str, Any]]:
+        return [fault for fault in report["faults"] if fault.get("cause") == cause]
 
-    altered, faults, notes = select("faults", "altered"), select("faults", None), select("notes", None)
-    following = [*select("faults", "follows"), *select("notes", "follows")]
-    unlisted_faults = int(report["fault_count"]) - len(report["faults"])
-    unlisted_notes = int(report["note_count"]) - len(report["notes"])
+    def select_notes(cause: str | None) -> list[Mapping[str, Any]]:
+        return [{**note, "is_note": True} for note in report["notes"] if note.get("cause") == cause]
+
+    altered, lacking = select_faults("altered"), select_faults("incomplete")
+    faults, notes = select_faults(None), select_notes(None)
+    following = [*select_faults("follows"), *select_notes("follows")]
+    unchecked = [*select_faults("unchecked"), *select_notes("unchecked")]
     sections = [
-        FindingSection(_("changes to this copy"), altered, len(altered) + unlisted_faults),
-        FindingSection(_("faults"), faults, len(faults) + (0 if altered else unlisted_faults)),
+        FindingSection(_("changes to this copy"), altered, len(altered)),
+        FindingSection(_("missing from this copy"), lacking, len(lacking)),
+        FindingSection(_("unchecked, because this copy is incomplete"), unchecked, len(unchecked)),
+        FindingSection(_("faults"), faults, len(faults)),
+    ]
+    # Faults beyond the listed ones have no cause. They are counted in the first section, which is the copy's if any is.
+    sections = [section for section in sections if section.findings]
+    if sections:
+        unlisted_faults = int(report["fault_count"]) - len(report["faults"])
+        sections[0] = sections[0]._replace(total=sections[0].total + unlisted_faults)
+    unlisted_notes = int(report["note_count"]) - len(report["notes"])
+    sections += [
         FindingSection(_("notes"), notes, len(notes) + unlisted_notes),
         FindingSection(_("findings that may only follow from those changes"), following, len(following)),
     ]
@@ -321,7 +362,12 @@ def finding_sections(report: Mapping[str, Any]) -> list[FindingSection]:
 
 
 def kind_title(finding: Mapping[str, Any]) -> str:
-    """Return what a finding's kind is called."""
+    """Return what a finding of `finding_sections` is called. Only a fault that stands bears a fault's title."""
+    is_about_certificate = finding["kind"] == "uncertified" and not finding.get("is_note")
+    if finding.get("cause") == "unchecked" and not is_about_certificate:
+        return _("not checked")
+    if finding.get("is_note") and finding["kind"] in _NOTE_TITLES:
+        return _(_NOTE_TITLES[finding["kind"]])
     if finding["kind"] == "fork" and finding.get("cause") == "altered":
         return _("false proof of a fork")
     return _(KINDS.get(finding["kind"], finding["kind"]))

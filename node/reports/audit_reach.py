@@ -19,14 +19,14 @@ REACH_LIMIT: Final = noted(
 def describe_agency_reach(agency: Mapping[str, Any]) -> str:
     """Say until when an agency's latest node attests the copy, and how far its other nodes in service lag behind."""
     if agency["until_ms"] is None:
-        return _("{agency}: none of its nodes attests this copy").format(agency=agency["agency"])
+        return _("{agency}: this copy has no checkpoint of its nodes that agrees").format(agency=agency["agency"])
     latest, *others = agency["nodes"]
     parts = [f"{agency['agency']}: {_describe_date(latest['until_ms'])} ({latest['name']})"]
     dates = [node["until_ms"] for node in others if not node["revoked"]]
     if earliest_ms := min(filter(None, dates), default=None):
         parts.append(_("other nodes at least {until}").format(until=_describe_date(earliest_ms)))
     if None in dates:
-        parts.append(_("nodes that do not attest it: {count}").format(count=dates.count(None)))
+        parts.append(_("nodes without an agreeing checkpoint in it: {count}").format(count=dates.count(None)))
     return "; ".join(parts)
 
 
@@ -34,7 +34,7 @@ def describe_node_reach(node: Mapping[str, Any]) -> str:
     """Say until when one node attests the copy, and by which checkpoint."""
     name = f"{node['name']} ({_('revoked')})" if node["revoked"] else node["name"]
     if node["until_ms"] is None:
-        return _("{node}: no checkpoint that agrees").format(node=name)
+        return _("{node}: this copy has no checkpoint that agrees").format(node=name)
     message = _("{node}: {until}, checkpoint {id}")
     return message.format(
         node=name, until=_describe_date(node["until_ms"]), id=short(bytes.fromhex(node["checkpoint"]))

@@ -4,6 +4,7 @@ from io import BytesIO
 
 import pytest
 
+from keys.errors import UsageError
 from keys.signing import SigningKey
 from ledger.audit import audit_bundle, audit_source
 from ledger.audit.compare import Compared, Comparison, compare
@@ -11,6 +12,7 @@ from ledger.audit.finding import Report
 from ledger.audit.source import BundleSource
 from ledger.audit.state import Options
 from ledger.compartments.teams import voices
+from protocol.checkpoint import read_note
 from sim.vectors.fixtures.vector_cast import ROOTS, founded
 from tests.conformance.bundles import CHARTER, Case, imported, name_of, synced, valid
 
@@ -53,10 +55,16 @@ def kinds(found: Report | Comparison) -> Case:
 @pytest.mark.parametrize("case", valid("audit"), ids=name_of)
 def test_what_an_audit_finds(case: Case) -> None:
     key = SigningKey(bytes.fromhex(case["reader"])) if "reader" in case else None
-    source = audited(case["hex"], Options(since=case.get("since"), key=key))
+    since = read_note(case["since_note"].encode()) if "since_note" in case else case.get("since")
+    if case.get("no_verdict"):
+        with pytest.raises(UsageError, match="given with --since"):
+            audited(case["hex"], Options(since=since))
+        return
+    source = audited(case["hex"], Options(since=since, key=key))
     assert case == case | {"root": source.audited.report.root.hex()} | kinds(source.audited.report)
     report = source.audited.report
     assert report.altered == case.get("altered", False)
+    assert [fault.kind for fault in report.faults if fault.cause == "unchecked"] == case.get("unchecked", [])
     if "reach" in case:
         assert case["reach"] == (report.reach and {agency.agency: agency.until_ms for agency in report.reach})
     if beside := case.get("beside"):

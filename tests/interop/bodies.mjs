@@ -169,7 +169,7 @@ export function noteHolds(network, key, body) {
   return verify(key, Buffer.from(noteText(network, body)), body.note);
 }
 
-const noteName = (key) => `hamkor-${hex(key).slice(0, 16)}`;
+export const noteName = (key) => `hamkor-${hex(key).slice(0, 16)}`;
 const noteHash = (key) => sha256(noteName(key), "\n\x01", key).subarray(0, 4);
 
 /** The signed note of a checkpoint, as a file, and the key by which programs that read such notes verify it. */

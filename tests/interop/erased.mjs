@@ -66,7 +66,8 @@ export const textStates = (ledger) =>
 
 /** Name the entries that count, whose texts everybody could read, and that are missing for no reason. */
 export function auditMissing(audit, ledger) {
-  const holes = [...ledger.counting.values()].flat().filter(({ body, space }) => body === null && space === null);
+  const holes = [...ledger.counting.values()].flat().filter(({ body, space }) => body === null && space === null)
+    .filter(({ id }) => !audit.faults.some((fault) => fault.kind === "missing" && fault.id === hex(id))); // an alteration
   if (holes.length === 0) return;
   const ever = (grounds) => grounds.some((ground) => ground !== null);
   const orders = ordersIn(ledger.everyEntry);

@@ -16,6 +16,10 @@ const NO_ZSTD = "a compressed frame, and this Node.js has no zstd: export the bu
 
 export class Unreadable extends Error {} // nothing can be said of the bundle
 
+const WHOLE = ["act", "address", "alarm", "checkpoint", "consultation", "erasure", "readers", "reading", "search", "team", "version"];
+
+/** Whether an entry lacks a body that always travels (3.3). */
+export const lacksItsBody = ({ body, space, kind }) => body === null && space === null && WHOLE.includes(kind);
 
 export function unpack(payload) {
   check(zlib.zstdDecompressSync, NO_ZSTD);
@@ -167,6 +171,7 @@ class Audit {
         if (log.held[at] !== undefined && same(log.held[at].id, entry.id)) continue;
         branch = true;
       }
+      if (lacksItsBody(entry) && !log.aside.has(hex(entry.id))) this.alteration("missing", key, at, entry.id, "no node admits it so");
       if (branch && !log.aside.has(hex(entry.id))) {
         log.aside.set(hex(entry.id), Object.assign(entry, { signed: this.signed(entry) }));
         this.entries++;
@@ -322,7 +327,7 @@ class Audit {
     }
     auditCheckpoints(this, found, counting);
     const ledger = {
-      judgement: found.judgement, counting, held: this.logs, acts: this.acts(found.endorsed), everyAct: everything,
+      judgement: found.judgement, counting, held: this.logs, acts: this.acts(found.endorsed), everyAct: everything, named,
       everyEntry: [...this.logs.values()].flatMap(everyVersion).filter((entry) => entry !== undefined),
     };
     auditMissing(this, ledger);
@@ -399,6 +404,7 @@ export function auditBundle(bytes, charter, details = false, count = Infinity) {
     }, (reason) => audit.alteration("container", null, null, null, reason));
   }
   const { root, ledger } = audit.conclude();
+  for (const fault of audit.faults) fault.unchecked = !audit.altered && fault.kind === "uncertified";
   const logs = [...audit.logs.values()].filter((log) => log.end > 0);
   const report = {
     verdict: audit.faults.length ? "faulty" : "sound", network: hex(charter.network), root: hex(root),

@@ -19,7 +19,7 @@ import { playHanding } from "./handing.mjs";
 import { playHandshake } from "./handshake.mjs";
 import { readDeskCase } from "./desk_scene.mjs";
 import { readHitCase } from "./hits.mjs";
-import { auditBundle, readMessage, readMessages, unpack } from "./ledger.mjs";
+import { auditBundle, lacksItsBody, readMessage, readMessages, unpack } from "./ledger.mjs";
 import { playOpened } from "./opened.mjs";
 import { readOutlook } from "./outlook.mjs";
 import { postingsOf } from "./postings.mjs";
@@ -28,6 +28,7 @@ import { Compartments } from "./readers.mjs";
 import { answerTo } from "./reconcile.mjs";
 import { playScene } from "./scene.mjs";
 import * as sealed from "./sealed.mjs";
+import { compareSources, faultsSince } from "./sources.mjs";
 import { readStick } from "./stick.mjs";
 import { playStop } from "./stop.mjs";
 import { holding, isWithdrawn } from "./tells.mjs";
@@ -63,15 +64,13 @@ function readEntry(raw, { key, seq, prev, network_id: network, id, header }) {
   if (id) check(hex(entry.id) === id && hex(entry.header) === header, "another id or header");
 }
 
-const WHOLE = ["act", "address", "alarm", "checkpoint", "consultation", "erasure", "readers", "reading", "search", "team", "version"];
-
 function readChainCase({ key, seq, prev, rows, ids, network_id: network }) {
   let before = unhex(prev);
   let time = 0;
   const entries = rows.map((row, i) => {
     const entry = readRow(unhex(row), unhex(key), seq + i, before);
     check(entry.time >= time, "dates go back");
-    check(entry.body !== null || entry.space !== null || !WHOLE.includes(entry.kind), "this kind needs its body");
+    check(!lacksItsBody(entry), "this kind needs its body");
     if (entry.kind === "act" || (entry.seq + 1) % 128 === 0) check(isSigned(entry, unhex(network)), "an anchor fails");
     [before, time] = [entry.id, entry.time];
     return entry;
@@ -300,8 +299,17 @@ function readers(charterFile, folder) {
     bound: (_, one) => readBound(one, charter, charterFile),
     upgrade: (raw, one) => playUpgrade(one, (count, lacks) => auditBundle(raw, { ...charter, lacks }, true, count)),
     audit: (raw, one) => {
-      if (one.reader || one.since || one.beside) return null;
-      const { root, faults, altered, reach } = auditBundle(raw, charter);
+      if (one.reader) return null;
+      const ledger = auditBundle(raw, charter, true);
+      const { root, altered, reach } = ledger.report;
+      const since = one.since || one.since_note ? faultsSince(ledger, charter.network, one.since, one.since_note) : [];
+      check((since === null) === (one.no_verdict ?? false), "a verdict is given otherwise");
+      const faults = [...ledger.report.faults, ...(since ?? [])];
+      check(faults.filter(({ unchecked }) => unchecked).map(({ kind }) => kind).join() === (one.unchecked ?? []).join(), "unchecked otherwise");
+      if (one.beside) {
+        const found = compareSources(ledger, auditBundle(unhex(one.beside.hex), charter, true));
+        check(found.sort().join() === one.beside.faults.join(), `the two sources differ otherwise: ${found}`);
+      }
       check(altered === (one.altered ?? false), "altered otherwise");
       if ("reach" in one) check(sorted(reach ?? { none: 0 }) === sorted(one.reach ?? { none: 0 }), "another reach");
       return check(root === one.root && faults.map(({ kind }) => kind).sort().join() === one.faults.join(), "other findings");

@@ -56,7 +56,7 @@ def audit_sources(
         auditor = _SourceAuditor(charter, options, charter_file, open_sources)
         compared = [auditor.audit(path, is_named=len(paths) > 1) for path in paths]
         intact = [source for source in compared if source.name not in auditor.damaged]  # what those lack is no fault
-        together = compare(intact) if len(intact) > 1 else Comparison((), (), 0, 0)
+        together = compare(compared, auditor.damaged) if len(compared) > 1 else Comparison((), (), 0, 0)
         return AuditResult(compared, together, auditor.damaged, auditor.answers, count_missing(intact))
 
 

@@ -76,7 +76,7 @@ def late_nodes(answer: StatusAnswer) -> _Lines:
     for node in filter(_is_late, _other_nodes(answer)):
         last = node["checkpoint"]
         if last is None:
-            text = _("{node} has attested nothing yet").format(node=node["name"])
+            text = _("no checkpoint of {node} has arrived here").format(node=node["name"])
         else:
             text = _("{node} has not attested {entries} entries; its last checkpoint is from {time}").format(
                 node=node["name"], entries=node["behind"]["entries"], time=when(last["time_ms"])

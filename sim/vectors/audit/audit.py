@@ -5,6 +5,7 @@ from dataclasses import replace
 from hashlib import sha256
 
 from protocol.bundle import BundleWriter
+from protocol.checkpoint import parse_checkpoint, render_note
 from protocol.codec import encode, pack, unpack_row
 from protocol.entry import Entry, NetworkId
 from protocol.frame import Run, encode_frame
@@ -32,6 +33,7 @@ class _AuditedLedger(ProofScript):
         sent: int | None = None,
         notes: str = "",
         altered: bool = False,
+        unchecked: str = "",
     ) -> Case:
         """Return a case in which an audit of the ledger reports these faults and space-separated notes.
 
@@ -39,7 +41,13 @@ class _AuditedLedger(ProofScript):
         """
         case = self.case(name, {"ali": counts} if counts else {}, {}, {"ali": sent} if sent else {})
         findings = {"faults": sorted(faults), "notes": notes.split(), "altered": altered}
-        return {"name": name, "hex": case["hex"], "root": case["root"], **findings}
+        unchecked_faults = {"unchecked": unchecked.split()} if unchecked else {}
+        return {"name": name, "hex": case["hex"], "root": case["root"], **findings, **unchecked_faults}
+
+    def remove_body(self, who: str, seq: int) -> None:
+        entry, row = self.entries[who][seq]
+        bare_row = pack([*unpack_row(row)[:4], [entry.body_size, entry.body_hash], row[-64:]])
+        self.entries[who][seq] = entry, bytes(bare_row)
 
     def bundle_of(self, *runs: Run, network: NetworkId = NETWORK) -> Case:
         """Return the `hex` field of a case: a bundle of mia's log followed by these runs."""
@@ -159,9 +167,12 @@ def _make_reach_cases() -> Iterator[Case]:
 def _make_entry_cases() -> Iterator[Case]:
     """Yield cases in which one entry lacks its body, or has a wrong date, signature, form or author."""
     ledger = _AuditedLedger()
-    entry, row = ledger.entries["ali"][1]
-    ledger.entries["ali"][1] = entry, bytes(pack([*unpack_row(row)[:4], [entry.body_size, entry.body_hash], row[-64:]]))
+    ledger.remove_body("ali", 1)
     yield ledger.audit_case("a text is absent, and nobody erased it", "missing")
+    ledger = _AuditedLedger()
+    ledger.certify("mia", "vali", "officer", "mia")
+    ledger.remove_body("mia", 2)
+    yield ledger.audit_case("an act lacks its body", "missing", altered=True)
 
     ledger = _AuditedLedger()
     ledger.now_ms = T0
@@ -176,9 +187,15 @@ def _make_entry_cases() -> Iterator[Case]:
     ledger.write("node", "address", b"\x80")
     yield ledger.audit_case("an address without its fields", notes="malformed")
     ledger = _AuditedLedger()
-    case = ledger.audit_case("an author without a certificate", "uncertified")
+    case = ledger.audit_case("an author without a certificate", "uncertified", unchecked="uncertified")
     ledger.records("stranger", 1)
     yield case | ledger.bundle_of(ledger.run("ali"), ledger.run("stranger"))
+    ledger = _AuditedLedger()
+    ledger.attest("node")
+    del ledger.entries["mia"][1:]
+    case = ledger.audit_case("an attested certificate is left out", "held-back", "uncertified", unchecked="uncertified")
+    leaves = (ledger.leaf(who, size) for who, size in ledger.in_order({"mia": 1, "node": 1}))
+    yield case | {"root": tree_root(leaves).hex()}
 
 
 def _make_run_cases() -> Iterator[Case]:
@@ -216,6 +233,30 @@ def _make_earlier_audit_cases() -> Iterator[Case]:
     yield ledger.audit_case("what an earlier audit covered is gone", "held-back", "since", counts=2, sent=2) | since
 
 
+def _make_absent_checkpoint_cases() -> Iterator[Case]:
+    """Yield cases in which a source lacks the checkpoint that names an earlier audit."""
+
+    def note_by(who: str, signed_by: str | None = None) -> Case:
+        checkpoint = _AuditedLedger().attest(who, by=signed_by)
+        return {"since_note": render_note(checkpoint.key, NETWORK, parse_checkpoint(checkpoint.body or b"")).decode()}
+
+    no_verdict = {"no_verdict": True}
+    ledger = _AuditedLedger()
+    yield ledger.audit_case("a source ends before a signed note", "since") | note_by("node")
+    yield ledger.audit_case("a source ends before the certificate of a note's node", "since") | note_by("post")
+    yield ledger.audit_case("a note that its node did not sign proves nothing") | note_by("node", "ali") | no_verdict
+    yield ledger.audit_case("an officer's note proves nothing") | note_by("ali") | no_verdict
+    yield ledger.audit_case("an unknown id proves nothing") | {"since": filler("checkpoint").hex()} | no_verdict
+    ledger.attest("node")
+    yield ledger.audit_case("a source has the checkpoint of a note", notes="since") | note_by("node")
+    ledger.revoke("mia", "node", 1)
+    del ledger.entries["node"]
+    yield ledger.audit_case("a source ends before a note that a cutoff leaves valid", "since") | note_by("node")
+    ledger = _AuditedLedger()
+    ledger.revoke("mia", "node", 0)
+    yield ledger.audit_case("a void checkpoint need not be in a source") | note_by("node") | no_verdict
+
+
 def _make_second_source_cases() -> Iterator[Case]:
     """Yield cases that compare two copies of a ledger."""
 
@@ -229,6 +270,13 @@ def _make_second_source_cases() -> Iterator[Case]:
     yield ledger.audit_case("one source lacks what another has") | second_source(other, "held-back")
     ledger.write("ali", "record", b"\x80")
     yield ledger.audit_case("each of two sources shows one version of an entry") | second_source(other, "fork")
+    altered = _AuditedLedger()
+    altered.records("ali", 1)
+    altered.spoilt("node", "record", b"\x80")
+    yield ledger.audit_case("an altered row in another log hides no fork") | second_source(altered, "fork")
+    altered = _AuditedLedger()
+    altered.spoilt("ali", "record", b"\x80")
+    yield ledger.audit_case("an altered row is no fork, and nothing is held back") | second_source(altered)
     ledger.revoke("mia", "ali", 3)
     other.revoke("mia", "ali", 3)
     yield ledger.audit_case("a cutoff settles two sources' versions", counts=3, notes="void") | second_source(
@@ -240,7 +288,9 @@ def make_audit_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `audit.json` (SPEC.md 17)."""
     about = (
         "SPEC.md 3.5, 15.2, 17. Bundles of the network in charter.json: `root`, and the kinds of `faults` and `notes`."
-        " `since`: the checkpoint that names an earlier audit. `reader`: the seed of a key that the auditor has."
+        " `since`: the checkpoint that names an earlier audit, or `since_note`: its signed note; with `no_verdict`, the"
+        " auditor refuses it. `unchecked`: the kinds of faults that are no evidence against a key, since entries are"
+        " missing. `reader`: the seed of a key that the auditor has."
         " `beside`: a second source, and what is found when the two are compared."
         " `altered`: the source was changed after signing; false if absent. `reach`: until when each agency attests it."
     )
@@ -251,6 +301,7 @@ def make_audit_vectors() -> tuple[str, list[Case], list[Case]]:
         _make_entry_cases,
         _make_run_cases,
         _make_earlier_audit_cases,
+        _make_absent_checkpoint_cases,
         _make_second_source_cases,
         make_sealed_audit_cases,
     )

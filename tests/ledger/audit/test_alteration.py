@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from hashlib import sha256
 from io import BytesIO
+from itertools import product
 
 import pytest
 
@@ -17,6 +18,7 @@ from protocol.acts import Revoke, encode_act
 from protocol.codec import pack, unpack_row
 from protocol.entry import read_row
 from sim.machines.disk import MemoryStorage, Snapshot
+from tests.support.audit_runs import branch_of
 from tests.support.audit_world import (
     CHARTER,
     World,
@@ -141,6 +143,29 @@ def test_altered_id_accuses_nobody_of_a_fork_when_copies_are_compared() -> None:
         sources = [StoreSource(view, CHARTER) for view in (altered_view, intact_view)]
         found = compare([Compared("", audit_source(source, CHARTER, Options()), source.ids_at) for source in sources])
     assert found.faults == ()
+
+
+@pytest.mark.parametrize("rehash", [False, True])
+def test_altered_row_hides_only_a_fork_that_comes_after_it_in_its_own_log(rehash: bool) -> None:
+    world, other = sound_world(), sound_world()
+    other.logs["aziza"] = branch_of(world.log("aziza"), 6, 4)
+    for name, seq in product(("aziza", "bobur"), range(10)):
+        altered = altered_store(world, name, seq, change_body, rehash=rehash)
+        with altered.read() as altered_view, store(other).read() as intact_view:
+            sources = [StoreSource(view, CHARTER) for view in (altered_view, intact_view, intact_view)]
+            found = compare([Compared("", audit_source(one, CHARTER, Options()), one.ids_at) for one in sources])
+        forks = [] if name == "aziza" and seq <= 6 else [("fork", "aziza", 6)]
+        assert [(fault.kind, fault.owner, fault.seq) for fault in found.faults] == forks, (name, seq)
+
+
+def test_wherever_certificates_are_cut_off_no_author_is_blamed() -> None:
+    for name, size in (("mia", 0), ("mia", 1), ("mia", 2), ("admin", 0), ("iib", 0)):
+        world = attested_world()
+        del world.log(name).rows[size:]
+        report = audit_bundle(BytesIO(bundle(world)), CHARTER)
+        assert (report.sound, report.altered, report.lacks_certificates) == (False, False, True)
+        assert (report.faults[0].cause, report.faults[0].key) == ("incomplete", key(name).public)
+        assert [found for found in (*report.faults, *report.notes) if found.cause is None] == [], (name, size)
 
 
 def reach_of(world: World) -> dict[str, list[tuple[str, int | None]]]:

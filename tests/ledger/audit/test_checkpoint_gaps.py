@@ -71,7 +71,7 @@ def test_missing_body_excuses_no_fault_after_the_next_full_checkpoint(world):
     world.witnesses["node"].attested = None  # so the next one is full
     checkpoint(world, "node")
     log.write(b"no checkpoint", "checkpoint")
-    assert places(audit(world).faults) == [("checkpoint", 3), ("missing", 1)]
+    assert places(audit(world).faults) == [("missing", 1), ("checkpoint", 3)]
 
 
 def test_alarm_is_not_called_false_if_the_source_lacks_what_its_checkpoint_covers(world):

@@ -1,5 +1,7 @@
 """Findings are all counted, and an altered copy excuses only those that may follow from the change."""
 
+import pytest
+
 from ledger.audit.finding import Finding, Findings
 
 AZIZA, BOBUR, KARIM = b"a" * 32, b"b" * 32, b"k" * 32
@@ -52,3 +54,23 @@ def test_finding_in_json_has_all_its_fields():
         "source": "copy",
         "cause": "altered",
     }
+
+
+@pytest.mark.parametrize(
+    ("lacking_log", "unchecked_kinds"),
+    [(None, []), (BOBUR, ["given", "hit", "foreign"]), (AZIZA, ["given", "hit", "foreign", "uncertified", "stand-in"])],
+    ids=["nothing", "an officer's entries", "an admin's acts"],
+)
+def test_incomplete_copy_leaves_unchecked_only_what_its_missing_entries_could_explain(lacking_log, unchecked_kinds):
+    findings = Findings()
+    for kind in ("given", "hit", "time", "fork", "differs"):
+        findings.fault(kind, KARIM, 0, None, "found", "expected", "means")
+    for kind in ("foreign", "uncertified", "stand-in", "hit", "void"):
+        findings.note(kind, KARIM, 0, None, "found", "means")
+    if lacking_log:
+        findings.fault("held-back", lacking_log, 0, None, "found", "expected", "means")
+    findings.blame_missing_entries({AZIZA})
+    assert [
+        found.kind for found in (*findings.faults, *findings.notes) if found.cause == "unchecked"
+    ] == unchecked_kinds
+    assert findings.faults[0].cause == ("incomplete" if lacking_log else None)

@@ -162,7 +162,7 @@ def test_endorsed_branch_may_go_on_beyond_the_log_that_came_first(world):
     [
         ("endorsed bodies", [("missing", 1), ("missing", 2)]),
         ("shared body", [("missing", 0), ("uncertified", 0)]),
-        ("void body", []),
+        ("void body", [("missing", 1)]),
         ("unknown act", [("unknown-act", 3)]),
     ],
 )
@@ -181,7 +181,9 @@ def test_endorsed_branch_has_the_same_faults_wherever_it_comes(world, spoilt, fa
     for log, seq in erased.get(spoilt, ()):
         log.rows[seq] = erase(log.rows[seq])
     runs = [run_of(log, 0) for log in ((endorsed, void) if is_endorsed_first else (void, endorsed))]
-    assert places(audit(world, *runs).faults) == faults
+    report = audit(world, *runs)
+    assert sorted(places(report.faults)) == faults
+    assert report.altered == (spoilt in erased), "each has an act without its body"
 
 
 def test_no_more_entries_are_set_aside_than_the_limit(world, monkeypatch):

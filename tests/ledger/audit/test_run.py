@@ -86,7 +86,7 @@ def test_sound_bundle_is_sound(run_length: int) -> None:
     summary = report.to_json()
     assert [(agency["agency"], agency["until_ms"]) for agency in summary.pop("reach")] == [("iib", None), ("mia", None)]
     assert summary == {
-        "altered": False,
+        "altered": False, "lacks_certificates": False,
         "verdict": "sound", "network": NETWORK.hex(), "root": expected_root(world).hex(), "logs": LOGS,
         "entries": ENTRIES, "signatures": ENTRIES, "checkpoints": 0, "faults": [], "fault_count": 0, "notes": [],
         "note_count": 0,

@@ -235,9 +235,9 @@ def test_attested_entries_beyond_an_unsettled_fork_may_be_missing():
 def test_all_entries_of_an_uncertified_log_are_counted():
     world = sound_world()
     del world.logs["admin"]
-    assert [(fault.kind, fault.means) for fault in audit(world).faults] == [
-        ("uncertified", "its 10 entries carry no authority")
-    ]
+    (fault,) = audit(world).faults
+    assert fault.kind == "uncertified"
+    assert "has 10 entries of this log" in fault.found
 
 
 def test_step_that_was_erased_with_its_record_is_not_missing_once_the_record_is_void():

@@ -60,7 +60,7 @@ def show(session: TerminalSession, *, name: str | None) -> int:
     if session.json:
         print_json(answer)
     elif answer is None:
-        note(_("no checkpoint of {name} was found").format(name=name))
+        note(_("no checkpoint of {name} is known here").format(name=name))
     else:
         _show_one(answer)
     return 0 if answer is not None else 1
@@ -83,7 +83,7 @@ def _show_all(session: TerminalSession) -> int:
                     verdict_text(last),
                 )
                 if (last := row["checkpoint"]) is not None
-                else (row["name"], row["unit"], _("none"), "", None, "")
+                else (row["name"], row["unit"], _("none here"), "", None, "")
                 for row in rows
             ],
         )
@@ -132,7 +132,7 @@ def export(session: TerminalSession, *, name: str | None, output: Path | None, o
         if answer is not None and answer["note"] is not None and not key_only:
             witness_note = send(node, NoteRequest(id=answer["id"], old=old))
     if answer is None or answer["note"] is None:
-        note(_("no checkpoint of {name} was found").format(name=name or _("this node")))
+        note(_("no checkpoint of {name} is known here").format(name=name or _("this node")))
         return 1
     if key_only:
         say(answer["vkey"])

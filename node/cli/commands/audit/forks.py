@@ -24,5 +24,5 @@ def forks(session: TerminalSession) -> int:
             for entry_id in row["ids"]:
                 say(f"  {entry_id}")
     else:
-        say(_("no key is known to have forked its log"))
+        say(_("no fork is known here; an audit of several agencies' copies may find one"))
     return 0 if rows else 1

@@ -25,8 +25,10 @@ from node.cli import main
 from node.cli.commands.audit.worker_processes import on_all_cores
 from node.home.derived import scratch_folder
 from protocol.acts import Certify, encode_act
+from protocol.checkpoint import parse_checkpoint, render_note
 from protocol.codec import encode
 from protocol.frame import sign_run
+from tests.support.audit_runs import branch_of
 from tests.support.audit_world import (
     CHARTER,
     CHARTER_FILE,
@@ -295,8 +297,8 @@ def test_summary_and_page_say_until_when_each_agency_attests(folder: Path, capsy
     assert main(["audit", str(written(folder, "b", world)), "--charter", "charter", "--html", "page.html"]) == 0
     for text in (capsys.readouterr().out, (folder / "page.html").read_text()):
         assert "iib: until 1970-01-02 05:00 (node); other nodes at least until 1970-01-01 05:00;" in text
-        assert "nodes that do not attest it: 2" in text
-        assert "mia: none of its nodes attests this copy" in text
+        assert "nodes without an agreeing checkpoint in it: 2" in text
+        assert "mia: this copy has no checkpoint of its nodes that agrees" in text
     assert [(row["agency"], row["until_ms"]) for row in audit(capsys, "b")[1]["reach"]] == [
         ("iib", 86_400_000),
         ("mia", None),
@@ -318,11 +320,57 @@ def test_altered_copy_is_named_before_any_officer(folder: Path, capsys: pytest.C
     assert "aziza" not in said.lower(), "her certificate was altered, and that is not her fault"
     for text in (said, page):
         assert text.index("no evidence against their authors") < text.index("this copy of the log of Missions")
-        assert "not compared with the other sources" in text
+        assert "compared with the other sources only for forks" in text
         assert "the log's author wrote two versions" not in text
     rows = list(csv.DictReader(io.StringIO((folder / "table.csv").read_text("utf-8-sig"))))
-    assert "the author did not sign it" in rows[0]["means"]
+    assert "nothing in this copy shows that the author signed it" in rows[0]["means"]
     assert all("no evidence against anybody" in row["means"] for row in rows[1:])
+
+
+@pytest.mark.usefixtures("one_core")
+def test_missing_certificates_are_named_before_the_unchecked_entries(
+    folder: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    world = sound_world()
+    checkpoint(world, "node")
+    del world.log("mia").rows[1:]
+    assert main(["audit", str(written(folder, "b", world)), "--charter", "charter", "--html", "page.html"]) == 1
+    for text in (capsys.readouterr().out, (folder / "page.html").read_text()):
+        phrases = ("FAULTY: this copy lacks certificates", "missing from this copy: 1", "copy is incomplete: 1")
+        assert sorted(phrases, key=text.index) == [*phrases]
+        assert "no authority" not in text
+
+
+@pytest.mark.usefixtures("one_core")
+def test_signed_note_passes_a_whole_copy_and_fails_one_that_ends_before_it(
+    folder: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    world = sound_world()
+    written(folder, "cut", world)
+    checkpoint(world, "node")
+    written(folder, "whole", world)
+    entry = world.log("node").entries()[-1]
+    (folder / "note").write_bytes(render_note(entry.key, NETWORK, parse_checkpoint(entry.body or b"")))
+    assert main(["audit", "whole", "--charter", "charter", "--since", "note", "--html", "page.html"]) == 0
+    for text in (capsys.readouterr().out, (folder / "page.html").read_text()):
+        assert "unchanged since the earlier audit" in text
+        assert "mismatch" not in text
+    assert main(["audit", "cut", "--charter", "charter", "--since", "note"]) == 1
+    assert "this copy of the log of node (iib): this copy lacks the checkpoint" in " ".join(
+        capsys.readouterr().out.split()
+    )
+    status, _report, error = audit(capsys, "cut", "--since", entry.id.hex())
+    assert (status, "signed note" in error, "without --since" in error) == (2, True, False)
+
+
+@pytest.mark.usefixtures("one_core")
+def test_damaged_bundle_still_shows_a_fork(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    world = sound_world()
+    (folder / "damaged").write_bytes(bundle(world).replace(b"First team", b"Worst team"))
+    world.logs["aziza"] = branch_of(world.log("aziza"), 6, 4)
+    _status, report, _error = audit(capsys, "damaged", written(folder, "other", world))
+    assert "damaged" in report["sources"][0]
+    assert [(fault["kind"], fault["owner"], fault["seq"]) for fault in report["faults"]] == [("fork", "aziza", 6)]
 
 
 KILLED = f"""
