@@ -10,7 +10,7 @@ from threading import Thread
 import pytest
 
 from protocol.checkpoint import parse_checkpoint, render_note
-from protocol.proof import write_proof
+from protocol.proof import BEGIN, END, write_proof
 from sim.vectors.fixtures.proof_cast import Town
 from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.support.paths import ROOT
@@ -83,7 +83,7 @@ def make_note():
 
 
 def make_proof():
-    return write_proof("<p>A page.</p>", Town().sound())
+    return write_proof((BEGIN + END).decode(), Town().sound())
 
 
 @pytest.mark.parametrize("make_file", [make_note, make_proof])
