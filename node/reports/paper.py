@@ -16,6 +16,7 @@ from node.text.double_counting import credited_lines, uncounted_notes
 from node.text.i18n import _, language
 from node.text.labels import type_label, unit_text
 from node.text.mass_column import mass_column
+from node.text.qualified_totals import qualified_lines
 from protocol import list_limits
 from protocol.zone import local
 
@@ -235,7 +236,8 @@ def _notes(report: ReportContent) -> list[str]:
         (_("Only the latest {count} seizures were checked for duplicate reports."), double["compared"]),
         (_("Restricted records that are left out: {count}."), report["marked_left_out"]),
     )
-    notes = [text.format(count=count) for text, count in counts if count] + uncounted_notes(double)
+    notes = qualified_lines((row["name"], row) for row in report["substances"])
+    notes += [text.format(count=count) for text, count in counts if count] + uncounted_notes(double)
     notes += credited_lines(report.get("credited") or ())
     if silent := ", ".join(node.get("name") or "?" for node in report["not_heard"]):
         notes.append(_("The latest reports of these units may be missing: {units}.").format(units=silent))

@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Final
 
 from ledger.records.handling import handling_level
+from ledger.records.qualifiers import with_qualifiers
 from node.reports.custody import (
     CUSTODY_APART_TITLE,
     CUSTODY_LIMIT,
@@ -148,10 +149,12 @@ def erased_by(view: Mapping[str, Any], _: Translate) -> str:
 
 def _gist(view: Mapping[str, Any]) -> str:
     """Return a one-line summary of the record's current fields."""
-    current_fields = {
-        field["field"]: field["values"][0]["value"] for field in view["fields"] if len(field["values"]) == 1
-    }
-    return gist(current_fields) or str(view["summary"] or type_label(view["type"]))
+    return gist(_list_agreed_fields(view)) or str(view["summary"] or type_label(view["type"]))
+
+
+def _list_agreed_fields(view: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the record's current fields that are not in conflict."""
+    return {field["field"]: field["values"][0]["value"] for field in view["fields"] if len(field["values"]) == 1}
 
 
 def _warning(text: str) -> str:
@@ -250,10 +253,11 @@ def _fields_table(view: Mapping[str, Any], _: Translate) -> str:
     """Return a table of the record's fields, with notes on conflicts, proposals, tags, files and links."""
     rows = []
     fields = sorted(view["fields"], key=_field_order(view["type"]))
+    shown = with_qualifiers(_list_agreed_fields(view))
     for field in fields:
         name = field["field"]
         for version in field["values"]:
-            value = page_lines(name, version["value"])
+            value = page_lines(name, shown.get(name, version["value"]))
             authors = value_authors(field, version, _)
             rows.append((escaped(label(name)), escaped(value), escaped(authors), when_of(version["time_ms"])))
     notes = [

@@ -29,6 +29,7 @@ from node.text.double_counting import credited_lines, uncounted_lines
 from node.text.i18n import language, noted
 from node.text.labels import label, page_lines, type_label
 from node.text.mass_column import mass_column
+from node.text.qualified_totals import qualified_lines
 from protocol import list_limits
 from protocol.zone import parse_iso, written
 
@@ -298,9 +299,9 @@ def _bar(mass: Decimal, mass_max: Decimal) -> str:
 
 
 def _substances(rows: Sequence[SubstanceTotals], _: Translate) -> str:
-    return _amounts_table(
-        _("substance"), [(str(row.get("name") or row.get("substance") or "?"), row) for row in rows], _
-    )
+    named_rows = [(str(row.get("name") or row.get("substance") or "?"), row) for row in rows]
+    notes = "".join(f'<p class="note">{escaped(text)}</p>' for text in qualified_lines(named_rows))
+    return _amounts_table(_("substance"), named_rows, _) + notes
 
 
 def _agencies(

@@ -5,10 +5,11 @@ those too.
 """
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Final
 
+from ledger.records.qualifiers import QUALIFIERS, listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import has_calculated_mass
 from ledger.search.language.gazetteer import (
     UNKNOWN_REGION,
@@ -190,12 +191,18 @@ GIST: Final = (  # the fields that say what a record is about, in the order in w
     "vehicles",
 )
 _PATH_PART: Final = re.compile(r"([^.\[]+)(?:\[([0-9]{0,9})\])?\.?")  # of "items[1].amount"
-_AMOUNT: Final = re.compile(r"(?<![^ ])([a-z0-9_-]+) ([0-9.]+) ([a-z]+)(?=,|$)")  # a drug in a summary
+_AMOUNT: Final = re.compile(
+    r"(?<![^ ])([a-z0-9_-]+) ([0-9.]+) ([a-z]+)(?: \(([a-z, ]+)\))?(?=,|$)"
+)  # a drug in a summary
+_APPROXIMATE_TIME: Final = re.compile(r"(\d{4}-\d\d-\d\d(?:T\S+)?) \[approximate\]")  # from `with_qualifiers`
 _LIKE_THOUSANDS: Final = re.compile(r"([1-9][0-9]{0,2})\.([0-9]{3})")
 THOUSANDTHS: Final = {"kg": "g", "g": "mg", "l": "ml"}
 _PLURALS: Final = {"tablet": "tablets", "package": "packages"}  # Russian abbreviates them, and Uzbek counts without
 _UNTITLED: Final = re.compile("[a-z_]+=.*, [a-z_]+=")  # the summary of a record without a title lists all its fields
-MAIN_PARTS: Final = frozenset({"substance", "form", "amount", "unit"})  # of a seized drug; `describe_item` shows them
+_QUALIFIER_NAMES: Final = (noted("suspected"), noted("approximate"), noted("gross"))
+MAIN_PARTS: Final = frozenset(
+    {"substance", "form", "amount", "unit", QUALIFIERS}
+)  # of a seized drug; `describe_item` shows them
 MASS_PARTS: Final = frozenset({"mass_g", "mass_from"})  # of a seized drug: its mass, and how that is known
 
 
@@ -351,6 +358,7 @@ def describe_set_fields(fields: Mapping[str, Value]) -> str:
     new_values = fields.get("set")
     if not isinstance(new_values, dict):
         return ""
+    new_values = with_qualifiers(new_values)
     names = [name for name in new_values if not is_bookkeeping(name)] or list(new_values)
     removed = "-" if shows_codes() else _("removed")
     return "; ".join(
@@ -414,7 +422,14 @@ def item_text(item: Value, *, keeps_own_code: bool = True) -> str:
     name = code if keeps_own_code and code not in substance_codes() else substance_name(code, language())
     amount, unit, form = (str(item.get(part, "")) for part in ("amount", "unit", "form"))
     # typed words may lack the amount
-    return " ".join(filter(None, (name, format_amount_for_reader(amount, unit), _(form))))
+    return " ".join(filter(None, (name, format_amount_for_reader(amount, unit), _(form)))) + qualifiers_text(
+        listed_qualifiers(item)
+    )
+
+
+def qualifiers_text(qualifiers: Sequence[str]) -> str:
+    """Format what follows a qualified value, as in " (suspected, gross)"; "" if there are no qualifiers."""
+    return f" ({', '.join(map(_, qualifiers))})" if qualifiers else ""
 
 
 def describe_item(item: Value) -> str:
@@ -444,7 +459,7 @@ def time_text(value: Value) -> str:
 
 def _is_item(value: Mapping[str, Value]) -> bool:
     """Return whether a map is a seized drug, or the words typed for one, which may cover only its form and unit."""
-    return "substance" in value or set(value) <= {"form", "unit"}
+    return ("substance" in value and "text" not in value) or set(value) <= {"form", "unit"}
 
 
 def value_text(value: Value) -> str:
@@ -452,6 +467,8 @@ def value_text(value: Value) -> str:
     if isinstance(value, bool) and not shows_codes():
         return _("yes") if value else _("no")
     if isinstance(value, str):
+        if approximate := _APPROXIMATE_TIME.fullmatch(value):
+            return value_text(approximate[1]).removesuffix(" 00:00") + qualifiers_text(["approximate"])
         return time_text(value) if len(value) > 18 and value[10:11] == "T" else value
     if isinstance(value, list):
         return ", ".join(filter(None, map(value_text, value)))  # some typed words may have been removed
@@ -473,7 +490,8 @@ def _part_text(name: str, text: Value) -> str:
 
 def gist(fields: Mapping[str, Value]) -> str:
     """Join the values of a record's GIST fields into one line; "" if it has none of them."""
-    return "; ".join(value_text(fields[name]) for name in GIST if fields.get(name))
+    shown = with_qualifiers(fields)
+    return "; ".join(value_text(shown[name]) for name in GIST if fields.get(name))
 
 
 def code_text(field: str, code: str) -> str:
@@ -491,6 +509,7 @@ def in_words(summary: str) -> str:
     return _AMOUNT.sub(
         lambda match: (
             f"{code_text('substance', match[1])} {amount_text(match[2], match[3])}"
+            + qualifiers_text(match[4].split(", ") if match[4] else ())
             if match[1] in substance_codes() or ("_" in match[1] and unit_of(match[3]))
             else match[0]
         ),

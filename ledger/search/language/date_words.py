@@ -5,8 +5,9 @@ This file knows the words. `moments.py` knows the calendar. All words here are f
 
 import re
 from datetime import timedelta
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeAlias
 
+from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
 from ledger.search.language.unused_words import empty_words_pattern
 
@@ -28,7 +29,7 @@ _MONTH_OF: Final = {
     word: number
     for number, names in enumerate(_MONTHS, 1)
     for name in names.split()
-    for word in (name[:3], name[:4], name[:5], *(name + ending for ending in ("", "a", "ya", "e", "da")))
+    for word in (name[:3], name[:4], name[:5], *(name + ending for ending in ("", "a", "ya", "e", "da", "ida")))
 }
 _WEEKDAYS: Final = (
     "monday dushanba ponedelnik",
@@ -69,16 +70,50 @@ _DISTANCE: Final = re.compile(
     r"(?P<ahead>\+|in |cherez )?(?P<count>[0-9]{1,5})? ?(?P<unit>[a-z]+?)"
     r"(?:(?P<back> (?:ago|nazad|oldin|avval))|(?P<later>dan (?:keyin|song)))?"
 )
-_FILLERS: Final = re.compile(  # a time of day is never exact, so «около» before one says nothing
+_FILLERS: Final = re.compile(
     rf"(?<![a-z])(?:{empty_words_pattern('date')}|(?<=\d)(?:st|nd|rd|th|-go))(?![a-z])\.?"
-    r'|okolo(?= \d\d?(?::| ?ch|[.-]\d\d$))|[,«»"“”]'
+    r'|[,«»"“”()|]|(?<= )/(?= )'
 )
-_CLOCKS: Final = (
-    re.compile(r"(?<!\S)(0?[1-9]|1[0-2])(?:[:.](\d\d))? ?([ap])\.?m\.?(?!\S)"),
-    re.compile(r"(?<!\S)(\d{1,2}):(\d\d)(?: ?([ap])m)?(?!\S)"),
-    re.compile(r"(?<!\S)(\d{1,2}) ?ch(?:as[a-z]*)?\.? ?(\d\d) ?m(?:in[a-z]*)?\.?()"),  # 23 ч. 40 мин.
-    re.compile(r"(?<=\S )(\d{1,2})[.-](\d\d)()$"),  # only after a day: 05.12 alone may be a day itself
+_LOCAL_TIME: Final = re.compile(
+    r"po (?:mestnomu|tashkentskomu) vremeni|(?:ma[hx]alliy|toshkent) vaqti? bilan|(?:local|tashkent) time"
 )
+_ABOUT: Final = re.compile(rf"(?<![a-z])(?:{kinds.ABOUT})(?![a-z])\.?")
+_DAY_PART: Final = re.compile(
+    "(?<![a-z])(?:" + "|".join(f"(?P<{part}>{words})" for part, words in kinds.DAY_PARTS.items()) + ")(?![a-z])"
+)
+_NEAR_YEAR: Final = re.compile(
+    rf"(?<![a-z])(?:(?:{kinds.THIS}|(?P<last>{kinds.LAST})) (?:year|god[au]?|g|yil(?:ning|da|gi)?)|[ts]\. ?g|j\. ?y)"
+    r"(?![a-z])\.?"
+)
+_HOURS: Final = r"(?:ch(?:as(?:a|ov|am)?)?|hours?|hrs|h|oclock)(?![a-z])\.?"
+_AT: Final = r"(?<!\S)(?:v|at|soat) "
+_NOON: Final = re.compile(r"(?<![a-z])(?:polden|poludnya|noon|midday)(?![a-z])")
+_CLOCKS: Final = tuple(  # the first that matches counts
+    map(
+        re.compile,
+        (
+            r"(?<!\S)(?P<hour>0?[1-9]|1[0-2])(?:[:.](?P<minute>\d\d))? ?(?P<half>[ap])\.?m\.?(?![^\s,])",
+            r"(?<![^\s,(])(?P<hour>\d{1,2}) ?ch(?:as[a-z]*)?\.? ?(?P<minute>\d\d?) ?m(?:in[a-z]*)?(?![a-z])\.?",
+            r"soat (?P<hour>\d{1,2}) ?dan (?P<minute>\d\d?) (?:daqiqa|minut) otganda",
+            rf"(?<![^\s,(])(?P<hour>\d{{1,2}}):(?P<minute>\d\d)(?: ?(?P<half>[ap])m| ?{_HOURS}| min\.?)?(?![\d:])",
+            rf"(?<![^\s,(])(?P<hour>\d{{1,2}})[.-](?P<minute>\d\d) ?{_HOURS}",
+            rf"{_AT}(?P<hour>\d{{1,2}})[.-](?P<minute>\d\d)(?![.-]?\d)",
+            rf"(?:{_AT}|(?<=\S ))(?P<hour>\d{{1,2}}) ?{_HOURS}",  # alone, «2 часа» is a length of time
+            r"(?<!\S)soat (?:at )?(?P<hour>\d{1,2})(?![\d.:-])",
+        ),
+    )
+)
+_HOUR_OF_DAY_PART: Final = re.compile(  # «в 6 утра», «9 часов вечера»; but «2 дня» are two days
+    rf"(?:{_AT}|(?<!\S)(?!\d+ dnya))(?P<hour>\d{{1,2}})(?:[.-](?P<minute>\d\d))?"
+    rf"(?: ?{_HOURS})?(?= (?:utra|dnya|vechera|nochi|in the|at night))"
+)
+_LAST_CLOCK: Final = re.compile(r"(?<=\S )(\d{1,2})[.-](\d\d)$")  # only after a day: 05.12 alone may be a day itself
+_HOURS_OF: Final = {  # the hours of each part of a day; one before noon may also be meant 12 hours later
+    "morning": range(1, 12),
+    "day": range(10, 19),
+    "evening": range(16, 24),
+    "night": (*range(6), 21, 22, 23),
+}
 _DAYS: Final = tuple(
     map(
         re.compile,
@@ -94,11 +129,19 @@ _DAYS: Final = tuple(
     )
 )
 _SHORT_DAY: Final = re.compile(r"(?P<day>\d{1,2})\.(?P<month>\d)\.?")  # without an hour, 2.5 is an amount
-_CHARS_MAX: Final = 80
+_SLASHED_DAYS: Final = (  # without an hour, `moments` reads them
+    re.compile(r"(?P<day>\d{1,2})[/-](?P<month>\d{1,2})[/-](?P<year>\d{4})"),
+    re.compile(r"(?P<month>\d{1,2})[/-](?P<day>\d{1,2})[/-](?P<year>\d{4})"),
+)
+_CHARS_MAX: Final = 120
+_Clock: TypeAlias = tuple[int, int]
 
 
 class DateParts(NamedTuple):
-    """The parts of a date that a text gives; None for the others. `clock` is (hour, minute); `weekday` 0 is Monday."""
+    """The parts of a date that a text gives; None for the others. `clock` is (hour, minute); `weekday` 0 is Monday.
+
+    Beside a day and month, `days_ahead` and `weekday` must agree with them. `years_ahead` is 0 for "this year".
+    """
 
     clock: tuple[int, int] | None = None
     year: int | None = None
@@ -106,6 +149,12 @@ class DateParts(NamedTuple):
     day: int | None = None
     days_ahead: int | None = None
     weekday: int | None = None
+    years_ahead: int | None = None
+
+    @property
+    def is_plain(self) -> bool:
+        """Whether the text says nothing of its day but the day of the month, the month and the year's number."""
+        return (self.days_ahead, self.weekday, self.years_ahead) == (None, None, None)
 
 
 def month_number(word: str) -> int | None:
@@ -115,7 +164,7 @@ def month_number(word: str) -> int | None:
 
 def distance_from_now(text: str) -> timedelta | None:
     """Return the offset from now that "now", "+8h", «2 часа назад» or "3 kundan keyin" means; None for other texts."""
-    words = " ".join(fold(text[:_CHARS_MAX]).split())
+    words = " ".join(_ABOUT.sub(" ", fold(text[:_CHARS_MAX])).split())
     if words in _NOW:
         return timedelta()
     match = _DISTANCE.fullmatch(words)
@@ -124,31 +173,105 @@ def distance_from_now(text: str) -> timedelta | None:
     return timedelta(minutes=int(match["count"] or 1) * _MINUTES_IN[match["unit"]] * (-1 if match["back"] else 1))
 
 
-def date_parts(text: str) -> list[DateParts]:
-    """Return each way to read a text as a date: two for 05.12, none if a word is unknown.
+def says_about(text: str) -> bool:
+    """Return whether the text of a time says that it is approximate, as «около 23:30» and "23:30 larda" do."""
+    return _ABOUT.search(fold(text)) is not None
 
-    The numbers may be out of range.
+
+def is_day_part(text: str) -> bool:
+    """Return whether a text only names a part of the day, as «рано утром» does."""
+    return _DAY_PART.fullmatch(fold(text).strip(" ,")) is not None
+
+
+def date_parts(text: str) -> list[DateParts]:
+    """Return each way to read a text as a date: two for 05.12 and for «в 3 часа», none if a word is unknown.
+
+    "About" and a part of the day are known only beside an hour. The numbers may be out of range.
     """
     if len(text) > _CHARS_MAX:
         return []
-    rest = " ".join(_FILLERS.sub(" ", fold(text)).split())
-    clock = None
-    if match := next(filter(None, (pattern.search(rest) for pattern in _CLOCKS)), None):
-        hour = int(match[1])
-        clock = (hour % 12 + 12 * (match[3] == "p") if match[3] and hour <= 12 else hour), int(match[2] or 0)
-        rest = rest[: match.start()] + rest[match.end() :]
-    rest = rest.rstrip(" -").lstrip()
-    if not rest:
-        return [DateParts(clock)] if clock else []
-    if rest in _DAYS_AHEAD or rest in _WEEKDAY_OF:
-        return [DateParts(clock, days_ahead=_DAYS_AHEAD.get(rest), weekday=_WEEKDAY_OF.get(rest))]
-    readings = []
-    for pattern in (*_DAYS, _SHORT_DAY) if clock else _DAYS:
-        if match := pattern.fullmatch(rest):
-            year, name, day = (match.groupdict().get(part) or "" for part in ("year", "month", "day"))
-            if month := int(name) if name.isdecimal() else _MONTH_OF.get(name):
-                full_year = int(year) + 2000 * (len(year) == 2) if year else None
-                readings.append(DateParts(clock, full_year, month, int(day) if day else None))
-    if clock is None and (match := re.fullmatch(r"(\d{1,2})\.(\d\d)", rest)):
+    words, is_about = _ABOUT.subn(" at ", _LOCAL_TIME.sub(" ", fold(text)))
+    years_ahead = None
+    if near_year := _NEAR_YEAR.search(words):
+        years_ahead, words = -bool(near_year["last"]), _without(near_year)
+    clocks, rest = _split_clock(" ".join(_NOON.sub("12:00", words).split()))
+    if clocks is None:
+        return _read_without_clock(rest, years_ahead) if not is_about else []
+    readings = [
+        parts._replace(clock=clock) for parts in _read_day(rest, years_ahead, has_clock=True) for clock in clocks
+    ]
+    if readings and _is_after_midnight_of_yesterday(words, readings[0]):
+        readings.append(readings[0]._replace(days_ahead=0))
+    return readings
+
+
+def _is_after_midnight_of_yesterday(words: str, parts: DateParts) -> bool:
+    """Return whether a text is like «вчера ночью в 2:00», which people also say of the night that has just ended."""
+    day_part = _DAY_PART.search(words)
+    if day_part is None or day_part[0] not in ("nochyu", "kechasi", "tunda", "night"):
+        return False
+    return parts.days_ahead == -1 and parts.month is None and (parts.clock or (0, 0))[0] < 6
+
+
+def _without(match: re.Match[str]) -> str:
+    return f"{match.string[: match.start()]} {match.string[match.end() :]}"
+
+
+def _without_fillers(words: str) -> str:
+    return " ".join(_FILLERS.sub(" ", words).split()).strip(" -")
+
+
+def _split_clock(words: str) -> tuple[list[_Clock] | None, str]:
+    """Return each time of day that the words may give, or None if they give none, and the words for the day."""
+    day_part = _DAY_PART.search(words)
+    patterns = (*_CLOCKS, _HOUR_OF_DAY_PART) if day_part else _CLOCKS
+    match = next(filter(None, (pattern.search(words) for pattern in patterns)), None)
+    if match is None:
+        rest = _without_fillers(words)
+        last = _LAST_CLOCK.search(rest)
+        return (None, rest) if last is None else ([(int(last[1]), int(last[2]))], rest[: last.start()].strip(" -"))
+    rest, groups = _without(match), match.groupdict()
+    hour, minute = int(match["hour"]), groups.get("minute")
+    if groups.get("half") and hour <= 12:
+        hours = [hour % 12 + 12 * (groups["half"] == "p")]
+    elif day_part := _DAY_PART.search(rest):
+        rest = _without(day_part)
+        # «12:30 ночи» is 00:30, but «12 ночи» may begin or end its day.
+        candidates = (hour, (hour + 12) % 24) if 0 < hour < 12 + bool(int(minute or 0)) else (hour,)
+        hours = [each for each in candidates if each in _HOURS_OF[str(day_part.lastgroup)]][:1]
+    else:
+        is_spoken = minute is None and hour < 12 and match["hour"][0] != "0"  # «в 3 часа» is 03:00 or 15:00
+        hours = [hour, hour + 12] if is_spoken else [hour]
+    return [(each, int(minute or 0)) for each in hours], _without_fillers(rest)
+
+
+def _read_without_clock(words: str, years_ahead: int | None) -> list[DateParts]:
+    readings = _read_day(words, years_ahead, has_clock=False) if words else []
+    if years_ahead is None and (match := re.fullmatch(r"(\d{1,2})\.(\d\d)", words)):
         readings.append(DateParts((int(match[1]), int(match[2]))))
     return readings
+
+
+def _read_day(words: str, years_ahead: int | None, *, has_clock: bool) -> list[DateParts]:
+    """Return each way to read the words for a day, which may name it twice: «вчера, 19 ноября»."""
+    days_ahead = [_DAYS_AHEAD[word] for word in words.split() if word in _DAYS_AHEAD]
+    weekdays = [_WEEKDAY_OF[word] for word in words.split() if word in _WEEKDAY_OF]
+    if len(days_ahead) > 1 or len(weekdays) > 1:
+        return []
+    named = DateParts(days_ahead=min(days_ahead, default=None), weekday=min(weekdays, default=None))
+    rest = " ".join(word for word in words.split() if word not in _DAYS_AHEAD and word not in _WEEKDAY_OF)
+    if not rest:
+        return [named] if years_ahead is None else []
+    readings = []
+    for pattern in (*_DAYS, _SHORT_DAY, *_SLASHED_DAYS) if has_clock else _DAYS:
+        match = pattern.fullmatch(rest)
+        year, name, day = (match.groupdict().get(part) or "" if match else "" for part in ("year", "month", "day"))
+        month = int(name) if name.isdecimal() else _MONTH_OF.get(name)
+        if not month or (year and years_ahead is not None):
+            continue
+        if day or named.is_plain:
+            full_year = int(year) + 2000 * (len(year) == 2) if year else None
+            readings.append(
+                named._replace(year=full_year, month=month, day=int(day) if day else None, years_ahead=years_ahead)
+            )
+    return list(dict.fromkeys(readings))

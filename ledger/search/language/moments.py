@@ -85,6 +85,8 @@ def _parse_month(text: str, now: datetime, tense: Tense) -> tuple[int, int] | No
         return int(text[:4]), int(text[5:])
     for parts in date_parts(text):
         if parts.month and parts.day is None and parts.clock is None:
+            if parts.years_ahead is not None:
+                return now.year + parts.years_ahead, parts.month
             latest_year = now.year - (parts.month > now.month)
             return parts.year or latest_year + (tense == "future"), parts.month
     return None
@@ -109,7 +111,11 @@ def typed_moments(text: str, now_ms: int, tense: Tense = "past", earlier: str = 
     readings = moments(text)
     for parts in () if readings else date_parts(text):
         full_parts = parts
-        if old is not None and parts.year is None and parts.month:
+        if parts.years_ahead is not None:
+            full_parts = parts._replace(year=now.year + parts.years_ahead)
+        elif parts.month and parts.days_ahead is not None:
+            full_parts = parts._replace(year=parts.year or (now + timedelta(days=parts.days_ahead)).year)
+        elif old is not None and parts.year is None and parts.month:
             full_parts = parts._replace(year=_corrected_year(parts, old, now, tense))
         elif old is not None and parts == DateParts(parts.clock) and len(earlier) >= _DAY_CHARS:
             full_parts = DateParts(parts.clock, old.year, old.month, old.day)
@@ -154,14 +160,14 @@ def _complete_parts(parts: DateParts, now: datetime, tense: Tense) -> str:
     """
     hour, minute = parts.clock or (0, 0)
     now = now.replace(second=0) if parts.clock else now.replace(hour=0, minute=0, second=0)
-    times = []
+    today, times = now.replace(hour=0, minute=0), []
     for offset in (0,) if parts.year is not None or parts.days_ahead is not None else (-1, 0, 1):
         with suppress(ValueError, OverflowError):  # such as 29 February
             candidate = now.replace(hour=hour, minute=minute)
             if parts.month:
                 year = now.year + offset if parts.year is None else parts.year
                 times.append(candidate.replace(year, parts.month, parts.day or 0))
-            elif parts.weekday is not None:
+            elif parts.weekday is not None and parts.days_ahead is None:
                 times.append(candidate + timedelta(days=parts.weekday - now.weekday(), weeks=offset))
             elif tense != "nearest" or not offset:  # for "nearest", an hour alone means today
                 times.append(candidate + timedelta(days=parts.days_ahead or offset))
@@ -170,6 +176,8 @@ def _complete_parts(parts: DateParts, now: datetime, tense: Tense) -> str:
     if not times:
         return ""
     nearest = min(times, key=lambda candidate: abs(candidate - now))
+    if parts.weekday not in (None, nearest.weekday()) or parts.days_ahead not in (None, (nearest - today).days):
+        return ""  # the text names its day twice, and differently
     return nearest.isoformat() if parts.clock else nearest.date().isoformat()
 
 

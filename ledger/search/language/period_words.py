@@ -7,7 +7,7 @@ from typing import Final
 
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import region_of, substance_of
-from ledger.search.language.periods import Days, find_calendar_period, parse_period
+from ledger.search.language.periods import Days, find_calendar_period, parse_last_hours, parse_period
 from ledger.search.language.query_words import check_neighbours, is_connecting_word, is_question_word
 from ledger.search.language.unused_words import WordReading, changes_meaning
 from protocol.zone import local
@@ -19,8 +19,10 @@ _BOUNDING: Final = re.compile(r"(?:do|posle|so?|po|before|after|since|until|from
 _PLACING: Final = re.compile(r"(?:vo?|in) .+|.+da")
 
 
-def read_period(words: Sequence[str], now_ms: int) -> WordReading[Days] | None:
+def read_period(words: Sequence[str], now_ms: int) -> WordReading[Days | int] | None:
     """Return the longest period among a query's words, and the other words; None if there is no clear one.
+
+    The period is whole days, or a number of hours up to now.
 
     One word, or several in the middle, are a period only if the others are drugs, regions or filters: Maya is a name,
     Juma a town, and «дом 3 кв 12» an address. Raises UnusedWordsError for «кроме марта» and the like.
@@ -33,6 +35,9 @@ def read_period(words: Sequence[str], now_ms: int) -> WordReading[Days] | None:
             is_introduced = any(pattern.fullmatch(fold(text)) for pattern in (_REPORTING, _BOUNDING))
             is_long = size > 1 and not text.replace(" ", "").isdecimal()
             is_clear = is_alone or is_introduced or (is_long and (start == 0 or end == len(words)))
+            if hours := parse_last_hours(text):
+                check_neighbours(words, start, end)
+                return WordReading(hours, (*words[:start], *words[end:]))
             days = parse_period(text, now_ms) if is_clear and '"' not in text else None
             if days and (is_alone or not _may_be_birth(fold(text), days, local(now_ms).date())):
                 check_neighbours(words, start, end)

@@ -18,6 +18,7 @@ from ledger.search.language.date_words import date_parts
 from ledger.search.language.folding import fold
 from ledger.search.language.moments import is_time, span
 from ledger.search.language.unused_words import empty_words_pattern
+from ledger.search.language.word_kinds import COUNT_WORDS, LAST, THIS
 from protocol.zone import local
 
 Days: TypeAlias = tuple[date, date]  # the first day and the last day
@@ -34,15 +35,16 @@ _UNITS: Final = {
 _UNIT: Final = "(?:" + "|".join(f"(?P<{name}>{words})" for name, words in _UNITS.items()) + r")\.?"
 MONTHS_IN: Final = {"month": 1, "quarter": 3, "year": 12}  # the periods by which figures are browsed
 _MONTHS_IN: Final = MONTHS_IN | {"half": 6}
-_THIS: Final = "this|current|et(?:ot|u|a|o|om|oy|ogo)|tekush[a-z]+|nineshn[a-z]+|shu|bu|ushbu|joriy"
-_LAST: Final = (
-    "last|previous|proshl[a-z]+|proshedsh[a-z]+|istek[a-z]+|predidush[a-z]+|minuvsh[a-z]+|[ou]tgan|oldingi|avvalgi"
+_LAST_HOURS: Final = re.compile(  # «сутки» are 24 hours, whenever they begin
+    r"(?:(?:za|for|in|over|during) )?(?:the )?(?P<last>(?:last|past|posledn[a-z]+|oxirgi|songgi) )?"
+    r"(?P<elapsed>(?:proshedsh|istek|minuvsh)[a-z]+ |[ou]tgan )?(?:(?P<count>[1-9]\d?\d?|[a-z]+) ?)??"
+    rf"(?:(?P<days>sutki|sutok|sutka{_UZBEK})|hours?|h|chas(?:a|ov)?|soat{_UZBEK})(?: (?:ichida|davomida|mobaynida))?"
 )
-_CALENDAR: Final = re.compile(f"(?:(?P<this>{_THIS})|{_LAST}) {_UNIT}")
+_CALENDAR: Final = re.compile(f"(?:(?P<this>{THIS})|{LAST}) {_UNIT}")
 _RECENT: Final = re.compile(rf"(?P<recent>(?:last|past|posledn[a-z]+|oxirgi|songgi) )?(?P<count>[1-9]\d?\d? )?{_UNIT}")
 _YEAR: Final = (
     rf"(?:(?P<number>(?:19|20)\d\d)(?:[ -]?(?:{_UNITS['year']})\.?)?"
-    rf"|(?:(?P<this>{_THIS})|{_LAST}) (?:{_UNITS['year']})|(?P<short>[ts]\. ?g\.?))"
+    rf"|(?:(?P<this>{THIS})|{LAST}) (?:{_UNITS['year']})|(?P<short>[ts]\. ?g\.?))"
 )
 _WITH_YEAR: Final = (
     re.compile(f"{_YEAR}(?:[ ,/-]+(?P<rest>.+))?"),
@@ -75,7 +77,7 @@ _SHORT_FORMS: Final = (
     (r"\bh([12])\b", r"\1 half"),
     (r"\b([369])m\b", r"\1 months"),
     (r"^(?:ytd|year.to.date)$", "since start of year"),
-    (r"^za (nedelyu|mesya[sc]|god|sutki)$", r"past \1"),
+    (r"^za (nedelyu|mesya[sc]|god)$", r"past \1"),
     (r" (?:to date|po nastoya[a-z]+ vremya|po sey den|hozirgacha)$", " to today"),
     (r"^(?:za ves period|za vs(?:e|yo) vremya|(?:for )?all time|(?:butun|barcha) (?:davr|vaqt)[a-z ]*)$", "all time"),
     (r"^po (.+ (?:godu|kvartalu))$", r"\1"),
@@ -110,9 +112,23 @@ _MONTH_WORD: Final = re.compile(f"(?<=[a-z]) (?:{_UNITS['month']}|{_UNITS['day']
 _CHARS_MAX: Final = 80
 
 
+def parse_last_hours(text: str) -> int | None:
+    """Return how many hours up to now a text such as «за последние сутки» or "last 12 hours" means, or None."""
+    words = " ".join(fold(text[: _CHARS_MAX + 1]).split())
+    match = _LAST_HOURS.fullmatch(re.sub(r"\bpast day$", "past 24 hours", words))
+    if match is None or not (match["last"] or match["elapsed"] or words.startswith("za ")):
+        return None
+    count = match["count"] or "1"
+    number = int(count) if count.isdecimal() else COUNT_WORDS.get(count)
+    return None if number is None else number * (24 if match["days"] else 1)
+
+
 def parse_period(text: str, now_ms: int) -> Days | None:
-    """Return the first and last day of the period that a text names, or None if it names none or is ambiguous."""
-    if len(text) > _CHARS_MAX:
+    """Return the first and last day of the period that a text names, or None if it names none or is ambiguous.
+
+    The last so many hours are no whole days: see `parse_last_hours`.
+    """
+    if len(text) > _CHARS_MAX or parse_last_hours(text):
         return None
     words, is_inclusive = _INCLUSIVE.subn("", " ".join(fold(text).split()))
     today = local(now_ms).date()
@@ -237,7 +253,7 @@ def _parse_single_period(words: str, now_ms: int, year: int) -> Days | None:
         if stated_year and re.fullmatch(r"\d\d\.\d{4}|\d{4}-\d\d", words):
             return find_calendar_period(date(stated_year, int(rest), 1), "month")
         for parts in date_parts(_MONTH_WORD.sub("", _split_year(words, today)[1])):
-            if parts.month and not parts.clock:
+            if parts.month and not parts.clock and parts.is_plain:
                 day = date(parts.year or stated_year or year, parts.month, 1 if parts.day is None else parts.day)
                 return find_calendar_period(day, "month" if parts.day is None else "day")
         begin_ms, end_ms = span("since", words, now_ms) if is_time(words) else (0, 0)

@@ -8,7 +8,8 @@ No reader drops a word by itself. It returns a `WordReading`, and `judge` gives 
 | are unknown                                    | keep, and show them     | ask              | refuse          |
 | change a meaning, as «до» and "not" do         | ask                     | ask              | refuse          |
 
-So an unknown word is never taken for harmless, and the lists here only decide how tiresome it is.
+So an unknown word is never taken for harmless, and the lists here only decide how tiresome it is. Instead of being
+refused, a person may confirm the value, if the record can keep its words and `may_be_confirmed` allows it.
 """
 
 import re
@@ -16,10 +17,12 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Final, Generic, Literal, NamedTuple, TypeAlias, TypeVar
 
 from keys.errors import UsageError
+from keys.translatable import translatable
+from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
 
 ValueKind: TypeAlias = Literal[
-    "amount", "date", "period", "after period", "phone", "drug", "remark", "header",
+    "amount", "item", "date", "period", "after period", "phone", "drug", "remark", "header",
     "amount header", "names", "question",
 ]  # fmt: skip
 WordVerdict: TypeAlias = Literal["ignore", "keep", "ask", "refuse"]
@@ -32,19 +35,21 @@ _OF_DRUGS: Final = (  # they leave a drug what it is
     r"|hydrochlorid|narcotic|psychotropic|izyat)[a-z]*"
     r"|n|s|v|ns|pv|vide|sir(?:oy|aya|es|ets)|xom|turidagi|drugs?|substances?|dried|dry|fresh|raw|pressed|ground|hcl"
     r"|sul(?:f|ph)ate?|type|unspecified|other|non|specified|illicit|seized|of|forme?"
+    f"|{kinds.DRUG_WORD}"
 )
-_OF_AMOUNTS: Final = (
-    r"netto|net|sof|ves(?:om)?|mass(?:a|oy)|obsh(?:im|ey|iy|aya|eye)|weighing|vsego|total|jami|umumiy|of"
-    r"|kolichestve|miqdorida|ogirlikda(?:gi)?"
-)
+_OF_PACKAGING: Final = f"{kinds.CONTAINER}|{kinds.MATERIAL}|{kinds.PACKED}|so?|vo?|in|with"
+_OF_LOOKS: Final = f"{kinds.COLOUR}|{kinds.CONSISTENCY}"
+_OF_AMOUNTS: Final = kinds.MASS_LABEL
+_BESIDE_DRUG: Final = f"{_OF_DRUGS}|{_OF_AMOUNTS}|{_OF_LOOKS}|{_OF_PACKAGING}"
 _EMPTY_PATTERNS: Final[Mapping[ValueKind, str]] = {
-    "amount": _OF_AMOUNTS,
-    "date": r"at|on|of|the|vo?|goda?|g|yil(?:ning)?|y|soat|kuni|da",
+    "amount": f"{_OF_AMOUNTS}|v|in",
+    "item": _OF_AMOUNTS,
+    "date": r"at|on|of|the|vo?|god[au]?|g|yil(?:ning|da|gi)?|y|soat|kuni(?:da)?|da|chisla|oyining|sana(?:si)?da",
     "period": r"for|in|during|the|period|za|vo?|na|po itogam|techeniye|ves|vsyu",
     "after period": r"uchun|davomida|mobaynida|boyicha|ichida|oraligida|yakuni|yakunlari",
     "phone": r"(?!)",
-    "drug": f"{_OF_DRUGS}|{_OF_AMOUNTS}",
-    "remark": f"{_OF_DRUGS}|{_OF_AMOUNTS}",
+    "drug": _BESIDE_DRUG,
+    "remark": _BESIDE_DRUG,
     "header": r"(?!)",
     "amount header": f"{_OF_DRUGS}|{_OF_AMOUNTS}|in|chist[a-z]+|fakticheski[a-z]*|itogo|olingan|musodara|qilingan",
     "names": r"i|ili|and|or|va|yoki|hamda|vo?|na|po|za|so?|ob?|pri|dlya|in|at|on|of|for|with|bilan|uchun|boyicha|haqida"
@@ -58,6 +63,13 @@ _UNKNOWN_WORD_VERDICTS: Final[Mapping[ValueKind, WordVerdict]] = {
     "drug": "ask",
     "amount header": "ask",
 }
+_EXAMPLES: Final = {  # of what is accepted
+    "amount": translatable("24.35 kg"),
+    "item": translatable("heroin about 24.35 kg gross, powder"),
+    "date": translatable("14.03.2026 23:30"),
+    "phone": translatable("+998 90 123 45 67"),
+    "period": translatable("heroin in Navoiy from 1 to 15 March 2026"),
+}
 _MULTIPLIERS: Final = {
     1000: r"tis|tisyach(?:a|i|ax)?|ming(?:ta|da)?|thousands?|thous|ths",
     1_000_000: r"mln|million(?:a|ov|ax|s|ta)?",
@@ -66,16 +78,17 @@ _NEGATIONS: Final = (
     r"ne|net|bez|krome|pomimo|isklyuch[a-z]+|vne|predelami|not|no|without|except|excluding|excl|outside"
     r"|emas|tashqari|siz|yoq"
 )
+_AMOUNT_BOUNDS: Final = (
+    r"do|ot|svishe|boleye|bolshe|meneye|menshe|over|under|above|below|more|less|least|up|gacha|ortiq|ziyod|kop|kam"
+    r"|[<>≤≥±]"
+)
 _BOUNDS: Final = (
-    r"do|ot|posle|svishe|boleye|bolshe|meneye|menshe|okolo|primerno|priblizitelno|poryadka|pochti|raneye|ranshe"
-    r"|pozdneye|pozje|nachal[aeo]|kon[sc][ae]|seredin[aei]|predpolojitelno|vozmojno|vozle|bliz|pod"
-    r"|before|after|until|till|since|over|under|above|below|about|around|approx|approximately|nearly|almost|near"
-    r"|more|less|least|up|early|late|mid|end|start|beginning|possibly|suspected"
-    r"|gacha|qadar|keyin|song|oldin|avval|beri|ortiq|kop|kam|taxminan|chamasi|qariyb|atrofida|yaqin(?:ida)?"
-    r"|boshi(?:da)?|oxiri(?:da)?"
+    rf"{_AMOUNT_BOUNDS}|{kinds.ABOUT}|posle|raneye|ranshe|pozdneye|pozje|nachal[aeo]|kon[sc][ae]|seredin[aei]"
+    r"|predpolojitelno|vozmojno|vozle|bliz|pod|before|after|until|till|since|near|early|late|mid|end|start|beginning"
+    r"|possibly|suspected|qadar|keyin|song|oldin|avval|beri|yaqin(?:ida)?|boshi(?:da)?|oxiri(?:da)?"
 )
 SIGNS: Final = "~≈<>≤≥±?×"  # each is a word by itself
-_PUNCTUATION: Final = '.,;:()«»"-–— '
+_PUNCTUATION: Final = '.,;:()«»"“”„-–— '
 _WORDS_MAX: Final = 12  # of a text in which `read_among_words` looks for a value
 _UNUSED_RUN_MAX: Final = 3
 
@@ -90,6 +103,8 @@ class WordReading(NamedTuple, Generic[_Value]):
 class UnusedWordsError(UsageError):
     """A text has words that may change the meaning of its value."""
 
+    words: tuple[str, ...] = ()
+
 
 def judge(unused: Iterable[str], kind: ValueKind) -> WordVerdict:
     """Return what follows from the words that the reader of this kind of value did not use."""
@@ -103,11 +118,14 @@ def judge(unused: Iterable[str], kind: ValueKind) -> WordVerdict:
 def accept_reading(reading: WordReading[_Value], kind: ValueKind, text: str) -> _Value:
     """Return the value that was read from `text`. Raises UnusedWordsError unless all unused words are empty."""
     if words := meaningful_words(reading.unused, kind):
-        raise UnusedWordsError(
-            "{text}: «{words}» is not understood here, and may change the meaning; write it without that",
+        error = UnusedWordsError(
+            "{text}: «{words}» is not understood here, and may change the meaning; an accepted form is: {example}",
             text=text[:200],
             words=" ".join(words)[:200],
+            example=_EXAMPLES[kind],
         )
+        error.words = words
+        raise error
     return reading.value
 
 
@@ -127,6 +145,16 @@ def changes_meaning(word: str) -> bool:
     if any(sign in word for sign in SIGNS):
         return True
     return is_negation(word) or bool(re.fullmatch(_BOUNDS, _bare(word))) or multiplier_of(word) > 1
+
+
+def may_be_confirmed(words: Iterable[str]) -> bool:
+    """Return whether a value may be right despite these words: none of them denies or multiplies it."""
+    return not any(is_negation(word) or multiplier_of(word) > 1 or "×" in word for word in words)
+
+
+def bounds_amount(word: str) -> bool:
+    """Return whether a word makes an amount a bound, as «более» does."""
+    return re.fullmatch(_AMOUNT_BOUNDS, _bare(word)) is not None
 
 
 def is_negation(word: str) -> bool:

@@ -26,6 +26,7 @@ class StatsRow(TypedDict):
     count: int
     mass_g: str  # a decimal number
     other: dict[str, str]  # amounts that have no mass, by unit
+    qualified: NotRequired[dict[str, dict[str, str]]]  # the parts that are suspected, approximate or gross, by unit
 
 
 class UncountedItems(TypedDict):

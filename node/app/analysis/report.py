@@ -9,6 +9,7 @@ from heapq import merge, nlargest
 from typing import TYPE_CHECKING, Final
 
 from ledger.records.field_values import time_ms
+from ledger.records.merged_field import ITEM_WORDS
 from ledger.search.language.gazetteer import region_codes, region_name, substance_name
 from ledger.search.query import parse_query, split_query
 from node.api.arguments import MATCHES_MAX
@@ -192,7 +193,8 @@ def _with_titles(row: CreditedRow, titles: Mapping[str, str]) -> CreditedRow:
 
 def _find(node: Node, scope: _Scope, words: str, *, brief: bool, preview_rows: int | None) -> FindAnswer:
     """Search for the records to list. With `brief`, ask only for the fields that the paper shows of a seizure."""
-    fields = [*GIST, "region", "place", *(name for name, _part in event_time_fields())] if brief else []
+    time_fields = [name for name, _part in event_time_fields()]
+    fields = [*GIST, ITEM_WORDS, "region", "place", *time_fields] if brief else []
     request = FindRequest(
         words=words,
         limit=preview_rows + 1 if preview_rows else MATCHES_MAX,

@@ -20,7 +20,9 @@ NUMBER: Final = re.compile(  # a point after a word, as in «гер.5 г», ends
 COUNTED: Final = ("tablet", "plant", "package")
 PIECES: Final = "piece"  # in place of a unit's code, until it is known what is counted
 _PIECE_WORDS: Final = frozenset(  # `unit_of` takes most of these for tablets, but they may count anything
-    fold("dona дона ta та шт штук штука штуки штуках piece pieces pcs pc unit units").split()
+    fold(
+        "dona дона ta та шт штук штука штуки штуках ед единица единицы единиц donasi piece pieces pcs pc unit units"
+    ).split()
 )
 _KILOGRAMS: Final = {  # units of mass that a record cannot have, by their folded names
     fold(word): Decimal(kilograms)

@@ -1,9 +1,10 @@
 """Suggests answers so that they need not be typed: the last place, one's own unit, a number, recent seizures."""
 
 from datetime import datetime
-from typing import Final
+from typing import Final, cast
 
 from ledger.records.field_values import time_ms
+from ledger.records.qualifiers import with_qualifiers
 from node.api.calls.members import UnitsRequest
 from node.api.calls.records import ShowRequest
 from node.api.calls.search import FindRequest, SearchMatch
@@ -20,6 +21,7 @@ from node.text.i18n import _
 from node.text.labels import describe_item, summary_text
 from node.text.record_state import event_and_writing_days
 from protocol import list_limits
+from protocol.codec import Value
 from protocol.zone import ZONE
 
 _NUMBER_FIELDS: Final = {"intel": "report_no", "evidence": "exhibit_no"}
@@ -76,7 +78,7 @@ def answer_menu(session: Session, question: Question, answers: Answers) -> list[
             view = send(node, ShowRequest(prefix=str(seizure_ids[0]), **session.purpose()))
         if view is None or view.get("masked") or view.get("sealed"):
             return []
-        drugs = view["fields"].get("items") or []
+        drugs = cast("list[Value]", with_qualifiers(view["fields"]).get("items") or [])
         return [(describe_item(drug), describe_item(drug)) for drug in drugs]
     if question.name in ("to", "participants") and question.many:
         return other_units(session)

@@ -1,26 +1,20 @@
 """The forms in which drugs are seized, and the words for them."""
 
 import re
+from functools import lru_cache
 from typing import Final
 
 from ledger.search.language.folding import fold
+from ledger.search.language.word_kinds import FORM_WORDS, RESIN
 from node.text.i18n import noted
 
-_RESIN: Final = "resin smola smolasi смола смолы"
-_WORDS: Final = {
-    "powder": "powder kukun kukuni кукун порошок порошка",
-    "tablet": "tablet tablets tabletka tabletkasi tabletkalari tabl таблеткаси таблетка таблетки таблеток таблетках "
-    "табл таб kapsula капсула капсулы capsule",
-    "crystal": "crystal crystals kristall kristal кристалл кристаллы кристаллов",
-    "liquid": "liquid suyuq suyuqlik суюқ жидкость жидкий раствор eritma",
-    "plant": "plant o‘simlik ўсимлик o‘t растение трава листья",
-    "blotter": "blotter marka марка марки марок",
-    "unspecified": f"unspecified {_RESIN} plitka плитка ko‘rsatilmagan",  # the types have no code for resin
+_SHORT_WORDS: Final = {  # besides those of `FORM_WORDS`
+    "tablet": "таб|табл",
+    "unspecified": "unspecified|плитка|ko‘rsatilmagan|не указано",
 }
-FORMS: Final = tuple(_WORDS)
-_FORMS_BY_WORD: Final = {fold(word): form for form, words in _WORDS.items() for word in words.split()}
-_FORMS_BY_WORD[fold("не указано")] = "unspecified"
-_ADJECTIVE: Final = re.compile(r"(?P<powder>poroshk)[a-z]*|(?P<tablet>tabletirov)[a-z]*|(?P<crystal>kristallich)[a-z]*")
+_PATTERNS: Final = FORM_WORDS | {"unspecified": RESIN}  # the types have no code for resin
+FORMS: Final = tuple(_PATTERNS)
+_FORMS_BY_WORD: Final = {fold(word): form for form, words in _SHORT_WORDS.items() for word in words.split("|")}
 _FORM_NAMES: Final = (noted("powder"), noted("crystal"), noted("liquid"), noted("blotter"), noted("unspecified"))
 USUAL_FORMS: Final = {  # the default if no form was typed
     "cannabis": "plant",
@@ -42,16 +36,25 @@ NEVER_IN_TABLETS: Final = frozenset({
     "cannabis", "cannabis_oil", "cannabis_seeds", "hashish", "poppy", "poppy_straw", "poppy_seeds", "opium",
     "acetylated_opium", "heroin", "cocaine", "cocaine_base", "basuco", "coca_leaf", "khat", "ephedra", "lsd",
 })  # fmt: skip
+_ONLY_IN_TABLETS: Final = frozenset({
+    "tramadol", "mdma", "pregabalin", "gabapentin", "tapentadol", "trihexyphenidyl", "alprazolam", "clonazepam",
+    "phenazepam", "zopiclone", "zolpidem", "zaleplon", "phenobarbital", "lorazepam", "oxazepam", "nitrazepam",
+    "flunitrazepam", "oxycodone", "methaqualone",
+})  # fmt: skip
+_HEMP: Final = re.compile(r"\b(?:konopl|kanop)")  # the growing plant, unlike «марихуана», which comes in packages
 
 
+@lru_cache(1 << 10)
 def form_of(text: str) -> str | None:
     """Return the form of a drug that a word stands for, or None."""
     word = fold(text.strip(" ."))
-    if form := _FORMS_BY_WORD.get(word):
-        return form
-    adjective = _ADJECTIVE.fullmatch(word)
-    return adjective.lastgroup if adjective else None
+    forms = (form for form, pattern in _PATTERNS.items() if re.fullmatch(pattern, word))
+    return _FORMS_BY_WORD.get(word) or next(forms, None)
 
 
-def is_resin(word: str) -> bool:
-    return fold(word) in fold(_RESIN).split()
+def counted_form(substance: str, name: str) -> str:
+    """Return what «шт.» counts of a drug that has only one usual form; "" if it has several. `name` is as written."""
+    if substance in _ONLY_IN_TABLETS:
+        return "tablet"
+    is_hemp = substance == "cannabis" and _HEMP.search(fold(name))
+    return "plant" if is_hemp or substance == "poppy" else ""

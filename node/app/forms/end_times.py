@@ -10,6 +10,7 @@ from typing import Final
 from ledger.records.field_values import time_ms
 from ledger.search.language.folding import fold
 from ledger.search.language.periods import find_calendar_period, month_start
+from ledger.search.language.word_kinds import COUNT_WORDS
 from node.app.core.interaction import Choose
 from node.app.forms.parse_values import time_written
 from protocol.zone import local, written
@@ -26,26 +27,8 @@ _UNITS: Final = {
     }.items()
     for word in words.split()
 }
-_COUNTS: Final = {
-    fold(word): count
-    for count, words in enumerate(
-        (
-            "a an one один одна одну одни bir",
-            "two два две двое ikki",
-            "three три трое uch",
-            "four четыре четверо to‘rt",
-            "five пять пятеро besh",
-            "six шесть olti",
-            "seven семь yetti",
-            "eight восемь sakkiz",
-            "nine девять to‘qqiz",
-            "ten десять o‘n",
-        ),
-        1,
-    )
-    for word in words.split()
-}
 _LEADING_WORDS: Final = re.compile(r"^(?:until|till|through|for|in|do|po|na|cherez|v techeniy?e)(?: the)? ")
+_UNTIL_HOUR: Final = re.compile(r"do (\d\d? chas[a-z]*)")  # «до 18 часов» is no length of time
 _ENDINGS: Final = re.compile(r" ?(?:gacha|davomida|muddatga|ichida)$")
 _LENGTH: Final = re.compile(r"\+?(?:(?P<digits>[1-9][0-9]{0,2}) ?|(?P<word>[a-z]+) )?(?P<unit>[a-z]+?)(?:ga)?\.?")
 _PERIOD_END: Final = re.compile(r"(?:end of (?:the )?|kon[ct]?sa )([a-z]+)|([a-z]+) oxiri")
@@ -68,6 +51,8 @@ def parse_end(text: str, now_ms: int, choose: Choose, earlier: str = "") -> str 
     old_day = "" if old_ms is None else written(old_ms)[:10]
     words = _ENDINGS.sub("", _LEADING_WORDS.sub("", " ".join(fold(text).split())))
     end = time_written(text, choose, now_ms, "future", old_day)
+    if end is None and (hour := _UNTIL_HOUR.fullmatch(fold(text))):
+        end = time_written(f"at {hour[1]}", choose, now_ms, "future", old_day)
     end = end or _read_length(words, now_ms) or _read_period(words, now_ms)
     end = end or time_written(_PLAIN_FORMS.get(words, words), choose, now_ms, "future", old_day)
     return end if end is None or "T" in end else f"{end}T23:59:00{local(now_ms).isoformat()[-6:]}"
@@ -78,7 +63,7 @@ def _read_length(words: str, now_ms: int) -> str | None:
     match, now = _LENGTH.fullmatch(words), local(now_ms)
     if match is None or (unit := _UNITS.get(match["unit"])) is None:
         return None
-    count = _COUNTS.get(match["word"]) if match["word"] else int(match["digits"] or 1)
+    count = COUNT_WORDS.get(match["word"]) if match["word"] else int(match["digits"] or 1)
     if count is None:
         return None
     if unit not in _MONTHS:

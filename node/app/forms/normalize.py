@@ -7,19 +7,22 @@ check reports it. A derived value keeps its source: a mass in grams beside the a
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from functools import cache, partial
-from itertools import zip_longest
+from itertools import chain, repeat, zip_longest
 from typing import Any, Final
 
 from keys.keyfile import KeyOwner
 from ledger.records.field_values import decimal
+from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS, add_qualifiers, split_tag, store_qualifiers, tagged
 from ledger.records.seized_items import GRAMS, without_calculated_mass
 from ledger.search.language.folding import Remembered, fold
 from ledger.search.language.gazetteer import region_of, substance_codes
 from ledger.search.language.moments import Tense
+from ledger.search.language.unused_words import UnusedWordsError, bounds_amount
 from node.app.core.interaction import Choose, can_ask, choose
+from node.app.forms.amount_phrases import is_per_package, split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import (
     PIECES,
     WrittenUnit,
@@ -32,6 +35,7 @@ from node.app.forms.amounts import (
     split_words,
 )
 from node.app.forms.countries import country_written
+from node.app.forms.drug_forms import counted_form
 from node.app.forms.end_times import parse_end
 from node.app.forms.parse_values import (
     date_written,
@@ -41,6 +45,9 @@ from node.app.forms.parse_values import (
     item_of,
     notify_of_kept_words,
     plate_written,
+    qualifiers_of_time,
+    read_time,
+    read_time_among_words,
     refuse_words_beside_time,
     substance_written,
     time_written,
@@ -51,7 +58,8 @@ from node.app.forms.phones import is_stored_phone, list_stored_phones, parse_pho
 from node.app.forms.regions import parse_region
 from node.app.forms.split_answers import split_list, split_texts
 from node.app.forms.substances import known_substance, read_drug
-from node.text.labels import code_label, label
+from node.app.forms.unknown_words import confirm_reading
+from node.text.labels import code_label, describe_item, label
 from node.text.prompter import shows_codes
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
@@ -66,10 +74,12 @@ _TENSES: Final[Mapping[str, Tense]] = {  # where a field's time lies if its day 
 _NEED_A_YEAR: Final = ("date_of_birth", "issued", "expires")
 _FROM_NOW: Final = re.compile(r"now|\+\d+[hd]", re.IGNORECASE)  # programs write these into files, too
 _OWN_UNIT: Final = {"intel": "reporting_unit", "operation": "lead_unit", "sitrep": "unit", "asset": "holder_unit"}
-AS_WRITTEN: Final = "_as_written"  # ends the name of the field that keeps the words given for another one's codes
 _CODED: Final = ("substance", "form", "unit")
 _CANONICAL: Final = re.compile(r"-?\d+(\.\d+)?")  # as the schema asks for it: a point, and never thousands
 _STORED_CODE: Final = re.compile(r"[a-z][a-z0-9_]+")
+_HAS_WORD: Final = re.compile(r"[^\W\d_]{2}|[~≈<>?]")
+_NUMBER_AND_WORD: Final = re.compile(r"[\d., ]+(?:k?g|ml|l|к?г|гр|мл|л|шт|таб)?\.?")  # the usual cell has no qualifier
+_STORED_TIME: Final = re.compile(r"\d{4}-\d{2}-\d{2}T")
 _WHOLE_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
 _BY_NAME: Final[Mapping[str, Callable[[str], str | None]]] = {
     "region": lambda name: region_of(name) or name.upper(),
@@ -199,25 +209,37 @@ class _Fitter:
     """Does `fit` for any number of objects of one schema."""
 
     def __init__(self, schema: Schema, context: "_FitContext", within: str) -> None:
-        self._plan = _FieldPlan(context, schema, within)
         properties: Mapping[str, Schema] = schema.get("properties", {})
         self._fields_with_words = {
             name: resolve(field_schema) for name, field_schema in properties.items() if name + AS_WRITTEN in properties
         }
+        self._now_ms = context.now_ms if context.typed else None
+        self._plan = _FieldPlan(replace(context, kept_paths=frozenset(self._fields_with_words)), schema, within)
 
     def fit(self, fields: Mapping[str, Value]) -> dict[str, Value]:
         fitted = self._plan.object(fields)
         for name in filter(self._fields_with_words.__contains__, fields):
             words_field, value, schema = name + AS_WRITTEN, fitted[name], self._fields_with_words[name]
             if schema.get("format") == "date-time":
-                if isinstance(value, str) and _WHOLE_DAY.fullmatch(
-                    value
-                ):  # use midnight, and record that no hour was typed
-                    fitted[name] = parse_iso(value).replace(tzinfo=ZONE).isoformat()
-                    fitted.setdefault(words_field, str(fields[name]).strip())
+                self._keep_time_words(name, str(fields[name]).strip(), fitted)
             elif words := _find_original_words(_as_list(name, schema, fields[name]), value):
                 fitted[words_field] = _merge_original_words(words, fields.get(words_field))
+                if isinstance(value, list) and any(QUALIFIERS in drug for drug in value if isinstance(drug, dict)):
+                    store_qualifiers(fitted)
         return fitted
+
+    def _keep_time_words(self, name: str, text: str, fitted: dict[str, Value]) -> None:
+        """Keep the text of a time that has no hour, is approximate, or has words that were not understood."""
+        words_field, time = name + AS_WRITTEN, fitted[name]
+        if isinstance(time, str) and _WHOLE_DAY.fullmatch(time):
+            fitted[name] = parse_iso(time).replace(tzinfo=ZONE).isoformat()
+            fitted.setdefault(words_field, text)
+        if time == text or not _HAS_WORD.search(text):
+            return
+        if qualifiers := qualifiers_of_time(text, self._now_ms):
+            fitted[words_field] = tagged(str(fitted.get(words_field) or text), qualifiers)
+        elif read_time(text, self._now_ms).unused:
+            fitted.setdefault(words_field, text)
 
 
 def _as_list(name: str, schema: Schema, value: Value, choose: Choose = choose) -> Value:
@@ -260,7 +282,7 @@ def _original_item_words(original: Mapping[str, Value], fitted: Mapping[str, Val
     name, code = original.get("substance"), fitted.get("substance")
     if isinstance(name, str) and isinstance(code, str) and name.strip() != code and code not in _listed_substances():
         words["substance"] = name.strip()
-    if "amount" in original and (_is_converted(str(words.get("unit", ""))) or _has_factor(original["amount"])):
+    if "amount" in original and (_is_converted(str(words.get("unit", ""))) or _says_more(original["amount"])):
         words["amount"] = str(original["amount"])
     return words
 
@@ -270,11 +292,12 @@ def _is_converted(unit: str) -> bool:
     return bool(unit) and (read_unit(split_words(unit)).value.factor != 1 or kilograms_in(unit) is not None)
 
 
-def _has_factor(amount: Value) -> bool:
+def _says_more(amount: Value) -> bool:
+    """Return whether an amount's text has a factor, or words besides its unit."""
     if not isinstance(amount, str) or _CANONICAL.fullmatch(amount) or len(amount) > _PARSED_CHARS_MAX:
         return False
     reading = read_amount(amount)
-    return reading is not None and reading.value.unit.factor != 1
+    return reading is None or reading.value.unit.factor != 1 or bool(reading.unused)
 
 
 @cache
@@ -303,28 +326,47 @@ def keep_words(before: Mapping[str, Value], changed: dict[str, Value]) -> dict[s
         words, new_words = before[words_field], changed.get(words_field)
         if isinstance(words, list) and isinstance(new_value, list) and isinstance(old_value, list):
             added_words = new_words if isinstance(new_words, list) else []
+            earlier = _find_earlier_items([*zip_longest(old_value, words[: len(old_value)])], new_value)
             per_item: list[Value] = [
-                _keep_item_words(old_item, new_item, word) | (added if isinstance(added, dict) else {})
-                for old_item, new_item, word, added in zip_longest(
-                    old_value[: len(new_value)], new_value, words[: len(new_value)], added_words
+                _keep_item_words(old_item, new_item, word, added if isinstance(added, dict) else {})
+                for (old_item, word), new_item, added in zip(
+                    earlier, new_value, chain(added_words, repeat(None)), strict=False
                 )
             ]
             new_words = per_item if any(per_item) else None
-        elif new_value == old_value:
+        elif new_value == old_value and split_tag(new_words)[1] == split_tag(words)[1]:
             new_words = words
         if new_words != words:
             changed[words_field] = new_words
     return changed
 
 
-def _keep_item_words(old_item: Value, new_item: Value, words: Value) -> dict[str, Value]:
-    """Return the original words for those parts of a list item that have not changed."""
+def _find_earlier_items(old: Sequence[tuple[Value, Value]], new_items: Sequence[Value]) -> list[tuple[Value, Value]]:
+    """Return the old (item, words) for each new item: an equal one, wherever it was, or the one in its place."""
+    sources = {index: index for index, item in enumerate(new_items[: len(old)]) if old[index][0] == item}
+    unclaimed = [index for index in range(len(old)) if index not in sources]
+    for index, item in enumerate(new_items):
+        moved = [] if index in sources else [source for source in unclaimed if old[source][0] == item]
+        if moved:
+            sources[index] = moved[0]
+            unclaimed.remove(moved[0])
+    sources = {index: index for index in unclaimed} | sources
+    return [old[sources[index]] if index in sources else (None, None) for index in range(len(new_items))]
+
+
+def _keep_item_words(old_item: Value, new_item: Value, words: Value, added: dict[str, Value]) -> dict[str, Value]:
+    """Return the original words for those parts of a list item that have not changed, and the `added` words.
+
+    An item that was typed again as a whole line has only the qualifiers of that line.
+    """
     if not (isinstance(old_item, dict) and isinstance(new_item, dict) and isinstance(words, dict)):
-        return {}
+        return added
+    if "text" in added:
+        words = {name: word for name, word in words.items() if not split_tag(word)[1]}
     unchanged = {name for name in old_item if old_item[name] == new_item.get(name)} | (
         {"text"} if old_item == new_item else set()
     )
-    return {name: word for name, word in words.items() if name in unchanged}
+    return {name: word for name, word in words.items() if name in unchanged} | added
 
 
 class _FieldPlan:
@@ -375,7 +417,7 @@ class _FieldPlan:
             if _CANONICAL.fullmatch(value):
                 fitted[name] = multiplied(value, factor if name == "amount" else 1)
             elif name == "amount":
-                self._fit_amount(fitted, value, factor)
+                self._fit_qualified_amount(fitted, value, factor, fields.get("substance"))
             elif amount := self._parse_amount(name, value, "g" if name.endswith("_g") else ""):
                 fitted[name] = value if amount[1] and not name.endswith("_g") else rounded(amount[0])
         return fitted
@@ -383,21 +425,46 @@ class _FieldPlan:
     def _fit_drug(self, fields: Mapping[str, Value], drug: dict[str, Value]) -> Decimal | int:
         """Give a seized item its unit's code, and the form that its name says. Return the factor for its amount."""
         name, unit = fields.get("substance"), drug.get("unit")
-        may_name_form = (
-            isinstance(name, str) and name != drug["substance"] and drug.get("form") in (None, "unspecified")
-        )
-        if may_name_form and len(forms := read_drug(str(name).strip()).value.forms) == 1:
-            drug["form"] = forms[0]
+        if isinstance(name, str) and name != drug["substance"]:
+            name, qualifiers = split_name_qualifiers(name.strip())
+            if qualifiers:
+                add_qualifiers(drug, qualifiers)
+            if drug.get("form") in (None, "unspecified") and len(forms := read_drug(name).value.forms) == 1:
+                drug["form"] = forms[0]
         if not isinstance(unit, str) or unit in GRAMS or len(unit) > _PARSED_CHARS_MAX:
             return 1
         if (kilograms := kilograms_in(unit)) and not _may_be_tablets(unit, drug):
             drug["unit"] = "kg"
             return kilograms
-        written = self._fit_unit(unit, str(drug.get("form", "")))
+        written = self._fit_unit(unit, _form_to_count(drug, name))
         drug["unit"] = written.code if written else unit
         return written.factor if written else 1
 
-    def _fit_amount(self, drug: dict[str, Value], text: str, factor: Decimal | int) -> None:
+    def _fit_qualified_amount(self, drug: dict[str, Value], text: str, factor: Decimal | int, name: Value) -> None:
+        """Do `_fit_amount` for a text that may have qualifiers, or unknown words that a person confirms."""
+        if not self._has_unit or _NUMBER_AND_WORD.fullmatch(text):
+            self._fit_amount(drug, text, factor, name)
+            return
+        rest, qualifiers = split_amount_qualifiers(text)
+
+        def read(words: str) -> dict[str, Value]:
+            fitted = add_qualifiers(dict(drug), qualifiers)
+            self._fit_amount(fitted, words, factor, name)
+            return fitted
+
+        try:
+            drug |= read(rest)
+        except UnusedWordsError as error:
+            if not self._context.typed or is_per_package(rest):
+                raise
+            qualifiers += ("approximate",) * any(map(bounds_amount, error.words))
+            choose = self._context.about(f"{self._where}.amount")
+            confirmed: dict[str, Value] = confirm_reading(error, rest, read, describe_item, choose)
+            drug |= confirmed
+        if qualifiers:
+            self._context.keep(text)
+
+    def _fit_amount(self, drug: dict[str, Value], text: str, factor: Decimal | int, name: Value) -> None:
         """Set an item's amount from a text that may name a unit. Such a unit wins over the item's `factor`."""
         unit = str(drug.get("unit") or "")
         reading = read_amount(text)
@@ -410,7 +477,7 @@ class _FieldPlan:
             return
         number, code = amount
         if code == PIECES:
-            counted = self._fit_unit(split_words(text)[-1], str(drug.get("form", "")))
+            counted = self._fit_unit(split_words(text)[-1], _form_to_count(drug, name))
             code = counted.code if counted else code
         drug["amount"] = multiplied(number, 1 if is_own else factor)
         if code:
@@ -460,8 +527,17 @@ class _FieldPlan:
         """Fit one list item. For an object, the user may give just its one required part, or a whole phrase."""
         required_names: list[str] = self._schema.get("required", []) if isinstance(value, str) else []
         if "substance" in required_names and len(str(value)) <= _PARSED_CHARS_MAX:
-            return item_of(str(value), self._context.about(self._where))
+            drug = item_of(str(value), self._context.about(self._where))
+            if split_amount_qualifiers(str(value)).qualifiers:
+                self._context.keep(str(value))
+            return drug
         return self.value({required_names[0]: value} if len(required_names) == 1 else value)
+
+
+def _form_to_count(drug: Mapping[str, Value], name: Value) -> str:
+    """Return the form that says what «шт.» counts: the item's, or else the only usual one of its drug."""
+    form = str(drug.get("form", "unspecified"))
+    return counted_form(str(drug.get("substance")), str(name)) if form == "unspecified" else form
 
 
 def _may_be_tablets(unit: str, drug: Mapping[str, Value]) -> bool:
@@ -482,11 +558,27 @@ class _FitContext:
     old_phones: frozenset[str] = frozenset()  # of that record; it may keep them even if no country has such a number
     keep: Callable[[str], None] = notify_of_kept_words
     is_export: bool = False  # then codes and phones are a record's own, and stay as they are
+    kept_paths: frozenset[str] = frozenset()  # the fields whose original words the record can keep
 
     def about(self, path: str) -> Choose:
         """Return a `Choose` that puts the field before each question. An import replaces the path by a column."""
         name = label(path) if self.typed and not shows_codes() else path
         return lambda question, options: self.choose(f"{name}: {question}", options)
+
+    def _time(self, text: str, path: str) -> str:
+        """Do `text` for a time."""
+        earlier, tense, choose = self.old_texts.get(path, ""), _TENSES.get(path, "past"), self.about(path)
+        now_ms = self.now_ms if self.typed else None
+        if self.typed and path in _ENDS and not _FRACTION.match(text):
+            text = parse_end(text, self.now_ms, choose, earlier) or text
+        time = local_time(text, self.now_ms, choose, tense, typed=self.typed, earlier=earlier)
+        if time == text and not _WHOLE_DAY.fullmatch(text) and not _STORED_TIME.match(text):
+            if path in self.kept_paths:
+                read = partial(time_written, choose=choose, now_ms=now_ms, tense=tense, earlier=earlier)
+                time = read_time_among_words(text, now_ms, read, choose if self.typed else None) or text
+            else:
+                refuse_words_beside_time(text, now_ms)
+        return possible_date(path, time, text, self.now_ms)
 
     def text(self, schema: Schema, reference: str, text: str, path: str) -> str:
         """Return a text in the canonical form for its field, or unchanged.
@@ -496,13 +588,7 @@ class _FitContext:
         if len(text) > _PARSED_CHARS_MAX:
             return text
         if schema.get("format") == "date-time":
-            earlier, tense = self.old_texts.get(path, ""), _TENSES.get(path, "past")
-            if self.typed and path in _ENDS and not _FRACTION.match(text):
-                text = parse_end(text, self.now_ms, self.about(path), earlier) or text
-            time = local_time(text, self.now_ms, self.about(path), tense, typed=self.typed, earlier=earlier)
-            if time == text and not _WHOLE_DAY.match(text):
-                refuse_words_beside_time(text, self.now_ms if self.typed else None)
-            return possible_date(path, time, text, self.now_ms)
+            return self._time(text, path)
         if reference == "phone":
             is_stored = text in self.old_phones or (self.is_export and is_stored_phone(text))
             return text if is_stored else parse_phone(text, self.about(path)) or text

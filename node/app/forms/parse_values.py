@@ -9,12 +9,14 @@ from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
-from ledger.search.language.date_words import date_parts
+from ledger.records.qualifiers import add_qualifiers, split_tag, tagged
+from ledger.search.language.date_words import date_parts, is_day_part, says_about
 from ledger.search.language.gazetteer import (
     UNKNOWN_REGION,
     region_codes,
     region_name,
     region_of,
+    substance_codes,
     substance_name,
     unit_of,
 )
@@ -22,14 +24,17 @@ from ledger.search.language.moments import Tense, moments, typed_moments
 from ledger.search.language.plate_numbers import read_plate
 from ledger.search.language.selectors import plain_gaps, plate_key, plates
 from ledger.search.language.unused_words import (
+    UnusedWordsError,
     WordReading,
     accept_reading,
+    bounds_amount,
     changes_meaning,
     meaningful_words,
     multiplier_of,
     read_among_words,
 )
 from node.app.core.interaction import Choose, Likeliest, Unranked, choose, notify
+from node.app.forms.amount_phrases import is_per_package, split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import (
     COUNTED,
     NUMBER,
@@ -40,7 +45,7 @@ from node.app.forms.amounts import (
     read_unit,
     split_words,
 )
-from node.app.forms.drug_forms import FORMS, USUAL_FORMS, form_of
+from node.app.forms.drug_forms import FORMS, USUAL_FORMS, counted_form, form_of
 from node.app.forms.past_dates import possible_date
 from node.app.forms.regions import ask_region, find_regions
 from node.app.forms.substances import (
@@ -51,8 +56,9 @@ from node.app.forms.substances import (
     substance_code,
     substance_in_line,
 )
+from node.app.forms.unknown_words import confirm_reading, without_words
 from node.text.i18n import _, language, noted
-from node.text.labels import amount_text, unit_text, value_text
+from node.text.labels import amount_text, describe_item, unit_text, value_text
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.zone import ZONE_SUFFIX
@@ -77,7 +83,11 @@ _USUAL_PLATE: Final = re.compile(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
 
 
 def notify_of_kept_words(text: str) -> None:
-    notify(Notice(_("{text}: the remark is kept as written, and does not count in figures").format(text=text)))
+    if qualifiers := split_amount_qualifiers(text).qualifiers:
+        message = _("{text}: it is shown and counted as {qualifiers}")
+        notify(Notice(message.format(text=text, qualifiers=", ".join(map(_, qualifiers)))))
+    else:
+        notify(Notice(_("{text}: the remark is kept as written, and does not count in figures").format(text=text)))
 
 
 def form_written(text: str, choose: Choose) -> str | None:
@@ -115,11 +125,28 @@ def _ask_counted_unit(text: str, choose: Choose) -> str:
 
 
 def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict[str, Value]:
-    """Parse one seized drug: its substance, amount, unit and form. Raises UsageError if a part is not understood.
+    """Parse one seized drug: its substance, amount, unit, form and qualifiers. Raises UsageError.
 
     `earlier` holds the items that this one corrects. If the text names no form, the drug keeps the one it has there.
+    The caller must keep the text as written, since a person may have confirmed it despite unknown words.
     """
-    original, (text, had_two_units) = text, merge_two_units(text)
+    rest, qualifiers = split_amount_qualifiers(text)
+    try:
+        return add_qualifiers(_read_item(rest, text, choose, earlier), qualifiers)
+    except UnusedWordsError as error:
+        if is_per_package(rest) or any(map(_is_unit, error.words)):  # the amount itself is then in doubt
+            raise
+        qualifiers += ("approximate",) * any(map(bounds_amount, error.words))
+
+        def read(known_words: str) -> dict[str, Value]:
+            return add_qualifiers(_read_item(known_words, text, choose, earlier), qualifiers)
+
+        return confirm_reading(error, rest, read, describe_item, choose)
+
+
+def _read_item(text: str, original: str, choose: Choose, earlier: Sequence[Value]) -> dict[str, Value]:
+    """Do `item_of` for a text without qualifiers. `original` is the line as it was typed."""
+    text, had_two_units = merge_two_units(text)
     numbers = _amounts_in(text)
     if len(numbers) != 1:
         raise UsageError(
@@ -170,9 +197,11 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
         if changes_meaning(word) or (is_misplaced and word in words_after) or (word in words_after and _is_unit(word))
     ]
     named_strays = [word for word in strays if not _is_unit(word)] or strays  # in "5 xyz g", the unit is not at fault
-    accept_reading(WordReading(name, tuple(named_strays)), "amount", line)
-    counted = [form for form in COUNTED if form in drug.value.forms]
+    accept_reading(WordReading(name, tuple(named_strays)), "item", line)
+    counted: list[str] = [form for form in COUNTED if form in drug.value.forms]
     if unit.code == PIECES:
+        if not drug.value.forms and (usual := counted_form(drug.value.code or "", name)):
+            counted = [usual]
         code = counted[0] if len(counted) == 1 else _ask_counted_unit(f"{digits} {after.split()[0]}", choose)
     elif (
         not unit.code and counted == ["tablet"] and digits.isdecimal() and not unknown_unit
@@ -188,11 +217,12 @@ def substance_written(
 ) -> str | None:
     """Return the code for a field that holds a drug's name, perhaps with its form. See `substance_code`.
 
-    `keep` is given the text if it has a remark, which only the field of original words will have.
+    `keep` is given the text if it has a remark or a qualifier, which only the field of original words will have.
     """
-    if judge_drug(read_drug(text)) == "keep":
+    name, qualifiers = split_name_qualifiers(text)
+    if qualifiers or judge_drug(read_drug(name)) == "keep":
         keep(text)
-    return substance_code(text, choose, typed=typed)
+    return substance_code(name, choose, typed=typed)
 
 
 def _amounts_in(text: str) -> list[re.Match[str]]:
@@ -243,7 +273,7 @@ def is_usually_in_tablets(substance: str) -> bool:
 
 def names_a_drug(text: str) -> bool:
     """Return whether the words other than amounts, units and forms are the name of a drug, perhaps misspelt."""
-    words = split_words(NUMBER.sub(" ", merge_two_units(text)[0]))
+    words = split_words(NUMBER.sub(" ", merge_two_units(split_amount_qualifiers(text).text)[0]))
     name = " ".join(word for word in words if not _is_unit(word) and multiplier_of(word) == 1).strip(" :-")
     drug = read_drug(name)
     own_name = name if drug.value.code else " ".join(meaningful_words(drug.unused, "drug"))
@@ -252,7 +282,8 @@ def names_a_drug(text: str) -> bool:
 
 def is_one_item(text: str) -> bool:
     """Return whether a text has a drug, one amount and its unit."""
-    after = [number.string[number.end() :] for number in _amounts_in(merge_two_units(text)[0])]
+    amounts = _amounts_in(merge_two_units(split_amount_qualifiers(text).text)[0])
+    after = [number.string[number.end() :] for number in amounts]
     return len(after) == 1 and any(map(_is_unit, split_words(after[0]))) and names_a_drug(text)
 
 
@@ -261,11 +292,19 @@ def _is_unit(word: str) -> bool:
 
 
 def _ask_form(substance: str, choose: Choose) -> str:
-    """Ask in what form a drug was seized. Its usual form is the default."""
+    """Ask in what form a drug was seized. Its usual form is the default.
+
+    If nobody can be asked, the form is unspecified.
+    """
     codes = FORMS
     names = [_("resin, other, or not known") if code == "unspecified" else _(code) for code in codes]
     question = _("{name}: in what form?").format(name=substance_name(substance, language()))
-    return codes[choose(question, Likeliest(names, codes.index(USUAL_FORMS.get(substance, "unspecified"))))]
+    try:
+        return codes[choose(question, Likeliest(names, codes.index(USUAL_FORMS.get(substance, "unspecified"))))]
+    except UsageError:
+        if substance not in substance_codes():  # without a form, nothing says that these words name a drug
+            raise
+        return "unspecified"
 
 
 def parse_item_with_checks(text: str, choose: Choose, earlier: Sequence[Value] = ()) -> dict[str, Value]:
@@ -312,16 +351,52 @@ def place_text(fields: Value) -> str:
 
 
 def time_of(text: str, now_ms: int, choose: Choose = choose, *, or_day: bool = False, earlier: str = "") -> str:
-    """Parse the typed time of a seizure into RFC 3339. With `or_day`, it may lack an hour. Raises UsageError."""
-    time = time_written(text, choose, now_ms, earlier=day_if_midnight(earlier) if or_day else earlier)
-    if time is None:
-        refuse_words_beside_time(text, now_ms)
+    """Parse the typed time of a seizure into RFC 3339. With `or_day`, it may lack an hour. Raises UsageError.
+
+    An approximate time ends with its qualifier (`with_qualifiers`).
+    """
+    earlier = split_tag(earlier)[0]
+    earlier = day_if_midnight(earlier) if or_day else earlier
+
+    def read(words: str) -> str | None:
+        return time_written(words, choose, now_ms, earlier=earlier)
+
+    time = read(text) or read_time_among_words(text, now_ms, read, choose)
     if time is None or not (or_day or "T" in time):
         raise UsageError(
             "{text} is not a valid time; write now, 22:40, yesterday 22:40, 14.03 22:40 or 2026-03-14 22:40",
             text=repr(text),
         )
-    return possible_date("seized_at", time, text, now_ms)
+    return tagged(possible_date("seized_at", time, text, now_ms), qualifiers_of_time(text, now_ms))
+
+
+def read_time_among_words(
+    text: str, now_ms: int | None, read: Callable[[str], str | None], choose: Choose | None
+) -> str | None:
+    """Return what `read` makes of a time's known words, for a field that keeps its text as written; None if nothing.
+
+    A part of the day beside a day needs no question. For other words the person is asked, unless `choose` is None.
+    Raises UnusedWordsError.
+    """
+    reading = read_time(text, now_ms)
+    if is_day_part(" ".join(reading.unused)):
+        day = read(without_words(text, reading.unused))
+        if day is not None and "T" not in day:
+            return day
+    try:
+        accept_reading(reading, "date", text)
+    except UnusedWordsError as error:
+        if choose is None:
+            raise
+        qualifiers = qualifiers_of_time(text, now_ms)
+        return confirm_reading(error, text, read, lambda time: value_text(tagged(str(time), qualifiers)), choose)
+    return None
+
+
+def qualifiers_of_time(text: str, now_ms: int | None) -> list[str]:
+    """Return "approximate" in a list if a time's text says "about", or is confirmed despite a word such as «после»."""
+    is_approximate = says_about(text) or any(map(changes_meaning, read_time(text, now_ms).unused))
+    return ["approximate"] if is_approximate else []
 
 
 def read_time(text: str, now_ms: int | None) -> WordReading[bool]:

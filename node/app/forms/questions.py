@@ -12,12 +12,21 @@ from typing import Any, Final
 from keys.errors import UsageError
 from ledger.records.imported import IMPORT_FIELDS
 from ledger.records.lookalikes import LOOKALIKES
+from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_TIMES, split_tag, store_qualifiers, tagged
 from ledger.search.language.folding import fold
 from node.app.core.interaction import choose
 from node.app.forms.amounts import parse_amount
 from node.app.forms.fields import put_field
-from node.app.forms.normalize import AS_WRITTEN, fit
-from node.app.forms.parse_values import parse_item_with_checks, place_of, place_text, plate_of, time_of
+from node.app.forms.normalize import fit
+from node.app.forms.parse_values import (
+    day_if_midnight,
+    parse_item_with_checks,
+    place_of,
+    place_text,
+    plate_of,
+    read_time,
+    time_of,
+)
 from node.app.forms.prompts import code_explained, example_of, question_for
 from node.system.clock import wall_ms
 from node.text.i18n import _, noted
@@ -72,8 +81,11 @@ class Question:
     as_of: Callable[[int], "Question"] | None = None  # for a time: this question, as it reads "now" at another moment
 
     def line_for(self, text: str, value: Value) -> str:
-        """Return the line to keep for an answer. A time is spelt out, since "now" would mean something else later."""
-        return self.show(value) if self.as_of else text
+        """Return the line to keep for an answer. A time is spelt out, since "now" would mean something else later.
+
+        One with words that were not understood stays as it is, because the record keeps them.
+        """
+        return self.show(value) if self.as_of and not _has_unused_words(text) else text
 
     def describe(self, value: Value) -> str:
         """Return a parsed answer in the reader's words."""
@@ -120,7 +132,10 @@ class Answers:
                 put_field(record_fields, question.name, copy.deepcopy(values if question.many else values[0]))
         if self.type == "seizure":
             record_fields |= self._typed_words(record_fields)
-        return record_fields
+        for name in filter(record_fields.__contains__, QUALIFIED_TIMES):
+            for line in filter(_has_unused_words, self.lines.get(name, ())):
+                record_fields[name + AS_WRITTEN] = line
+        return store_qualifiers(record_fields)
 
     def _typed_words(self, record_fields: Mapping[str, Value]) -> dict[str, Value]:
         """Return the "_as_written" fields: what was typed for the region and the items before they became codes."""
@@ -141,6 +156,10 @@ class Answers:
     def photos(self) -> list[Path]:
         """Return the files to attach."""
         return [Path(str(path)) for path in self.values.get("photos", [])]
+
+
+def _has_unused_words(time_text: str) -> bool:
+    return bool(read_time(time_text, wall_ms()).unused)
 
 
 def questions_of(type_name: str, now_ms: int) -> list[Question]:
@@ -230,14 +249,18 @@ def _derive_question(
         if name == "net_mass_g":
             return parse_grams(text)
         fitted = fit(
-            schema, {name: [text] if many else text}, now_ms, within=prefix.rstrip("."), earlier={name: earlier}
+            schema,
+            {name: [text] if many else text},
+            now_ms,
+            within=prefix.rstrip("."),
+            earlier={name: split_tag(earlier)[0]},
         )
         value = fitted[name]
         value = value[0] if many and isinstance(value, list) and value else value
         if codes and value not in codes:
             return _parse_code(name, codes, text)
         if name in DAY_ONLY_FIELDS and name + AS_WRITTEN in fitted:
-            return str(value)[:10]
+            return tagged(day_if_midnight(str(value)), split_tag(fitted[name + AS_WRITTEN])[1])
         return (
             value
             if re.search(resolve(answer_schema).get("pattern", ""), str(value))

@@ -10,9 +10,10 @@ from typing import Final, NamedTuple
 from keys.errors import UsageError
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import concepts, substance_codes, substance_name, substance_names, substance_of
-from ledger.search.language.unused_words import SIGNS, WordReading, WordVerdict, judge
+from ledger.search.language.unused_words import SIGNS, WordReading, WordVerdict, judge, meaningful_words
+from ledger.search.language.word_kinds import PRODUCT_WORDS
 from node.app.core.interaction import Choose, Unranked
-from node.app.forms.drug_forms import NEVER_IN_TABLETS, form_of, is_resin
+from node.app.forms.drug_forms import NEVER_IN_TABLETS, form_of
 from node.text.i18n import _, language
 from protocol import list_limits
 from protocol.country import LANGUAGES
@@ -30,12 +31,25 @@ STRENGTHS: Final = frozenset(("50", "75", "100", "120", "150", "200", "225", "25
 _CONJUNCTION: Final = re.compile(r"[,;+&/\n]| (?:and|va|и|ва) ")
 _NAME_WORDS_MAX: Final = 4
 # The patterns below are for folded words.
-_ENDING: Final = re.compile(r"(?<=.{3})(?:ya|yem|om|oy|(?<![aeiou])ni|ning|dan|[aiyus])$")
+_ENDING: Final = re.compile(r"(?<=.{3})(?:ya|yem|om|oy|(?<![aeiou])ni|ning|dan|ga|[aiyus])$")
 _CHEMICAL: Final = re.compile(  # the parts of a longer chemical name
     r"\d+[a-z]{0,2}|[a-z]|para|meta|orth?o|al(?:f|ph)a|beta|nor|iso|izo|cis|trans"
     r"|[a-z]*(?:yl|[tnrpz]il|fluoro?|ftor|chloro?|xlor|bromo?|oxy|oksi|nitro|hydro|gidro|thio)"
 )
 _DERIVED: Final = re.compile(r"(.{3,}?)(?:o?soderja[a-z]*|(?:n|ov|yn)(?:aya|iy|oye|iye|oy)|li|simon)")  # «гашишная»
+_PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of another
+    ("cannabis", "resin"): "hashish", ("cannabis", "oil"): "cannabis_oil", ("hashish", "oil"): "cannabis_oil",
+    ("cannabis", "seeds"): "cannabis_seeds", ("cannabis", "synthetic"): "synthetic_cannabinoid",
+    ("poppy", "straw"): "poppy_straw", ("poppy", "seeds"): "poppy_seeds", ("cocaine", "base"): "cocaine_base",
+    ("opium", "acetylated"): "acetylated_opium", ("cathinone", "synthetic"): "synthetic_cathinone",
+}  # fmt: skip
+_FROM_PLANTS: Final = (NEVER_IN_TABLETS - {"lsd"}) | {"thc", "psilocybin", "kratom", "morphine", "codeine"}
+_CATHINONES: Final = ("synthetic_cathinone", "alpha_pvp", "mephedrone", "mdpv")
+_SLANG_FOR_SEVERAL: Final = {  # no drug is signed for these unless a person chooses it
+    r"sol(?:i|yu|ey)?|tuz(?:i|lar)?|(?:bath )?salts?|soli? dlya vann": _CATHINONES,
+    r"skorost(?:i|yu)?": (*_CATHINONES, "amphetamine"),
+    r"sintetik[aiu]|ximi(?:ya|i|yu)": ("synthetic_cathinone", "synthetic_cannabinoid", "nps"),
+}
 
 
 class NamedDrug(NamedTuple):
@@ -53,8 +67,8 @@ class NamedDrug(NamedTuple):
 def read_drug(name: str) -> WordReading[NamedDrug]:
     """Read a drug's name with the words for its form. A listed name is read whole, even if a form is part of it.
 
-    >>> read_drug("смола каннабиса").value.code, read_drug("героин, порошок (белый)").unused
-    ('hashish', ('белый',))
+    >>> read_drug("смола каннабиса").value.code, read_drug("героин, порошок (афганский)").unused
+    ('hashish', ('афганский',))
     """
     words = _WORD.findall(name) if len(name) <= _NAME_CHARS_MAX else [name]
     if len(name) > _NAME_CHARS_MAX or ("_" in name and _CODE.fullmatch(name)):  # a code names no part of itself
@@ -70,17 +84,30 @@ def read_drug(name: str) -> WordReading[NamedDrug]:
     codes = {outer.value.code, inner.value.code} - {None, "other"}
     main, remark = (outer, inner) if outer.value.code in codes else (inner, outer)
     is_longer_name = main is inner and fold(bracketed[1].strip()).endswith(fold(bracketed[2].strip()))
+    is_longer_name = is_longer_name or _may_name_another(remark.unused, bracketed[1] if main is outer else bracketed[2])
     if len(codes) != 1 or is_longer_name or judge(main.unused, "drug") != "ignore":
         return WordReading(NamedDrug(None, reading.value.forms), tuple(word for word in words if not form_of(word)))
     return WordReading(NamedDrug(codes.pop(), reading.value.forms, is_remark=True), remark.unused)
+
+
+def _may_name_another(remark: Sequence[str], name: str) -> bool:
+    """Return whether a bracket may make another drug of a name, as «(производное)» does, or «(мет)» of amphetamine."""
+    return any(_product_of(word) not in ("", "base") or substance_of(word + name.strip()) for word in remark)
+
+
+@lru_cache(1 << 10)
+def _product_of(word: str) -> str:
+    return next((product for product, pattern in PRODUCT_WORDS.items() if re.fullmatch(pattern, fold(word))), "")
 
 
 def _read_words(words: Sequence[str]) -> WordReading[NamedDrug]:
     """Read a name that has no remark. A form outside the listed name wins over one within it."""
     codes, others = _drugs_within(words)
     unused = [word for word in others if not form_of(word)]
-    if codes == ["cannabis"] and any(map(is_resin, others)):
-        codes = ["hashish"]
+    product_words = [word for word in others if len(codes) == 1 and (codes[0], _product_of(word)) in _PRODUCTS]
+    if product_words:
+        codes = [_PRODUCTS[codes[0], _product_of(product_words[0])]]
+        unused = [word for word in unused if word != product_words[0]]
     elif whole := _find_whole_name(words, others):
         codes, others = [whole[0]], whole[1]
         unused = [word for word in others if not form_of(word)]
@@ -89,6 +116,8 @@ def _read_words(words: Sequence[str]) -> WordReading[NamedDrug]:
         codes, unused = [], [word for word in words if not form_of(word)]
     elif unused and unused[-1] in STRENGTHS and codes[0] not in NEVER_IN_TABLETS:  # «Трамадол-225»
         unused.pop()
+    if codes and codes[0] not in _FROM_PLANTS:  # «синтетический наркотик мефедрон» is no other drug
+        unused = [word for word in unused if _product_of(word) != "synthetic"]
     return WordReading(NamedDrug(codes[0] if codes else None, tuple(dict.fromkeys(forms))), tuple(unused))
 
 
@@ -150,6 +179,10 @@ def _stem(word: str) -> str:
 def _drugs_meant(name: str) -> list[str]:
     """Return the listed drugs that a name may stand for. A longer chemical name stands for none of them."""
     codes, other_words = _drugs_within(words_of(fold(name)))
+    bare_name = " ".join(word for word in meaningful_words(other_words, "drug") if not form_of(word))
+    for pattern, several in _SLANG_FOR_SEVERAL.items():
+        if not codes and re.fullmatch(pattern, bare_name):
+            return [*several]
     if (
         len(codes) == 1
         and all(map(_CHEMICAL.fullmatch, other_words))
@@ -219,6 +252,8 @@ def substance_in_line(name: str, line: str, choose: Choose) -> str:
         raise UsageError("{text}: which substance?", text=repr(line))
     likely_codes = [code] if code else [concept for concept in concepts(fold(name)) if concept in substance_codes()]
     likely_codes += [*_drugs_meant(name), *_one_letter_away(name)]
+    if not meaningful_words(reading.unused, "drug"):  # «белый порошок» is no name
+        likely_codes.append("other")
     codes = list(dict.fromkeys([*likely_codes, *_similar(name, _OFFERED_SIMILARITY_MIN)]))[: list_limits.OFFERED_DRUGS]
     return _ask_which(name, codes, new_code, choose, needs_answer=bool(likely_codes))
 

@@ -7,7 +7,8 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.document import FIELD
 from ledger.records.merged_field import ITEM_WORDS, ITEMS, MergedField, Option
-from node.app.forms.normalize import AS_WRITTEN, keep_words
+from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_PARTS, list_requalified, qualifiers_of_item, split_tag
+from node.app.forms.normalize import keep_words
 from node.text.labels import MASS_PARTS, label
 from node.text.prompter import shows_codes
 from protocol.codec import Value
@@ -94,6 +95,32 @@ def with_words(target: EditedRecord, changed: dict[str, Value]) -> dict[str, Val
     if ITEM_WORDS in target.values or FIELD + ITEM_WORDS in target.live:
         changed.setdefault(ITEM_WORDS, before.get(ITEM_WORDS))
     return changed
+
+
+def requalify(
+    target: EditedRecord, given: Mapping[str, Value], changed: Mapping[str, Value], assigned: Collection[str]
+) -> dict[str, Value]:
+    """Return what a step must set besides `changed`, so that each `given` value has the qualifiers it was given with.
+
+    So `items[0].substance=heroin` confirms a suspected drug, although the item itself stays the same.
+    """
+    wanted = {**target.values, **with_words(target, dict(given))}
+    if isinstance(words := wanted.get(ITEM_WORDS), list) and ITEMS in given:
+        kept = [_without_old_qualifiers(index, each, given, assigned) for index, each in enumerate(words)]
+        wanted[ITEM_WORDS] = kept if any(kept) else None
+    reached = {**target.values, **changed}
+    names = [name for name in list_requalified(reached, wanted) if name in given]
+    return {field: wanted.get(field) for name in names for field in (name, name + AS_WRITTEN)}
+
+
+def _without_old_qualifiers(index: int, words: Value, given: Mapping[str, Value], assigned: Collection[str]) -> Value:
+    """Return an item's words without the qualified ones of a part that was assigned without a qualifier."""
+    if not isinstance(words, dict):
+        return words
+    restated = {QUALIFIED_PARTS[qualifier] for qualifier in qualifiers_of_item(given, index)}
+    qualified = [part for part, text in words.items() if split_tag(text)[1] and part not in restated]
+    dropped = [part for part in qualified if f"{ITEMS}[{index}].{part}" in assigned]
+    return {part: text for part, text in words.items() if not dropped or part not in (*dropped, "text")}
 
 
 def fields_to_check(target: EditedRecord, changed: Mapping[str, Value]) -> dict[str, Value]:

@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 
 from keys.errors import UsageError
+from ledger.records.qualifiers import AS_WRITTEN, list_requalified, split_tag, with_qualifiers
 from node.app.core.session import Session
 from node.app.forms.questions import Answers, Question
 from node.app.merging.list_edits import plain_field_names
@@ -24,6 +25,10 @@ def current_answers(type_name: str, fields: Mapping[str, Value], questions: Sequ
     form_fields = {question.name.partition(".")[0] for question in questions}
     form_fields |= {"region"} if type_name == "seizure" else set()
     other_fields = {name: value for name, value in fields.items() if name not in form_fields}
+    for name in form_fields:  # a qualifier is edited with its value, and must not outlast it
+        if split_tag(other_fields.get(name + AS_WRITTEN))[1]:
+            del other_fields[name + AS_WRITTEN]
+    fields = with_qualifiers(fields)
     answers = Answers(type_name, given=other_fields, kept=False)
     names = {question.name for question in questions}
     for question in questions:
@@ -50,5 +55,7 @@ def changed_fields(before: Mapping[str, Value], after: Mapping[str, Value]) -> d
     """Return the fields that changed, with None for one that was removed."""
     changed = {name: value for name, value in after.items() if before.get(name) != value}
     changed |= dict.fromkeys(name for name in before if name not in after)
+    for name in list_requalified(before, after):
+        changed |= {name: after[name], name + AS_WRITTEN: after.get(name + AS_WRITTEN)}
     # The form shows a value in its own words. Those must not replace the author's while the value is the same.
-    return {name: value for name, value in changed.items() if name.removesuffix("_as_written") in changed}
+    return {name: value for name, value in changed.items() if name.removesuffix(AS_WRITTEN) in changed}

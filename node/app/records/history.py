@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from ledger.records.qualifiers import AS_WRITTEN, with_qualifiers
 from node.api.calls.records import HistoryAnswer, HistoryRequest, HistoryRow
 from node.api.calls.rows import EntryView
 from node.app.core.input_errors import parse_id_prefix
@@ -83,8 +84,7 @@ def _describe_creation(row: HistoryRow, titles: Mapping[str, str] | None) -> str
     """Return the line for a record's creation: its summary, then the other fields that matter to a reader."""
     summary_fields: dict[str, Value] = {}
     other_texts = []
-    for change in row["changes"]:
-        name, value = change["field"], change.get("value")
+    for name, value in with_qualifiers({change["field"]: change.get("value") for change in row["changes"]}).items():
         kind, blank, tie = name.partition(" ")
         if blank:
             other_texts.append(describe_tag_or_link(kind, tie, gone=False, titles=titles))
@@ -104,11 +104,8 @@ def _describe_changes(row: HistoryRow, titles: Mapping[str, str] | None) -> list
     before: dict[str, Value] = {}
     after: dict[str, Value] = {}
     tie_lines = []
-    names = {change["field"] for change in row["changes"]}
     for change in row["changes"]:
         name = change["field"]
-        if name.removesuffix("_as_written") in names - {name}:
-            continue  # the words that were typed for a code change together with that code
         value = None if change.get("removed") else change.get("value")
         if isinstance(value, dict) and "chunks" in value:
             return [f"{_('file')}: {value.get('name')}"]
@@ -121,4 +118,7 @@ def _describe_changes(row: HistoryRow, titles: Mapping[str, str] | None) -> list
         old_values = [version.get("value") for version in change["replaces"] if not version.get("removed")]
         before[name] = old_values[0] if len(old_values) == 1 else " / ".join(map(value_text, old_values)) or None
         after[name] = value
-    return [*tie_lines, *change_lines(before, after)] or [step_sentence(row["step"], row["fields"])]
+    # The words that were typed for a code change together with that code.
+    words_fields = {name + AS_WRITTEN for name in after}
+    shown = {name: value for name, value in with_qualifiers(after).items() if name not in words_fields}
+    return [*tie_lines, *change_lines(with_qualifiers(before), shown)] or [step_sentence(row["step"], row["fields"])]

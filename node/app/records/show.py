@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from ledger.records.qualifiers import with_qualifiers
 from node.api.calls.records import ErasedState, ShowAnswer, ShowRequest
 from node.api.calls.rows import Fields
 from node.api.errors import not_understood
@@ -68,7 +69,7 @@ def displayed_fields(record: ShowAnswer, *, with_bookkeeping: bool = False) -> F
     own_count = ("counting_agency", record["author"]["agency"])
     return {
         name: value
-        for name, value in (record["fields"] | agreed).items()
+        for name, value in with_qualifiers(record["fields"] | agreed).items()
         if (with_bookkeeping or not is_bookkeeping(name)) and (name, value) != own_count
     }
 

@@ -12,7 +12,9 @@ from node.client import Node
 from node.text.cut_list import cut_list
 from node.text.double_counting import credited_lines, uncounted_notices
 from node.text.i18n import _
+from node.text.labels import code_text
 from node.text.notices import Notice
+from node.text.qualified_totals import qualified_lines
 from protocol import list_limits
 
 
@@ -63,10 +65,11 @@ def fetch_stats(node: Node, request: StatsRequest) -> StatsAnswer:
 def double_count_notices(answer: StatsAnswer) -> list[Notice]:
     """Say what the figures count once although it was reported twice, and what they may count twice.
 
-    Figures by agency also say what one agency has reported in another's name.
+    They also say how much of each total is suspected, approximate or gross. Figures by agency say what one agency has
+    reported in another's name.
     """
     credited = answer.get("credited", ()) if answer["by"] == "agency" else ()
-    notices = [Notice(line) for line in credited_lines(credited)]
+    notices = [Notice(line) for line in (*_describe_qualified(answer), *credited_lines(credited))]
     if count := answer["same"]:
         notices.append(Notice(_("{count} reports left out: the same event is counted once").format(count=count)))
     notices += uncounted_notices(answer)
@@ -80,3 +83,10 @@ def double_count_notices(answer: StatsAnswer) -> list[Notice]:
     if pairs:
         notices.append(Notice(_("They are counted twice until both units answer"), command="hamkor same"))
     return notices
+
+
+def _describe_qualified(answer: StatsAnswer) -> list[str]:
+    """Say it drug by drug if the answer has that table, and otherwise for its own rows."""
+    by_drug = answer.get("tables", {}).get("substance")
+    by, rows = ("substance", by_drug) if by_drug else (answer["by"], answer["rows"])
+    return qualified_lines((code_text(by, row["key"] or "?"), row) for row in rows)

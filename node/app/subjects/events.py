@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 
 from ledger.records.field_values import time_ms
+from ledger.records.qualifiers import with_qualifiers
 from node.api.calls.rows import EntryView, Fields
 from node.text.entities import entities_in
 from node.text.i18n import _
@@ -58,7 +59,7 @@ def event_time_ms(record: EntryView) -> int:
 
 def _describe_content(type_name: str, fields: Fields) -> str:
     """Return the text of the types whose summary says too little in a timeline; "" for the others."""
-    match type_name, fields:
+    match type_name, with_qualifiers(fields):
         case "seizure", {"items": list() as items}:
             place = value_text(fields.get("place") or code_label("region", fields.get("region", "")))
             return ", ".join(filter(None, (*map(describe_item, items), place)))

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.records.qualifiers import split_tag, store_qualifiers
 from node.app.core.interaction import choose
 from node.app.core.session import Session
 from node.app.forms.defaults import implied_answers
@@ -68,6 +69,7 @@ def read_answer(
 
 
 def _check_against_schema(type_name: str, question: Question, value: Value) -> None:
+    value = split_tag(value)[0] if question.name in DAY_ONLY_FIELDS and isinstance(value, str) else value
     is_day = question.name in DAY_ONLY_FIELDS and bool(_DAY.fullmatch(str(value)))  # it gets its hour later
     if is_day or question.name in ("photos", "seized_at"):  # their parsers have checked them
         return
@@ -76,7 +78,7 @@ def _check_against_schema(type_name: str, question: Question, value: Value) -> N
         fields |= value
     else:
         put_field(fields, question.name, [value] if question.many else value)
-    for problem in record_problems(type_name, derive(type_name, fields)):
+    for problem in record_problems(type_name, derive(type_name, store_qualifiers(fields))):
         if problem.field.startswith(question.name) or problem.field in fields:
             raise UsageError(problem_message(problem))
 

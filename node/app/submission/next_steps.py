@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ledger.records.field_values import names
+from ledger.records.qualifiers import listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import has_stale_mass
 from ledger.search.likeness import SAME_EVENT
 from node.api.calls.records import ShowAnswer
@@ -104,10 +105,15 @@ def _handling_texts(fields: Fields) -> dict[str, Sequence[str]]:
     return {f"handling.{part}": names(handling[part]) for part in ("tlp", "codes", "recipients") if part in handling}
 
 
+def _has_net_mass(drug: dict[str, Value]) -> bool:
+    """Return whether a seized drug's mass can be offered as that of its exhibit."""
+    return not has_stale_mass(drug) and {"gross", "approximate"}.isdisjoint(listed_qualifiers(drug))
+
+
 def _exhibit_texts(seizure: Fields) -> dict[str, Sequence[str]]:
     """Return the object and mass of the exhibit if one drug was seized. Among several, the officer must choose."""
-    match seizure.get("items"):
-        case [{"mass_g": str() as mass_g} as drug] if not has_stale_mass(drug):
+    match with_qualifiers(seizure).get("items"):
+        case [{"mass_g": str() as mass_g} as drug] if isinstance(drug, dict) and _has_net_mass(drug):
             return {"object": [describe_item(drug)], "net_mass_g": [amount_text(mass_g, "g")]}
         case [dict() as drug]:
             return {"object": [describe_item(drug)]}

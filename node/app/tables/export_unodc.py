@@ -8,6 +8,7 @@ from decimal import Decimal
 from pathlib import Path
 from typing import IO, Any, Final
 
+from ledger.records.qualifiers import qualifiers_of_item
 from ledger.search.language.gazetteer import region_name, substance_name
 from ledger.search.sqlite.index_rows import doc_row
 from node.app.forms.countries import english_country, iso_region_name
@@ -52,9 +53,10 @@ def write_unodc(
     """Write the table as CSV or xlsx. Return the number of seizures written, and of second reports left out.
 
     If `substances` are given, only their items are written, as `stats` adds up only those. If any seizure is marked or
-    sealed, or is from an exercise, one more column says so.
+    sealed, or is from an exercise, one more column says so. Another does if an item is suspected,
+    approximate or gross.
     """
-    lines: list[_Line] = [[*COLUMNS, "Marked"]]
+    lines: list[_Line] = [[*COLUMNS, "Marked", "Qualifiers"]]
     count = repeated = 0
     for row in rows:
         if row["counted_as"]:
@@ -62,10 +64,10 @@ def write_unodc(
         else:
             count += 1
             lines += _make_lines(row, substances)
-    has_marks = any(line[-1] for line in lines[1:])
+    extra_columns = [index for index in (-2, -1) if any(line[index] for line in lines[1:])]
     with open_table_writer(out, folder, is_workbook=is_workbook, to_text=_format_cell) as append:
         for line in lines:
-            append(line if has_marks else line[:-1])
+            append([*line[:-2], *(line[index] for index in extra_columns)])
     return count, repeated
 
 
@@ -76,14 +78,15 @@ def _make_lines(row: Mapping[str, Any], substances: Sequence[str]) -> Iterator[_
     city = place[:_PLACE_CHARS_MAX] if isinstance(place, str) else ""
     country, country_code, region_text = _name_place(region)
     where = [written(at_ms)[:10], country, country_code, city, region_text]
-    for _number, substance, unit, amount, grams, nanograms in items:
+    for number, substance, unit, amount, grams, nanograms in items:
         if substances and substance not in substances:
             continue
         if grams is None:
             quantity: _Line = [_UNIT_NAMES.get(unit, unit), Decimal(amount)]
         else:
             quantity = ["g", grams + Decimal(nanograms or 0).scaleb(-9)]
-        yield [*where, _name_drug(substance), *quantity, _NOT_AVAILABLE, _NOT_AVAILABLE, mark_cell(row)]
+        qualifiers = ", ".join(qualifiers_of_item(row["fields"], number))
+        yield [*where, _name_drug(substance), *quantity, _NOT_AVAILABLE, _NOT_AVAILABLE, mark_cell(row), qualifiers]
 
 
 def _name_place(region: str) -> tuple[str, str, str]:

@@ -11,6 +11,7 @@ from typing import Final, cast
 from keys.errors import HamkorError
 from keys.keyfile import KeyOwner
 from ledger.records.field_values import time_ms
+from ledger.records.qualifiers import with_qualifiers
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, SeizureFacts, SeizurePool, day_number, sum_amounts
 from ledger.search.sqlite.index_rows import doc_row, seizure_plates
 from node.api.arguments import LIMIT_MAX
@@ -38,6 +39,7 @@ NewRecord = tuple[Mapping[str, Value], Draft]
 
 def seizure_text(fields: Mapping[str, Value]) -> str:
     """Return the time, place, vehicles and drugs of a seizure in one line: enough to recognise it."""
+    fields = with_qualifiers(fields)
     time = value_text(fields.get("seized_at", "")).removesuffix(" 00:00")
     place = fields.get("place") or page_lines("region", fields.get("region", ""))
     return ", ".join(value_text(part) for part in (time, place, fields.get("vehicles"), fields.get("items")) if part)

@@ -11,12 +11,13 @@ from keys.errors import FormatError, UsageError
 from keys.translatable import translatable
 from ledger.records.amendments import RESPONSE_STEPS
 from ledger.records.document import FIELD, RETRACTED, REVIEWED, Operation, changes
+from ledger.records.qualifiers import AS_WRITTEN
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import choose, notify
 from node.app.core.plain_text_rules import Readers
 from node.app.core.session import Session
-from node.app.forms.normalize import AS_WRITTEN, derive, fill_step, fit, record_filler
-from node.app.merging.list_edits import check_conflicts_answered, fields_to_check, with_words
+from node.app.forms.normalize import derive, fill_step, fit, record_filler
+from node.app.merging.list_edits import check_conflicts_answered, fields_to_check, requalify, with_words
 from node.app.reading.record_ids import whole_ids
 from node.app.writing.addressees import expand_every_unit
 from node.app.writing.change import RecordChange, apply_step
@@ -133,10 +134,12 @@ def read_correction(
             type_schema(target.type), expand_every_unit(session, target.type, typed), wall_ms(), earlier=target.values
         )
         values |= whole_ids(session, target.type, derive(target.type, fitted))
+    given = dict(values)
     if not proposal and not target.is_masked:
         values = _leave_out_unchanged(target, values, changed)
     if target.type in type_names():
         values = with_words(target, values)
+        values |= requalify(target, given, values, assigned or ())
         check_named_fields(target.type, fields_to_check(target, values), values)
     step, fields = ("accept", {"proposal": proposal}) if proposal else ("amend", {})
     return apply_step(target, _encode_step(target, step, {"set": values, **fields}), session.key[1].agency)

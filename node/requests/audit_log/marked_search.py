@@ -8,6 +8,7 @@ are. A view of the past also hides the records that were marked since.
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
+from decimal import Decimal
 from itertools import islice
 from typing import Any, Final
 
@@ -279,15 +280,19 @@ class Searched:
 
 
 def _total_rows(totals: Sequence[Total]) -> Value:
-    return [
-        {
-            "key": total.key,
-            "count": total.count,
-            "mass_g": f"{total.mass_g.normalize():f}",
-            "other": {unit: f"{amount.normalize():f}" for unit, amount in sorted(total.other.items())},
-        }
-        for total in totals
-    ]
+    return [*map(_total_row, totals)]
+
+
+def _total_row(total: Total) -> Value:
+    row: dict[str, Value] = {"key": total.key, "count": total.count, "mass_g": f"{total.mass_g.normalize():f}"}
+    row["other"] = _amount_texts(total.other)
+    if total.qualified:
+        row["qualified"] = {qualifier: _amount_texts(amounts) for qualifier, amounts in total.qualified.items()}
+    return row
+
+
+def _amount_texts(amounts: Mapping[str, Decimal]) -> Value:
+    return {unit: f"{amount.normalize():f}" for unit, amount in sorted(amounts.items())}
 
 
 def _credited_rows(totals_by_credit: Sequence[Total]) -> Value:

@@ -31,7 +31,7 @@ from node.requests.views.sources import Sources
 
 _FACTS_MAX: Final = 10_000  # in one answer, which is then about 1 MB
 _DAY_MAX: Final = 3_000_000  # days since 1970: after the year 9999
-_BRIEF_FIELDS: Final = ("seized_at", "region", "place", "vehicles", "items")
+_BRIEF_FIELDS: Final = ("seized_at", "region", "place", "vehicles", "items", "items_as_written")
 
 
 def same(sources: Sources, request: SameRequest) -> SameAnswer:

@@ -44,7 +44,8 @@ MONTH_START: Final = (
 _ADD_TO_TOTALS: Final = f"""
   INSERT INTO month_totals VALUES (
     {MONTH_START.format("{row}.at_ms")}, {{row}}.author, {{row}}.views, {{row}}.region, {{row}}.counting,
-    {{row}}.substance, {{row}}.unit, {{sign}}{{row}}.billions, {{sign}}{{row}}.ones, {{sign}}{{row}}.billionths,
+    {{row}}.substance, {{row}}.unit, {{row}}.qualifiers,
+    {{sign}}{{row}}.billions, {{sign}}{{row}}.ones, {{sign}}{{row}}.billionths,
     {{sign}}{{row}}.seizures, {{sign}}{{row}}.with_substance, {{sign}}1
   ) ON CONFLICT DO UPDATE SET billions = billions + excluded.billions, ones = ones + excluded.ones,
     billionths = billionths + excluded.billionths, seizures = seizures + excluded.seizures,
@@ -54,23 +55,24 @@ _ADD_TO_TOTALS: Final = f"""
 SCHEMA: Final = f"""
 CREATE TABLE seized (
   at_ms INTEGER NOT NULL, doc INTEGER NOT NULL, n INTEGER NOT NULL, author INTEGER NOT NULL, views INTEGER NOT NULL,
-  region TEXT NOT NULL, counting TEXT NOT NULL, substance TEXT NOT NULL, unit TEXT NOT NULL,
+  region TEXT NOT NULL, counting TEXT NOT NULL, substance TEXT NOT NULL, unit TEXT NOT NULL, qualifiers TEXT NOT NULL,
   billions INTEGER NOT NULL, ones INTEGER NOT NULL, billionths INTEGER NOT NULL,
   seizures INTEGER NOT NULL, with_substance INTEGER NOT NULL,
   is_marked INTEGER NOT NULL, plates TEXT, PRIMARY KEY (at_ms, doc, n)
 ) STRICT, WITHOUT ROWID;
 CREATE TABLE month_totals (
   at_ms INTEGER NOT NULL, author INTEGER NOT NULL, views INTEGER NOT NULL, region TEXT NOT NULL, counting TEXT NOT NULL,
-  substance TEXT NOT NULL, unit TEXT NOT NULL,
+  substance TEXT NOT NULL, unit TEXT NOT NULL, qualifiers TEXT NOT NULL,
   billions INTEGER NOT NULL, ones INTEGER NOT NULL, billionths INTEGER NOT NULL,
   seizures INTEGER NOT NULL, with_substance INTEGER NOT NULL, items INTEGER NOT NULL,
-  PRIMARY KEY (at_ms, author, views, region, counting, substance, unit)
+  PRIMARY KEY (at_ms, author, views, region, counting, substance, unit, qualifiers)
 ) STRICT, WITHOUT ROWID;
 CREATE TRIGGER item_counted AFTER INSERT ON seized WHEN new.views BEGIN {_ADD_TO_TOTALS.format(row="new", sign="")} END;
 CREATE TRIGGER item_uncounted AFTER DELETE ON seized WHEN old.views BEGIN
   {_ADD_TO_TOTALS.format(row="old", sign="-")}
-  DELETE FROM month_totals WHERE items = 0 AND (at_ms, author, views, region, counting, substance, unit)
-    = ({MONTH_START.format("old.at_ms")}, old.author, old.views, old.region, old.counting, old.substance, old.unit);
+  DELETE FROM month_totals WHERE items = 0 AND (at_ms, author, views, region, counting, substance, unit, qualifiers)
+    = ({MONTH_START.format("old.at_ms")}, old.author, old.views, old.region, old.counting, old.substance, old.unit,
+      old.qualifiers);
 END;
 CREATE TABLE linked_reports (record BLOB PRIMARY KEY, doc INTEGER) STRICT, WITHOUT ROWID;
 CREATE INDEX linked_reports_missing ON linked_reports (doc) WHERE doc IS NULL;
@@ -120,7 +122,7 @@ SELECT d.at_ms, d.arrival, coalesce(i.n, 0), d.author,
   iif(d.marked_ms, {FULL_VIEW}, {UNMARKED_VIEW | FULL_VIEW})
     & ~iif((SELECT 1 FROM double_reports), {_SKIPPING_VIEWS}, 0),
   {_SHORTENED.format("d.region")}, {_SHORTENED.format("d.counting")}, coalesce(i.substance, ''),
-  iif(i.mass_g IS NULL AND i.n >= 0, ' ' || i.unit, ''),
+  iif(i.mass_g IS NULL AND i.n >= 0, ' ' || i.unit, ''), coalesce(i.qualifiers, ''),
   {_WHOLE_AMOUNT} / 1000000000, {_WHOLE_AMOUNT} % 1000000000, coalesce(i.mass_ng, {_AMOUNT_BILLIONTHS}, 0),
   {_IS_FIRST}, {IS_FIRST_OF_SUBSTANCE}, d.marked_ms > 0,
   iif(i.n >= 0 AND {_IS_FIRST}, d.plates, NULL)

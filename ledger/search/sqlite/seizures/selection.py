@@ -66,6 +66,7 @@ class _Sum(NamedTuple):
     first: str
     second: str | int
     unit: str
+    qualifiers: str  # with spaces between them
     seizures: int
     with_substance: int
     items: int
@@ -131,16 +132,16 @@ class SeizureSelection:
         for span in [self._period] if self._needs_records or counts_any else self._split_period():
             source, values = self._source(span, self._is_counted, self._has_substance, joins=self._needs_records)
             sql = (
-                f"SELECT {columns}, s.unit, sum({count}), sum(s.with_substance),"
+                f"SELECT {columns}, s.unit, s.qualifiers, sum({count}), sum(s.with_substance),"
                 f" {'count(*)' if span.table == 'seized' else 'sum(s.items)'},"
-                f" sum(s.billions), sum(s.ones), sum(s.billionths) {source} GROUP BY 1, 2, 3"
+                f" sum(s.billions), sum(s.ones), sum(s.billionths) {source} GROUP BY 1, 2, 3, 4"
             )
             values, sign = [json.dumps(sorted(substances)), *values] if counts_any else values, span.sign
             for *key, seizures, with_substance, items, billions, ones, rest in self._db.execute(sql, values):
                 amount = (billions * 10**9 + ones) * 10**9 + rest
                 yield _Sum._make((*key, sign * seizures, sign * with_substance, sign * items, sign * amount))
 
-    def _add_up(self, by: str, sums: Iterable[_Sum]) -> list[Total]:
+    def _add_up(self, by: str, sums: Sequence[_Sum]) -> list[Total]:
         counts, item_counts = defaultdict[str, int](int), defaultdict[tuple[str, str], int](int)
         billionths = defaultdict[tuple[str, str], int](int)
         for part in sums:
@@ -152,13 +153,25 @@ class SeizureSelection:
         for (key, unit), item_count in item_counts.items():
             if item_count > 0:
                 amounts[key][unit] = Decimal(billionths[key, unit]).scaleb(-9)
-        totals = [
-            Total(key, counts[key], units.get("", Decimal(0)), {unit[1:]: units[unit] for unit in units if unit})
-            for key, units in amounts.items()
-        ]
+        qualified, totals = self._add_up_qualified(by, sums), []
+        for key, units in amounts.items():
+            other = {unit[1:]: units[unit] for unit in units if unit}
+            totals.append(Total(key, counts[key], units.get("", Decimal(0)), other, qualified.get(key, {})))
         return sorted(
             totals, key=lambda total: total.key if by == "month" else (-total.mass_g, -total.count, total.key)
         )
+
+    def _add_up_qualified(self, by: str, sums: Iterable[_Sum]) -> dict[str, dict[str, dict[str, Decimal]]]:
+        """Return `Total.qualified` for each key that has such amounts."""
+        billionths = defaultdict[tuple[str, str, str], int](int)
+        for part in sums:
+            for qualifier in part.qualifiers.split():
+                billionths[self._name_key(by, part), qualifier, part.unit[1:] or "g"] += part.billionths
+        qualified: dict[str, dict[str, dict[str, Decimal]]] = {}
+        for (key, qualifier, unit), amount in sorted(billionths.items()):
+            if amount:  # days that were subtracted from their month leave nothing
+                qualified.setdefault(key, {}).setdefault(qualifier, {})[unit] = Decimal(amount).scaleb(-9)
+        return qualified
 
     def _name_key(self, by: str, part: _Sum) -> str:
         if by == "substance":

@@ -7,8 +7,8 @@ from typing import Any, Final, NamedTuple, cast
 from ledger.records.document import FIELD
 from ledger.records.imported import row_content
 from ledger.records.merged_field import ITEM_WORDS, ITEMS
+from ledger.records.qualifiers import AS_WRITTEN
 from ledger.records.seized_items import without_calculated_mass
-from node.app.forms.normalize import AS_WRITTEN
 from node.app.forms.substances import known_substance, own_code
 from node.app.merging.three_way import ThreeWayMerge
 from node.app.tables.column_maps import FieldSource

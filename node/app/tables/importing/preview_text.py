@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
 from typing import Final
 
+from ledger.records.qualifiers import AS_WRITTEN, with_qualifiers
 from ledger.search.language.gazetteer import substance_name
 from node.app.core.interaction import can_ask
-from node.app.forms.normalize import AS_WRITTEN
 from node.app.forms.parse_values import UNITS
 from node.app.records.drug_totals import DrugTotal
 from node.app.tables.column_maps import SUBSTANCE
@@ -142,9 +142,8 @@ def sample_notices(line: int, fields: Mapping[str, Value]) -> Iterator[Notice]:
     if not can_ask():
         lines = [(name, text) for name, text in lines_of(dict(fields), "") if name not in ("import_id", "import_file")]
     else:
-        texts = {
-            name: page_lines(name, fields[name]).replace("\n", "; ") for name in fields if not is_bookkeeping(name)
-        }
+        shown = with_qualifiers(fields)
+        texts = {name: page_lines(name, shown[name]).replace("\n", "; ") for name in fields if not is_bookkeeping(name)}
         lines = [  # a day that keeps its words has no hour
             (label(name), text.removesuffix(" 00:00") if name + AS_WRITTEN in fields else text)
             for name, text in texts.items()

@@ -9,10 +9,10 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.records.field_values import decimal
+from ledger.records.qualifiers import AS_WRITTEN
 from ledger.search.language.folding import fold
 from node.app.forms.amounts import multiplied
 from node.app.forms.fields import put_field
-from node.app.forms.normalize import AS_WRITTEN
 from node.app.forms.split_answers import split_texts
 from node.app.tables.column_formats import NO_NUMBER, Column, cleaned, clock_time, is_empty, is_total_label
 from node.app.tables.column_maps import FieldSource, Map, schema_of

@@ -5,9 +5,9 @@ from functools import lru_cache
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.records.qualifiers import AS_WRITTEN
 from ledger.search.language.gazetteer import UNKNOWN_REGION
 from node.app.forms.countries import country_written
-from node.app.forms.normalize import AS_WRITTEN
 from node.app.forms.regions import find_regions, is_abroad
 from node.app.tables.column_maps import Map
 from protocol.codec import Value

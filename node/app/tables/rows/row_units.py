@@ -7,6 +7,7 @@ from keys.errors import UsageError
 from ledger.records.field_values import decimal
 from ledger.records.seized_items import GRAMS
 from node.app.core.interaction import Unranked, choose
+from node.app.forms.amount_phrases import split_name_qualifiers
 from node.app.forms.amounts import multiplied
 from node.app.forms.drug_forms import NEVER_IN_TABLETS, form_of
 from node.app.forms.substances import known_substance
@@ -91,7 +92,8 @@ def doubt_pieces(fields: dict[str, Value], columns: HeaderColumns) -> None:
         drug = items[number] if isinstance(items, list) and number < len(items) else None
         if isinstance(drug, dict) and drug.get("unit") == "tablet":
             form = form_of(str(drug.get("form", "")))
-            is_other_drug = form != "tablet" and known_substance(str(drug.get("substance"))) in NEVER_IN_TABLETS
+            name = split_name_qualifiers(str(drug.get("substance"))).text
+            is_other_drug = form != "tablet" and known_substance(name) in NEVER_IN_TABLETS
             if is_other_drug or form not in (None, "tablet", "unspecified"):
                 drug["unit"] = word
 

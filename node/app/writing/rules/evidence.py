@@ -2,11 +2,12 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import UsageError
 from ledger.records.exhibits import ANSWER_STEPS, RECALL, REJECT
 from ledger.records.field_values import decimal, names
+from ledger.records.qualifiers import with_qualifiers
 from ledger.records.seized_items import mass_of
 from node.api.calls.records import ShowRequest
 from node.api.calls.teamwork import CustodyMove
@@ -180,7 +181,11 @@ def _describe_mismatch(session: Session, fields: Mapping[str, Value]) -> str:
         seizure = send(node, ShowRequest(prefix=seizure_id, **session.purpose()))
     if seizure is None or seizure.get("masked") or seizure.get("type") != "seizure":
         return ""
-    drugs = [drug for drug in (seizure.get("fields") or {}).get("items") or () if isinstance(drug, dict)]
+    drugs = [
+        drug
+        for drug in cast("list[Value]", with_qualifiers(seizure.get("fields") or {}).get("items") or [])
+        if isinstance(drug, dict)
+    ]
     drugs = [drug for drug in drugs if describe_item(drug) == fields.get("object")] or drugs
     masses_g = [grams for drug in drugs if (grams := decimal(mass_of(drug)))]
     if not masses_g:

@@ -6,25 +6,32 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
 from ledger.records.document import LINK
+from ledger.records.field_values import time_ms
 from ledger.records.seized_items import FIGURE_FIELDS
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_step
 from node.app.writing.rules.amounts import doubt_large_changes, note_stated_masses
 from node.app.writing.rules.common import RuleFinding, Rules
 from node.app.writing.target import Target
+from node.text.i18n import _
+from node.text.labels import value_text
+from node.text.notices import Notice
 from protocol.codec import Value
+from protocol.zone import local
 
 if TYPE_CHECKING:
     from node.api.calls.records import ShowAnswer
     from node.app.reading.joint_reports import LinkedReports
     from node.app.writing.duplicates import TwinCheck
 
+_CLOCK_SLACK_MS: Final = 3_600_000  # a clock may be this far behind
 _COMPARED_FIELDS: Final = (*FIGURE_FIELDS, "vehicles")
 
 
 class SeizureRules(Rules):
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         yield from super().check(change)
+        yield from self._doubt_future_time(change)
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
             yield from note_stated_masses(change)
@@ -32,6 +39,14 @@ class SeizureRules(Rules):
                 from node.app.writing.second_reports import not_counted_notice  # imported late: few reports are joined
 
                 yield RuleFinding(not_counted_notice(change, counted))
+
+    def _doubt_future_time(self, change: RecordChange) -> Iterator[RuleFinding]:
+        """Yield a question about a time that has not come yet, such as «сегодня 23:40» typed after midnight."""
+        seized_ms = time_ms(change.after.get("seized_at")) if change.alters("seized_at") else None
+        if seized_ms is not None and seized_ms - self.now_ms > _CLOCK_SLACK_MS:
+            text = _("{time} is in the future; by this computer's clock, it is now {now}.")
+            times = {"time": value_text(change.after["seized_at"]), "now": value_text(local(self.now_ms).isoformat())}
+            yield RuleFinding(Notice(text.format(**times), is_alarm=True), question=_("Is that what you mean?"))
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Add the answer to whether another unit has reported the same seizure. A new record carries it as a link."""

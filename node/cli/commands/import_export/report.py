@@ -6,7 +6,7 @@ from pathlib import Path
 
 from keys.errors import LocalError, UsageError
 from keys.files import written_file
-from ledger.search.language.periods import parse_period
+from ledger.search.language.periods import parse_last_hours, parse_period
 from node.app.analysis.report import gather_report
 from node.app.core.files import check_target, numbered_paths
 from node.app.core.interaction import can_ask
@@ -100,6 +100,8 @@ def _ask_period() -> str:
         typed = numbered.get(typed, typed)
         if typed.casefold() == offered[-1]:
             return ""
+        if hours := parse_last_hours(typed):
+            return f"since:{hours}h"
         if days := parse_period(typed, wall_ms()):
             return f"since:{days[0]} until:{days[1]}"
         note("  " + _("{text} is not recognised as a period; try: 01.03.2026 - 15.03.2026").format(text=repr(typed)))

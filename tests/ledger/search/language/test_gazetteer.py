@@ -89,7 +89,7 @@ def test_name_of_two_regions_or_none_is_no_region(name: str) -> None:
         ("GEROIN", "heroin"),
         ("спайс", "synthetic_cannabinoid"),
         ("наша", "cannabis"),
-        ("соль", "alpha_pvp"),
+        ("соль", None),
         ("poppy straw", "poppy_straw"),
         ("poppy_straw", "poppy_straw"),
         ("НПС", "nps"),

@@ -227,7 +227,7 @@ def test_a_word_inserted_into_a_table_never_gives_the_old_value_in_silence(tmp_p
 
 @pytest.mark.parametrize(("line", "word"), [
     ("героин до 5 г порошок", "до"), ("ксилазин до 5 г порошок", "до"), ("героин 5 брумба г порошок", "брумба"),
-    ("героин 5 г брутто порошок", "брутто"), ("heroin >5 g powder", ">"), ("not heroin 5 g powder", "not"),
+    ("героин 5 гр ортиқ порошок", "ортиқ"), ("heroin >5 g powder", ">"), ("not heroin 5 g powder", "not"),
 ])  # fmt: skip
 def test_a_word_beside_an_amount_is_refused_by_name_even_if_somebody_could_be_asked(line: str, word: str) -> None:
     with pytest.raises(UsageError, match=f"«{word}»"):
@@ -252,7 +252,7 @@ def test_factors_and_pieces_are_read(tmp_path: Path, header: str, row: str, line
 @pytest.mark.parametrize(("lines", "message"), [
     (["Дата;Вид;Количество, тыс. шт.", "14.03.2025;трамадол;500 шт"], "units of 1000"),
     (["Дата;Вид;Количество, шт.", "14.03.2025;марихуана;35"], "of what"),
-    (["Дата;Вид;Вес, г", "14.03.2025;героин (белый);35"], "shown as kept"),
+    (["Дата;Вид;Вес, г", "14.03.2025;героин (афганский);35"], "shown as kept"),
     (["Дата;Вид;Вес, г", "14.03.2025;героин (не подтверждено);35"], "is it one of these"),
     (["Дата;Вид;Вес, г", "до 14.03.2025;героин;35"], "«до»"),
     (["Сведения об изъятиях (тыс. шт.)", "Дата;Вид;Количество;Ед.", "14.03.2025;трамадол;12;таб"], "line 1 says"),

@@ -63,7 +63,7 @@ def test_substance_is_read_as_people_say_it(text, substance, form, amount, unit)
 
 @pytest.mark.parametrize(
     ("text", "told"),
-    [("geroin 24,350 kg kukun", "24 kg 350 g"), ("gashish 3,2 kg", "plant"), ("tramadol 30 dona", "package"),
+    [("geroin 24,350 kg kukun", "24 kg 350 g"), ("marixuana 30 dona", "package"),
      ("geroin 24,35 kukun", "kg"), ("cocaina 1 kg kukun", "cocaine")],
 )  # fmt: skip
 def test_what_may_be_two_things_is_asked_about(text, told):
@@ -174,3 +174,11 @@ def test_digits_that_may_belong_to_the_name_are_asked_about(text, amounts):
         item_of(f"{text} powder", nobody)
     choices = (lambda *_: 0, none_of_these)
     assert [item_of(f"{text} powder", choose)["amount"] for choose in choices] == amounts
+
+
+def test_a_form_that_is_not_given_is_asked_for_and_is_unspecified_in_a_script():
+    def script(question, _options):
+        raise UsageError(question)
+
+    assert item_of("gashish 3,2 kg", lambda _question, options: options.index("plant"))["form"] == "plant"
+    assert item_of("gashish 3,2 kg", script)["form"] == "unspecified"

@@ -1,0 +1,170 @@
+"""The kinds of words that stand beside a drug, an amount or a time, with their endings in Uzbek, Russian and English.
+
+Each kind is a regular expression for folded words, built from stems as they are spelt. A new word joins its kind here.
+What a kind means is decided once, by its reader. Uzbek stems are in Latin letters, to which Cyrillic ones fold.
+"""
+
+from typing import Final
+
+from ledger.search.language.folding import fold
+
+_ADJECTIVE_ENDING: Final = "(?:[ioe]y|y?aya|[oie]y?e|y?uyu|[oe]go|[oe]mu|[oie]mi?|ix|o)"
+_NOUN_ENDING: Final = "(?:y?[aeu]|[io]|y?[oe]m|ov|[oe]?y|y?ami?|y?ax)?"
+_UZBEK_ENDING: Final = "(?:lar)?(?:s?i)?(?:ning|ni|[gkq]a|da|dagi|dan|li)?"
+
+
+def _one_of(words: str, ending: str = "") -> str:
+    """Return a pattern for any of these words with an ending. An underscore joins the words of a phrase."""
+    return f"(?:{'|'.join(fold(words).split()).replace('_', ' ')}){ending}"
+
+
+def _kind(*, adjectives: str = "", nouns: str = "", uzbek: str = "", english: str = "", fixed: str = "") -> str:
+    """Return a pattern for Russian adjectives and nouns, Uzbek and English nouns, and words without endings."""
+    groups = (adjectives, _ADJECTIVE_ENDING), (nouns, _NOUN_ENDING), (uzbek, _UZBEK_ENDING), (english, "(?:e?s)?")
+    return "(?:" + "|".join(_one_of(words, ending) for words, ending in (*groups, (fixed, "")) if words) + ")"
+
+
+# -- what a drug looks like, and what it is in ---------------------------------------------------------
+
+COLOUR: Final = _kind(
+    adjectives="бел черн чёрн сер коричнев бур бежев кремов желт жёлт зелен зелён красн розов син голуб оранжев "
+    "фиолетов светл темн тёмн прозрачн бесцветн беловат сероват желтоват зеленоват коричневат буроват розоват "
+    "серебрист разноцветн грязн",
+    nouns="цвет оттенк",
+    uzbek="rang tus jigarrang kulrang",
+    fixed="oq oqish qora qoramtir sariq sarg‘ish sarg‘imtir yashil ko‘k qizil qizg‘ish pushti qo‘ng‘ir to‘q och "
+    "shaffof rangsiz white whitish black grey gray brown brownish beige cream yellow yellowish green greenish red "
+    "pink blue orange purple light dark transparent clear colourless colorless colour color coloured colored",
+)
+CONSISTENCY: Final = _kind(
+    adjectives="смолообразн смолист пастообразн мазеобразн пластилинообразн камнеобразн комкообразн комковат вязк "
+    "сыпуч тверд твёрд мягк липк влажн густ гранулированн спрессованн мелк крупн характерн специфическ резк прян",
+    nouns="запах кусок куск кусочк комк фрагмент част частиц консистенци состояни",
+    uzbek="hid bo‘lak bo‘lakcha ko‘rinish shakl hol holat",
+    english="lump piece chunk smell odour odor material matter",
+    fixed="smolasimon qatronsimon mumsimon yopishqoq qattiq yumshoq nam quyuq mayda o‘ziga xos o‘tkir "
+    "sticky solid resinous compressed crushed shredded moist wet fine pungent characteristic",
+)
+MATERIAL: Final = _kind(
+    adjectives="полиэтиленов полимерн целлофанов пластиков пластмассов бумажн картонн стеклянн фольгированн вакуумн "
+    "спичечн сигаретн",
+    fixed="зип лок zip lock ziplock polietilen sellofan polimer yelim plastik qog‘oz shisha gugurt sigaret "
+    "plastic polythene cellophane paper glass cardboard vacuum",
+)
+CONTAINER: Final = _kind(
+    nouns="пакет пакетик сверток свёрток свертк свёртк упаковок пачк пачек коробк коробок брикет мешок мешк сумк "
+    "сумок банк банок бутылк бутылок контейнер конверт флакон блистер фольг шприц",
+    uzbek="paket paketcha o‘ram o‘rama qadoq quti quticha xalta xaltacha qop sumka idish banka briket bog‘lam folga",
+    english="bag sachet packet pack package parcel wrap bundle brick box sack jar bottle container envelope blister",
+    fixed="упаковка упаковки упаковке упаковку упаковках foil matchbox",  # «с упаковкой» is a gross mass
+)
+PACKED: Final = _kind(
+    adjectives="упакованн расфасованн завернут завёрнут обмотанн",
+    fixed="скотчем изолентой внутри o‘ralgan qadoqlangan joylangan joylashtirilgan solingan ichida ichidagi ichiga "
+    "packed wrapped containing inside",
+)
+DRUG_WORD: Final = _kind(
+    adjectives="наркосодержащ запрещенн запрещённ дикорастущ",
+    english="medicine medication",
+    fixed="ta’sir qiluvchi etuvchi taqiqlangan nomli yovvoyi controlled illegal",
+)
+SYNTHETIC: Final = _kind(adjectives="синтетическ", fixed="sintetik synthetic")
+
+# -- amounts ------------------------------------------------------------------------------------------
+
+MASS_LABEL: Final = _kind(
+    adjectives="общ чист суммарн совокупн",
+    nouns="вес масс количеств объем объём",
+    uzbek="og‘irlik og‘irlig vazn miqdor hajm massa",
+    fixed="нетто всего итого составил составила составило составляет net sof jami umumiy bo‘lgan bo‘lib "
+    "weight weighing weighs mass amount quantity total totalling totaling of",
+)
+_WRAPPING: Final = _kind(nouns="упаковк тар обертк обёртк", uzbek="qadoq qadog o‘ram idish", fixed="packaging wrapping")
+NET: Final = f"(?:bez|without|excluding) {_WRAPPING}|(?:qadoq|qadogi|orami?|idishi?)siz"
+GROSS: Final = (
+    f"brutto|gross|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"
+    f"|so? (?:upakovk|tar|oby?[eo]rtk)(?:oy|ami)|vmeste so? {CONTAINER}"
+    f"|{_WRAPPING} bilan(?: birga(?:likda)?)?|{CONTAINER} bilan birga(?:likda)?"
+)
+_ABOUT_WORDS: Final = _kind(
+    adjectives="примерн приблизительн ориентировочн",
+    fixed="около ок прибл порядка почти about around approximately approximate approx roughly nearly almost circa "
+    "taxminan taxminiy tahminan taqriban qariyb deyarli",
+)
+ABOUT: Final = f"[~≈]|{_ABOUT_WORDS}|(?:lar )?(?:atrofida(?:gi)?|chamasi(?:da)?)|larda"
+SUSPECTED: Final = (
+    f"{_kind(adjectives='похож схож сходн')}(?: (?:na|so?))?"
+    f"|{_kind(adjectives='предполагаем предположительн напоминающ')}"
+    "|predpoloj|predp|veroyatno|vozmojno|(?:s )?podozreniye?m? na|po vneshn[a-z]+ (?:priznakam|vidu)"
+    "|zapaxom(?= (?:konopli|marixuani|kannabisa|gashisha|opiya))|smelling (?:of|like)"
+    "|(?:suspected|believed|presumed|thought)(?: to be)?|presumably|possibly|probably|resembling|similar to"
+    "|(?:ga )?oxshash|(?:deb |deya |ekanligi |ekani )?(?:gumon|taxmin) (?:qilin|etil)[a-z]+|gumonli|ehtimol"
+)
+COUNT_WORDS: Final = {
+    fold(word): count
+    for count, words in enumerate(
+        (
+            "a an one один одна одну одни одном одной bir bitta",
+            "two два две двое двух ikki ikkita",
+            "three три трое трех трёх uch uchta",
+            "four четыре четверо четырех четырёх to‘rt to‘rtta",
+            "five пять пятеро пяти besh beshta",
+            "six шесть шести olti oltita",
+            "seven семь семи yetti yettita",
+            "eight восемь восьми sakkiz sakkizta",
+            "nine девять девяти to‘qqiz to‘qqizta",
+            "ten десять десяти o‘n o‘nta",
+        ),
+        1,
+    )
+    for word in words.split()
+}
+
+# -- forms, and what is made of a drug ----------------------------------------------------------------
+
+FORM_WORDS: Final = {
+    "powder": _kind(
+        adjectives="порошков порошкообразн порошковидн",
+        nouns="порошок порошк",
+        uzbek="kukun kukunsimon",
+        english="powder powdered powdery",
+    ),
+    "tablet": _kind(
+        adjectives="таблетированн", nouns="таблетк таблеток капсул", uzbek="tabletka kapsula", english="tablet capsule"
+    ),
+    "crystal": _kind(
+        adjectives="кристаллическ кристаллообразн",
+        nouns="кристалл",
+        uzbek="kristall kristal kristallsimon",
+        english="crystal crystalline",
+    ),
+    "liquid": _kind(adjectives="жидк", nouns="жидкост раствор", uzbek="suyuq suyuqlik suyuqlig eritma", fixed="liquid"),
+    "plant": _kind(nouns="растени трав лист", uzbek="o‘simlik o‘simlig", english="plant", fixed="o‘t"),
+    "blotter": _kind(english="blotter", fixed="marka марки марок"),
+}
+RESIN: Final = _kind(nouns="смол", uzbek="smola", fixed="resin")
+PRODUCT_WORDS: Final = {  # beside the name of a drug, they may name another
+    "resin": RESIN,
+    "oil": _kind(adjectives="маслян", nouns="масл", uzbek="moy yog‘", english="oil"),
+    "straw": _kind(nouns="солом соломк", uzbek="poya somon ko‘sak ko‘sag", fixed="straw"),
+    "seeds": _kind(nouns="семен", uzbek="urug‘", english="seed"),
+    "base": _kind(nouns="основани паст", uzbek="asos", fixed="base freebase paste crack"),
+    "acetylated": _kind(adjectives="ацетилированн экстракционн", fixed="atsetillangan ekstraksion acetylated"),
+    "synthetic": f"{SYNTHETIC}|sintetika",
+    "derivative": _kind(adjectives="производн", nouns="аналог экстракт", uzbek="hosila", english="derivative extract"),
+}
+
+# -- times --------------------------------------------------------------------------------------------
+
+THIS: Final = "this|current|et(?:ot|u|a|o|om|oy|ogo)|tekush[a-z]+|nineshn[a-z]+|sego|shu|bu|ushbu|joriy"
+LAST: Final = (
+    "last|previous|proshl[a-z]+|proshedsh[a-z]+|istek[a-z]+|predidush[a-z]+|minuvsh[a-z]+|[ou]tgan|oldingi|avvalgi"
+)
+DAY_PARTS: Final = {
+    "morning": "(?:rano |rannim |early |erta )?"
+    + _kind(uzbek="tong sahar", fixed="утра утром ertalab ertalabki tonggi in_the_morning morning"),
+    "day": _one_of("дня днем днём пополудни kunduzi kunduzgi kunduz_kuni tushdan_keyin in_the_afternoon afternoon"),
+    "evening": "(?:pozdno |pozdnim |late )?"
+    + _one_of("вечера вечером kechqurun kechki_payt kechki kech kechda oqshom in_the_evening evening"),
+    "night": "(?:pozdno |pozdney |glubokoy |late )?" + _one_of("ночи ночью tunda tungi kechasi at_night night"),
+}
