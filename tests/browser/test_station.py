@@ -227,6 +227,9 @@ def test_form_takes_the_phones_position_and_spells_out_a_time(officer: Officer, 
     officer.click("[data-locate]")
     officer.see(".reading", "4 km from Denov")
     assert officer.value("[name=position]") == "38.27120, 67.95000"
+    assert officer.value("[name='position.accuracy_m']") == "13"
+    officer.fill("[name=position]", "Denov")
+    assert officer.value("[name='position.accuracy_m']") == ""
     officer.fill("[name=activity_at]", "yesterday 23:47")
     officer.do("press", "Tab")
     until(lambda: officer.value("[name=activity_at]").startswith("20"), HANGS_S, "the day is spelt out")

@@ -19,11 +19,13 @@ from node.api.request import send
 from node.app.core.interaction import Unranked, choose
 from node.app.core.session import Session
 from node.text.i18n import _, language
+from node.text.labels import label
 from protocol import list_limits
 from protocol.codec import Value
 
 _DEGREES: Final = r"(-?[0-9]{1,3}(?:[.,][0-9]{1,20})?)\s*°?"
 _PAIR: Final = re.compile(rf"{_DEGREES}\s*N?(?:\s*[,;]\s*|\s+){_DEGREES}\s*E?")
+_PARTS: Final = ("latitude", "longitude", "accuracy_m")
 _DECIMALS_MAX: Final = 9  # that the schema allows
 
 
@@ -68,7 +70,10 @@ def point_text(point: Value) -> str:
 
 def describe_point(point: Value) -> str:
     """Return a point with its distance from the nearest town, by which a person notices a wrong digit."""
-    return ": ".join(filter(None, (point_text(point), describe_vicinity(point))))
+    text = point_text(point)
+    if isinstance(point, dict) and "accuracy_m" in point:
+        text += f" ({label('accuracy_m')}: {point['accuracy_m']})"
+    return ": ".join(filter(None, (text, describe_vicinity(point))))
 
 
 def describe_vicinity(point: Value) -> str:
@@ -103,5 +108,5 @@ def _find_locations(session: Session, text: str) -> dict[str, Value]:
         name = ", ".join(str(match["fields"][part]) for part in ("address", "place") if part in match["fields"])
         is_usable = position(point) is not None and not (match.get("sealed") or match.get("retracted"))
         if is_usable and isinstance(point, dict) and set(words) <= set(words_of(fold(name))):
-            points[f"{name} ({match['short']})"] = {part: point[part] for part in ("latitude", "longitude")}
+            points[f"{name} ({match['short']})"] = {part: point[part] for part in _PARTS if part in point}
     return points

@@ -124,14 +124,18 @@ class _Chart:
         fields, start = row["fields"], self.records[row["id"]]
         ends = [(relation, self._find_point(kind, text)) for _name, kind, relation, text in entities_in(fields)]
         ends += [(relation, self._find_point(kind, text)) for relation, kind, text in _list_targets(fields)]
-        ends += [(link["relation"], self.records[link["to"]]) for link in row["links"] if link["to"] in self.records]
-        details = [_event_time(row), " ".join(str(fields.get("narrative") or "").split())]
-        source = [row["agency"] or "", _short_id(row["id"]), mark_cell(row)]
-        state = row.get("state_cause") or row.get("record_state", "")
-        for relation, end in dict.fromkeys(ends):
+        owner = row["agency"] or ""
+        stated_by = {end: {owner} for end in ends}
+        for link in row["links"]:  # any agency can add one to the record
+            if link["to"] in self.records:
+                stated_by.setdefault((link["relation"], self.records[link["to"]]), set()).update(link["by"])
+        date, narrative = _event_time(row), " ".join(str(fields.get("narrative") or "").split())
+        record = [_short_id(row["id"]), mark_cell(row), row.get("state_cause") or row.get("record_state", "")]
+        for (relation, end), agencies in stated_by.items():
             if end != start:
-                link = [start.kind, start.text, relation or "link", *details, end.kind, end.text]
-                yield [*link, *source, state, start.identity, end.identity]
+                details = narrative if owner in agencies else ""  # it is the owner's text
+                cells = [start.kind, start.text, relation or "link", date, details, end.kind, end.text]
+                yield [*cells, ", ".join(sorted(agencies)), *record, start.identity, end.identity]
 
     def _find_point(self, kind: str, text: str) -> _Point:
         entity = Entity.named(kind, text)

@@ -42,6 +42,7 @@ from node.web.core.request import PageCall, Responder
 from node.web.screens.files import attach_uploads
 from node.web.screens.same_person import answer_same
 from protocol.codec import Value
+from protocol.field_meanings import kind_of
 
 _TITLES: Final = {
     "ack": noted("Acknowledge"),
@@ -73,7 +74,7 @@ _TEXT_FIELDS: Final = {  # of the forms that do not follow a step's schema
     "restore": (),
     "reinstate": (),
 }
-_ID_FIELDS: Final = ("give", "records")  # they name other entries, so nobody types them
+_UNASKED_KINDS: Final = ("filled", "record")  # nobody types an id, or what the program knows better
 
 
 class StepForm(NamedTuple):
@@ -101,7 +102,8 @@ def take_step(call: PageCall) -> Response:
 def _build_questions(type_name: str, step: str) -> list[Question]:
     if step in _TEXT_FIELDS:
         return [Question(name, label(name), str, needed=True) for name in _TEXT_FIELDS[step]]
-    return [question for question in step_questions(type_name, step) if question.name not in _ID_FIELDS]
+    questions = step_questions(type_name, step)
+    return [question for question in questions if kind_of(type_name, question.name, step) not in _UNASKED_KINDS]
 
 
 def _seen(call: PageCall) -> str | None:
@@ -110,12 +112,14 @@ def _seen(call: PageCall) -> str | None:
 
 
 def _read_fields(call: PageCall, type_name: str, step: str) -> dict[str, Value]:
-    """Return the form's values for the fields in a step's schema. Raises UsageError if a required one is empty."""
-    questions = step_questions(type_name, step)
+    """Return the form's values for the fields in a step's schema. Raises UsageError if a required one is empty.
+
+    Every action of a form that follows a schema passes all of these on, so that no answer is dropped.
+    """
     return {
         question.name: _read_field(call, question)
-        for question in questions
-        if question.needed or call.field(question.name)
+        for question in step_questions(type_name, step)
+        if call.field(question.name) or (question.needed and kind_of(type_name, question.name, step) != "filled")
     }
 
 
@@ -126,8 +130,13 @@ def _read_field(call: PageCall, question: Question) -> str:
 
 
 def _delay(call: PageCall, id_: str) -> WriteResult:
-    [question] = (question for question in step_questions("rfi", "delay") if question.name == "until")
-    return delay(call.session, id_, call.required("reason"), until=_read_field(call, question))
+    fields = _read_fields(call, "rfi", "delay")
+    return delay(call.session, id_, str(fields.pop("reason")), until=str(fields.pop("until")), fields=fields)
+
+
+def _refuse(call: PageCall, id_: str) -> WriteResult:
+    fields = _read_fields(call, "rfi", "refuse")
+    return refuse(call.session, id_, str(fields.pop("reason")), fields, seen=_seen(call))
 
 
 def _write_other_step(call: PageCall, id_: str) -> WriteResult:
@@ -151,17 +160,21 @@ def _follow_alert(call: PageCall, text: str, *, replaces: str | None = None, can
 
 
 def _give(call: PageCall, id_: str) -> WriteResult:
-    receiver, seal_no, mass = (call.required(name) for name in ("to", "seal_no", "net_mass_g"))
+    fields = _read_fields(call, "evidence", "give")
     exhibit = find_held_exhibit(call.session, id_)
-    fields = stated_fields(reason=call.field("reason"))
-    return give_exhibit(call.session, exhibit, ExhibitCondition(seal_no, parse_grams(mass)), to=receiver, fields=fields)
+    condition, receiver = _take_out_condition(fields), str(fields.pop("to"))
+    return give_exhibit(call.session, exhibit, condition, to=receiver, fields=fields)
 
 
 def _take(call: PageCall, id_: str) -> WriteResult:
-    seal_no, mass = call.required("seal_no"), call.required("net_mass_g")
+    fields = _read_fields(call, "evidence", call.part("step"))
     handover = begin_taking(call.session, id_, reclaims=call.part("step") == "reclaim")
-    fields = stated_fields(remark=call.field("remark"))
-    return take_exhibit(call.session, handover, ExhibitCondition(seal_no, parse_grams(mass)), fields)
+    condition = _take_out_condition(fields)
+    return take_exhibit(call.session, handover, condition, fields)
+
+
+def _take_out_condition(fields: dict[str, Value]) -> ExhibitCondition:
+    return ExhibitCondition(str(fields.pop("seal_no")), parse_grams(str(fields.pop("net_mass_g"))))
 
 
 def _call_off(call: PageCall, id_: str) -> WriteResult:
@@ -207,7 +220,7 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "reply": _reply,
     "reply-sealed": _reply,
     "delay": _delay,
-    "refuse": lambda call, id_: refuse(call.session, id_, call.required("reason"), seen=_seen(call)),
+    "refuse": _refuse,
     "update": lambda call, id_: _follow_alert(call, call.required("instruction"), replaces=id_),
     "cancel": lambda call, id_: _follow_alert(call, call.required("reason"), cancels=id_),
     "reinstate": lambda call, id_: restore_alert(call.session, id_),

@@ -7,6 +7,14 @@ function fill(field, text) {
   for (const type of ["input", "change"]) field.dispatchEvent(new Event(type, { bubbles: true }));
 }
 
+// Fills in how exact the device's position is, next to that position. It says nothing about a point that replaces it.
+function fillAccuracy(point, metres) {
+  const accuracy = point.form.elements[`${point.name}.accuracy_m`];
+  point.closest(".question").after(accuracy.closest(".question"));
+  fill(accuracy, metres);
+  point.addEventListener("input", () => accuracy.value === String(metres) && fill(accuracy, ""), { once: true });
+}
+
 // "Use my position". Under the place, it first fetches the position's own question from among the folded ones.
 for (const button of document.querySelectorAll("[data-locate]")) {
   button.addEventListener("click", () => {
@@ -19,9 +27,13 @@ for (const button of document.querySelectorAll("[data-locate]")) {
     const { dataset: texts, lastElementChild: status } = question.querySelector(".locate");
     const before = field.value;
     const found = ({ coords }) => {
-      const isWanted = field.isConnected && field.value === before; // the officer may have typed a point meanwhile
-      if (isWanted) fill(field, `${coords.latitude.toFixed(5)}, ${coords.longitude.toFixed(5)}`);
-      status.textContent = isWanted ? texts.found.replace("{metres}", Math.ceil(coords.accuracy)) : "";
+      status.textContent = "";
+      if (!field.isConnected || field.value !== before) return; // the officer may have typed a point meanwhile
+      const metres = Math.ceil(coords.accuracy);
+      fill(field, `${coords.latitude.toFixed(5)}, ${coords.longitude.toFixed(5)}`);
+      fillAccuracy(field, metres);
+      status.textContent = texts.found.replace("{metres}", metres);
+      field.addEventListener("input", () => (status.textContent = ""), { once: true });
     };
     status.textContent = texts.waiting;
     const options = { enableHighAccuracy: true, timeout: POSITION_WAIT_MS };

@@ -135,10 +135,10 @@ def test_place_of_an_operation_is_a_pair_or_a_name(window: Window, typed: str, m
 
 
 def test_location_on_record_names_the_place_of_an_operation(units: Units, window: Window) -> None:
-    window.send("/new/location", {"address": "Old mill, Uzun", "position": "38.37 68.01"})
+    window.send("/new/location", {"address": "Old mill, Uzun", "position": "38.37 68.01", "position.accuracy_m": "900"})
     form = {name: text for name, text in OPERATION.items() if "point" not in name} | {"area.point": "old mill"}
     point = show(units, window.send("/new/operation", form))["fields"]["area"]["point"]
-    assert point == {"latitude": "38.37", "longitude": "68.01"}
+    assert point == {"latitude": "38.37", "longitude": "68.01", "accuracy_m": 900}
 
 
 def test_saved_draft_keeps_every_line_and_names_its_files(units: Units, window: Window) -> None:
