@@ -33,7 +33,7 @@ KINDS: Final = {  # in the order in which they should worry the reader
     "parts": noted("checkpoint of another branch"),
     "held-back": noted("entries that others attest are missing"),
     "gap": noted("entries missing from the middle"),
-    "missing": noted("text missing, and not erased"),
+    "missing": noted("text missing, and no erasure of it in this copy"),
     "link": noted("chain broken"),
     "format": noted("entry unreadable"),
     "given": noted("encryption key given to non-readers"),

@@ -16,6 +16,8 @@ class NamingRecord(Maskable):
     type: str
     status: str
     similar: bool | None  # it has the name in another spelling, so it may be about somebody else
+    comparison: NotRequired[str]  # why it is only possibly about the person, as in a match of `find`
+    named_by: NotRequired[list[str]]  # the ids of the steps that brought it, if the record was written without it
     by_chain: NotRequired[bool]  # it is listed only because updates or a cancellation connect it with such an alert
     updates: NotRequired[list[str]]  # the short ids of the listed alerts that it updates
     cancels: NotRequired[list[str]]
@@ -33,6 +35,9 @@ class KnowledgeEvent(TypedDict):
     entry: str | None  # the id of the evidence; None for a reading that is not an entry yet
     status: str  # of that entry
     of_end: NotRequired[bool]  # what was received is not the alert, but the step that ends it
+    # Why it is no evidence that they knew what was asked about. "removed": the text that they saw had lost it again.
+    # "dated_before" the step that brought it, or later and "not_shown" to have seen that step.
+    doubt: NotRequired[str]
     reading: NotRequired[LoggedReading | ReadingRow]
 
 
@@ -44,6 +49,8 @@ class KnowledgeAnswer(TypedDict):
     marked_left_out: int  # marked records that were not searched, because no purpose was given
     closed: int  # records that were not searched, because their review is overdue
     similar: int  # records that were left out, because they only have a similar number
+    other_persons: NotRequired[int]  # records that were left out, because the name is somebody else's there
+    before_named: NotRequired[int]  # events that were left out, because their records did not name it yet
     searched: NotRequired[int]  # marked records that were searched; the node logs and removes this key
 
 
@@ -57,6 +64,7 @@ class KnowledgeRequest(NodeRequest[KnowledgeAnswer | None]):
     op = "knowledge"
     words: AnyText | None = None  # a query
     is_name: bool = False  # the words are one person's name
+    person: AnyText | None = None  # with `is_name`: all that is known, such as a patronymic or a date of birth
     record: AnyText | None = None  # the first digits of its id, or of the id of a step on it
     since: AnyText | None = None  # a time as in a query
     until: AnyText | None = None

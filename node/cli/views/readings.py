@@ -2,7 +2,7 @@
 
 from typing import Final, cast
 
-from node.api.calls.inquiries import KnowledgeAnswer
+from node.api.calls.inquiries import KnowledgeAnswer, KnowledgeEvent, NamingRecord
 from node.api.calls.readings import ConsultationsAnswer, LoggedReading, ReadingRow
 from node.cli.terminal.output import red, say
 from node.text.formatting import abbreviate_list, when, who_of
@@ -15,6 +15,11 @@ _EVENTS: Final = {
     "received": noted("received {id}"),
     "acknowledged": noted("acknowledged {id}"),
     "read": noted("read {id}"),
+}
+_DOUBTS: Final = {
+    "removed": noted("the text that they saw no longer named {target}"),
+    "dated_before": noted("dated before the record named {target}"),
+    "not_shown": noted("the entries here do not show that they had the step that names {target}"),
 }
 
 
@@ -34,31 +39,44 @@ def print_knowledge(target: str, answer: KnowledgeAnswer) -> None:
     if chained_count:
         say(_("alerts that updates and cancellations connect with them: {count}").format(count=chained_count))
     shown_ids = {short for event in answer["events"] for short in event["records"]}
-    for record in (record for record in answer["records"] if record["short"] in shown_ids):
-        parts = (
-            record["short"],
-            type_label(record["type"]),
-            record["marked"],
-            record["similar"] and _("similar spelling"),
-            record.get("updates") and _("updates {id}").format(id=", ".join(record["updates"])),
-            record.get("cancels") and _("cancels {id}").format(id=", ".join(record["cancels"])),
-            "ended" in record and _(record["ended"]),
-        )
-        say("".join(f"  {part}" for part in parts if part) + _format_status(record["status"]))
+    for record in answer["records"]:
+        if record["short"] in shown_ids:
+            say(_describe_record(record))
     for event in answer["events"]:
-        time, action = when(event["time_ms"]), _(_EVENTS[event["what"]])
-        if event.get("of_end"):
-            action = _("received the end of {id}")
-        action = action.format(id=abbreviate_list(event["records"], list_limits.READ_RECORDS))
-        if (reading := event.get("reading")) is not None:
-            say(f"{time}  {_name_reader(reading)}  {action}  " + _describe_node(reading))
-            say(f"    {reading['command']}: " + reading["why"].replace("\n", " "))
-        elif event["who"] is not None:
-            how = _("by then, says its checkpoint") if event["how"] == "checkpoint" else ""
-            if event["what"] == "wrote" and event["how"] != "record":
-                how = step_label(event["how"])
-            line = f"{time}  {who_of({'author': event['who']})}  {action}" + (f" ({how})" if how else "")
-            say(line + _format_status(event["status"]))
+        _print_event(event)
+        if doubt := _DOUBTS.get(event.get("doubt", "")):
+            say("    " + _(doubt).format(target=target))
+
+
+def _describe_record(record: NamingRecord) -> str:
+    parts = [record["short"], type_label(record["type"]), record["marked"]]
+    if record["similar"]:
+        parts.append(_("similar spelling"))
+    if step_ids := record.get("named_by"):
+        parts.append(_("names it since step {id}").format(id=step_ids[0][:7]))
+    if updated_ids := record.get("updates"):
+        parts.append(_("updates {id}").format(id=", ".join(updated_ids)))
+    if cancelled_ids := record.get("cancels"):
+        parts.append(_("cancels {id}").format(id=", ".join(cancelled_ids)))
+    if "ended" in record:
+        parts.append(_(record["ended"]))
+    return "".join(f"  {part}" for part in parts if part) + _format_status(record["status"])
+
+
+def _print_event(event: KnowledgeEvent) -> None:
+    time, action = when(event["time_ms"]), _(_EVENTS[event["what"]])
+    if event.get("of_end"):
+        action = _("received the end of {id}")
+    action = action.format(id=abbreviate_list(event["records"], list_limits.READ_RECORDS))
+    if (reading := event.get("reading")) is not None:
+        say(f"{time}  {_name_reader(reading)}  {action}  " + _describe_node(reading))
+        say(f"    {reading['command']}: " + reading["why"].replace("\n", " "))
+    elif event["who"] is not None:
+        how = _("by then, says its checkpoint") if event["how"] == "checkpoint" else ""
+        if event["what"] == "wrote" and event["how"] != "record":
+            how = step_label(event["how"])
+        line = f"{time}  {who_of({'author': event['who']})}  {action}" + (f" ({how})" if how else "")
+        say(line + _format_status(event["status"]))
 
 
 def _name_reader(row: ReadingRow) -> str:

@@ -1,4 +1,4 @@
-"""Who knew about an alert includes who knew about its updates and its end."""
+"""Who knew about an alert includes who knew about its updates and its end, and dates each word from its entry."""
 
 from contextlib import chdir, closing
 from pathlib import Path
@@ -13,6 +13,7 @@ from node.requests.views.checkpoint_writer import draft_checkpoint
 from node.system.clock import wall_ms
 from protocol.entry import Place
 from protocol.frame import sign_run
+from tests.support.copied_keys import copy_with_keys
 from tests.support.sealed_town import Town
 
 FIRST_PLATE, ADDED_PLATE = "01A777BC", "01B204CA"
@@ -20,19 +21,23 @@ pytestmark = [pytest.mark.slow, pytest.mark.ci]
 
 
 @pytest.fixture
-def chain(tmp_path):
+def town(original_town, tmp_path):
+    copy_with_keys(original_town, tmp_path)
+    with chdir(tmp_path):
+        yield Town()
+
+
+@pytest.fixture
+def chain(town):
     """An alert, an update that names another plate, and a second update."""
-    town = Town()
 
     def write(line):
         return town.json(line, "Karimov")["ids"][0]
 
-    with chdir(tmp_path):
-        town.found()
-        first = write(f"alert send --to=imt-4 --target {FIRST_PLATE} --yes Stop it")
-        second = write(f"alert send --update {first} --target {ADDED_PLATE} --yes New plates")
-        third = write(f"alert send --update {second} --target 01C999CA --yes Changed again")
-        yield SimpleNamespace(town=town, write=write, ids=[first, second, third])
+    first = write(f"alert send --to=imt-4 --target {FIRST_PLATE} --yes Stop it")
+    second = write(f"alert send --update {first} --target {ADDED_PLATE} --yes New plates")
+    third = write(f"alert send --update {second} --target 01C999CA --yes Changed again")
+    return SimpleNamespace(town=town, write=write, ids=[first, second, third])
 
 
 def listed(town, target, at="mia-hq"):
@@ -88,3 +93,64 @@ def test_marked_update_is_listed_only_for_a_purpose(chain):
     assert listed(chain.town, chain.ids[2]) == chain.ids[2:], "what it updates is part of its content"
     assert listed(chain.town, f"{FIRST_PLATE} --why 'audit 7'") == chain.ids
     assert "audit 7" in chain.town.ok(f"consultations {chain.ids[2]}")
+
+
+def events_of(town, target, at="mia-hq"):
+    events = town.json(f"consultations --about {target}", at=at)["events"]
+    return [(event["who"]["name"], event["what"], event.get("doubt")) for event in events]
+
+
+@pytest.mark.parametrize(
+    ("wrong", "right", "asked"),
+    [
+        ("01B204CB", ADDED_PLATE, "'01 b 204 ca'"),
+        ("+998901234568", "+998901234567", "+998901234567"),
+        ("'Saidov Rustam Valiyevich'", "'Saidov Rustam Aliyevich'", "Саидов Рустам Алиевич"),
+    ],
+    ids=["plate", "phone", "patronymic"],
+)
+def test_corrected_target_is_known_only_from_its_correction(town, wrong, right, asked):
+    (alert,) = town.json(f"alert send --to=imt-4 --target {wrong} --yes Stop it", "Karimov")["ids"]
+    town.carry("mia-hq", "imt-4")
+    town.ok(f"alert ack {alert}", "Aliyev", "imt-4")
+    attest("imt-4")
+    town.carry("imt-4", "mia-hq")
+    (correction,) = town.json(f"fix {alert} targets={right}", "Karimov")["ids"]
+    answer = town.json(f"consultations --about {asked}")
+    assert [event["entry"] for event in answer["events"] if "doubt" not in event] == [correction]
+    assert (answer["records"][0]["named_by"], answer["before_named"]) == ([correction], 2)
+    _status, out, err = town.run(f"consultations --about {asked}")
+    assert ("Aliyev" in out, "did not name it yet: 2" in err) == (False, True)
+    assert ("Aliyev", "acknowledged", None) in events_of(town, alert)
+
+    town.carry("mia-hq", "imt-4")
+    town.ok(f"alert ack {alert}", "Aliyev", "imt-4")
+    attest("imt-4")
+    town.carry("imt-4", "mia-hq")
+    for at in ("mia-hq", "imt-4"):
+        known = [("Karimov", "wrote", None), ("Aliyev", "acknowledged", None), ("imt-4", "received", None)]
+        assert [event for event in events_of(town, asked, at) if event[1] != "read"] == known
+    if "Saidov" not in wrong:
+        acknowledgements = [doubt for _who, what, doubt in events_of(town, wrong) if what == "acknowledged"]
+        assert acknowledgements == [None, "removed"]
+
+
+def test_reading_and_link_are_dated_against_the_step_that_brought_them(town):
+    (vehicle,) = town.json(f"add vehicle plate={FIRST_PLATE} handling.tlp=AMBER --yes", "Karimov")["ids"]
+    town.ok(f"show {vehicle} --why 'routine check'", "Saidov")
+    town.ok(f"comment {vehicle} also seen with {ADDED_PLATE}", "Karimov")
+    assert ("Saidov", "read", "dated_before") in events_of(town, f"{ADDED_PLATE} --why 'audit 7'")
+    assert f"dated before the record named {ADDED_PLATE}" in town.ok(f"consultations {ADDED_PLATE} --why 'audit 7'")
+
+    first, second = town.report("first", "Karimov"), town.report("second", "Saidov")
+    town.ok(f"link {second} {first}", "Tosheva")
+    assert [name for name, _what, _doubt in events_of(town, first)] == ["Karimov", "Tosheva"]
+
+
+def test_persons_are_compared_as_everywhere_else(town):
+    texts = ("Boboyev Rustam 1975", "Boboyev Rustam Valiyevich", "Boboyev Rustam 1990")
+    ids = [town.json(f"alert send --to=imt-4 --target '{text}' --yes Stop", "Karimov")["ids"][0] for text in texts]
+    asked = "'Бобоев Рустам Алиевич, 05.07.1975 г.р.'"
+    answer = town.json(f"consultations --about {asked}")
+    assert {row["id"]: row.get("comparison") for row in answer["records"]} == {ids[0]: None, ids[1]: "patronymic"}
+    assert "another person's there: 1" in town.run(f"consultations --about {asked}")[2]

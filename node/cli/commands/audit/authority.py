@@ -129,7 +129,11 @@ def _say_authority(answer: dict[str, Any]) -> None:
         return
     if answer["missed"]:
         say()
-        say(red(_("acts that concern the author, but that the author did not know of:")))
+        say(red(_("acts that concern the author, but that the entry does not show them to have known:")))
         for act in answer["missed"]:
             entry_line(act)
-    say(_("{count} acts on this node were not known to that author").format(count=answer["acts_not_known"]))
+    say(
+        _("the entry does not show that its author knew {count} acts on this node").format(
+            count=answer["acts_not_known"]
+        )
+    )
