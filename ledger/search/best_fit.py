@@ -13,7 +13,8 @@ Records that match only one word are returned if nothing matches better. Places,
 enough.
 
 If no record has all the words, the alerts in force that lack only one of them come before everything else, whatever
-their weight. Nobody must read "not on record" because one word of a wanted person's description is different.
+their weight. Nobody must read "not on record" because one word of a wanted person's description is different. The
+alerts that possibly name the person of a query come first even if other records have all the words.
 """
 
 import re
@@ -95,7 +96,7 @@ def find_partial_matches(
         term = all_of([*required_terms, *(clue.term for clue in clues)])
         ordered_clues = sorted(clues, key=lambda clue: clue.places.start)
         name_words = find_name_words(clue.text for clue in ordered_clues)
-        return replace(query, exact="", coarse=term, name_words=name_words)
+        return replace(query, exact="", coarse=term, name_words=name_words, person=None)
 
     def search(clues: Sequence[_Clue], most: int = 1) -> list[Hit]:
         return find(narrow(clues), most)
@@ -113,9 +114,9 @@ def find_partial_matches(
         groups += [(clue,), *filter(search, extended_groups)]
     fits: list[PartialMatch] = []
     seen_ids = {hit.id for hit in full_matches}
-    near_alerts: list[PartialMatch] = []
+    near_alerts = [*_find_doubtful_alerts(query, find_alerts, seen_ids)]
     if all(hit.is_earlier for hit in full_matches):
-        near_alerts = [*_find_near_alerts(typed_clues, lambda group: find_alerts(narrow(group)), seen_ids)]
+        near_alerts += _find_near_alerts(typed_clues, lambda group: find_alerts(narrow(group)), seen_ids)
     for group in sorted(groups, key=_rank_group, reverse=True):
         strong, weight = _rank_group(group)
         all_words = sum(len(clue.places) for clue in group) >= len(words)
@@ -128,6 +129,19 @@ def find_partial_matches(
             seen_ids.update(hit.id for hit in hits)
             fits += [PartialMatch(replace(hit, alike=False), matched_words, weight, not strong) for hit in hits]
     return [*near_alerts, *fits][:limit]
+
+
+def _find_doubtful_alerts(
+    query: Query, find_alerts: Callable[[Query], list[Hit]], seen_ids: set[EntryId]
+) -> Iterator[PartialMatch]:
+    """Yield the alerts that possibly name the query's person, and add their ids to `seen_ids`."""
+    if query.person is None:
+        return
+    words = tuple(query.person.name.split())
+    for hit in find_alerts(replace(query, with_doubtful=True)):
+        if hit.id not in seen_ids:
+            seen_ids.add(hit.id)
+            yield PartialMatch(replace(hit, alike=False), words, 2 * _WORD_WEIGHT, weak=False, is_near_alert=True)
 
 
 def _find_near_alerts(

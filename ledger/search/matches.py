@@ -1,18 +1,24 @@
-"""Judges whether a record has the name in a query now, only in an earlier value, or only as a mix of two names."""
+"""Judges whether a record has the name in a query now, only in an earlier value, or only as a mix of two names.
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+It also judges the records that `Query.widened` adds, by whether they name the query's person.
+"""
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, Literal, NamedTuple
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.search.index import Hit, Index
+from ledger.search.language.person_comparison import PersonVerdict, Sameness
 from ledger.search.one_name import NameCheck
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
+from ledger.search.record_persons import find_person
 from protocol.body import CORRECTING_STEPS
 from protocol.codec import Value
 from protocol.entry import EntryId
+from protocol.limits import SEQ_MAX
 
 DocumentReader = Callable[[Iterable[bytes]], Iterable[Document]]
 
@@ -73,6 +79,45 @@ def judge_names(
     return verdicts | {record: _judge_versions(ledger, index, check, record, mixes_now=False) for record in earlier}
 
 
+def judge_matches(
+    ledger: Ledger,
+    index: Index,
+    query: Query,
+    records: Sequence[bytes],
+    read: DocumentReader | None = None,
+    earlier: Collection[bytes] = (),
+) -> dict[bytes, NameVerdict]:
+    """Do what `judge_names` does, for the matches of `query.widened()`."""
+    if query.person is None or query.widened() is query or not records:
+        return judge_names(ledger, index, query, records, read, earlier)
+    words = Query(query.exact, query.coarse, earlier=query.earlier, matched_steps=query.matched_steps)
+    with_all_words = {bytes(hit.id): hit for hit in index.find(words, SEQ_MAX, now_ms=0)}
+    literal = [with_all_words[record] for record in records if record in with_all_words]
+    earlier_ids = {bytes(hit.id) for hit in literal if hit.is_earlier}
+    verdicts = judge_names(ledger, index, query, [hit.id for hit in literal], read, earlier_ids)
+    verdicts |= {record: MIXED for record in records if record not in with_all_words}
+    for type_name, _entry, document in index.documents(
+        ledger, [record for record in verdicts if record not in earlier]
+    ):
+        verdict = find_person(query.person, [document.fields(), *_load_remarks(ledger, index, document.record)[0]])
+        if _is_listed(verdict, type_name, with_doubtful=query.with_doubtful):
+            del verdicts[document.record]
+    return verdicts
+
+
+def _is_listed(verdict: PersonVerdict, type_name: str, *, with_doubtful: bool) -> bool:
+    """Return whether a record matches by its person alone. Only an alert is listed if it may be about a namesake."""
+    if type_name == "alert":
+        return verdict.sameness >= (Sameness.POSSIBLY if with_doubtful else Sameness.SAME)
+    return verdict.sameness == Sameness.SAME and verdict.is_dated
+
+
+def _load_remarks(ledger: Ledger, index: Index, record: EntryId) -> tuple[list[dict[str, Value]], bool]:
+    """Return the fields of a record's comments and replies, and whether it has any steps."""
+    steps = step_operations(ledger, index.steps_of(record))
+    return [dict(step.fields) for step in steps if step.step not in CORRECTING_STEPS], bool(steps)
+
+
 def _find_mixed_now(
     ledger: Ledger, index: Index, check: NameCheck, records: Iterable[bytes], read: DocumentReader | None
 ) -> Iterator[tuple[bytes, bool]]:
@@ -90,10 +135,9 @@ def _find_mixed_now(
     for document in documents:
         fields = document.fields()
         if check.mixes_names(fields):
-            steps = step_operations(ledger, index.steps_of(document.record))
-            remarks = [dict(step.fields) for step in steps if step.step not in CORRECTING_STEPS]
+            remarks, has_steps = _load_remarks(ledger, index, document.record)
             if not remarks or check.mixes_names(fields, [*remarks]):
-                yield document.record, bool(steps)
+                yield document.record, has_steps
 
 
 def _judge_versions(ledger: Ledger, index: Index, check: NameCheck, record: bytes, *, mixes_now: bool) -> NameVerdict:

@@ -10,13 +10,14 @@ from itertools import takewhile
 from typing import Final
 
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.name_words import CLAUSE_END, CONJUNCTIONS, is_surname
-from ledger.search.language.same_name import NameAgreement, compare_words
+from ledger.search.language.name_words import CLAUSE_END, CONJUNCTIONS
+from ledger.search.language.person_comparison import Sameness, describe_person
+from ledger.search.language.same_name import compare_words
+from ledger.search.record_persons import find_person
 from protocol.codec import Value
 from protocol.field_meanings import fields_holding
 
-_TARGET_FIELDS: Final = tuple(fields_holding("target"))
-_PEOPLE_FIELDS: Final = (*fields_holding("person"), *_TARGET_FIELDS)  # each element is another person
+_PEOPLE_FIELDS: Final = tuple(fields_holding("person", "target"))  # each element is another person
 _OWN_NAME_FIELDS: Final = tuple(fields_holding("own_name"))  # all of these are one person's
 _NAME_FIELDS: Final = frozenset(_PEOPLE_FIELDS + _OWN_NAME_FIELDS)
 _BETWEEN_PEOPLE: Final = "\x1e"  # in `pack_names`; a name that contains it makes its record be read in full
@@ -32,8 +33,7 @@ class NameCheck:
     """Judges records by the folded words of one query.
 
     Only the words that occur in a person's name are judged, as the others may be about anything. With `is_name`, all
-    the words are known to be one name in its plain form, and all are judged. A field that names Karimova Aziza is then
-    not about Karimov Aziz, although a running text with those words may be.
+    the words are known to be one name, so `compare_persons` decides whether a record is about that person.
     """
 
     def __init__(self, words: Sequence[str], *, is_name: bool = False) -> None:
@@ -68,33 +68,34 @@ class NameCheck:
 
         `remarks` are the fields of its comments and replies.
         """
+        if self.is_name:
+            return self._names_only_others([fields, *(remark for remark in remarks if isinstance(remark, dict))])
         people = _list_people(fields)
-        if len(people) < 2 and not self.is_name:
+        if len(people) < 2:
             return False
         in_people = [self._find_in(_words_in(person)) for person in people]
         in_names = frozenset[str]().union(*in_people)
-        if self.is_name:
-            targets = _list_texts([fields.get(name) for name in _TARGET_FIELDS])  # typed freely, and perhaps declined
-            in_people = [
-                words if person in targets else words - self._find_relatives(person, words)
-                for person, words in zip(people, in_people, strict=True)
-            ]
-        are_all_judged = not self.is_name or in_names.issuperset(self._words)  # other texts could add none
-        if are_all_judged and self._is_harmless(in_names, in_people):
+        if self._is_harmless(in_names, in_people):
             return False
         other_values = [value for name, value in fields.items() if name not in _NAME_FIELDS]
         texts = _list_texts([*other_values, *remarks])
-        clauses = [words_of(fold(clause)) for text in texts for clause in CLAUSE_END.split(text)]
-        judged = in_names.union(*map(self._find_in, clauses)) if self.is_name else in_names
-        return not self._is_harmless(judged, in_people) and not any(
-            self._has_together(clause, judged) for clause in clauses
-        )
+        clauses = (words_of(fold(clause)) for text in texts for clause in CLAUSE_END.split(text))
+        return not any(self._has_together(clause, in_names) for clause in clauses)
+
+    def _names_only_others(self, records: Sequence[Mapping[str, Value]]) -> bool:
+        """Return whether these fields have several of the words, but nobody who may be the person of that name."""
+        if find_person(describe_person(" ".join(self._words)), records).sameness != Sameness.DIFFERENT:
+            return False
+        # The index also finds a name that is written in one word, or by letters that folding has lost.
+        return len(self._find_in(_words_in([dict(fields) for fields in records]))) > 1
 
     def mixes_names_throughout(self, versions: Sequence[Mapping[str, Value]]) -> bool:
         """Return whether the words are of different people even if all versions of a record are taken together.
 
         `versions` are the fields that its entries have set, and those of its remarks.
         """
+        if self.is_name:
+            return self._names_only_others(versions)
         people = [person for fields in versions for person in _list_people(fields)]
         other_values = [value for fields in versions for name, value in fields.items() if name not in _NAME_FIELDS]
         return self.mixes_names({"persons": people}, other_values)
@@ -103,16 +104,10 @@ class NameCheck:
         """Return whether these fields have several of the words, and not only in the names of different people."""
         return len(self._find_in(_words_in(dict(fields)))) > 1 and not self.mixes_names(fields)
 
-    def _find_relatives(self, person: Value, words: Set[str]) -> set[str]:
-        """Return those of the words that are a surname which the person has only in the other gender."""
-        written = _words_in(person)
-        best = {word: max(compare_words(word, other) for other in written) for word in words if is_surname(word)}
-        return {word for word, agreement in best.items() if NameAgreement.DIFFERENT < agreement < NameAgreement.SAME}
-
     def _is_harmless(self, judged: Set[str], in_people: Sequence[Set[str]]) -> bool:
         """Return whether the judged words are too few to be mixed, or are whole names one after another."""
         words = [word for word in self._words if word in judged]
-        if len(words) < 2 or (not self.is_name and all(word.endswith(_SURNAME_ENDINGS) for word in words)):
+        if len(words) < 2 or all(word.endswith(_SURNAME_ENDINGS) for word in words):
             return True  # with several surnames, somebody looks for a record that has all these people
         starts = {0}  # where a name may begin, because the words before it are whole names
         for end in range(2, len(words) + 1):

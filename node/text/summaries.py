@@ -45,7 +45,7 @@ def row_marks(row: "AnyRecordRow", *, with_ended: bool = False) -> list[str]:
         (row.get("conflicts"), _("conflict")),
         (row.get("proposals"), _("proposed")),
         (row.get("sealed"), _("sealed")),
-        (row.get("alike"), _("similar spelling")),
+        (row.get("alike") or row.get("comparison"), describe_comparison(row)),
         (row.get("only_in"), match_mark(row)),
         (row.get("counted_as"), _("counted as {id}").format(id=str(row.get("counted_as"))[:7])),
         (with_ended and row.get("retracted"), _("retracted")),
@@ -54,6 +54,18 @@ def row_marks(row: "AnyRecordRow", *, with_ended: bool = False) -> list[str]:
     status = row.get("status", "ok")
     is_ok = status == "ok" or "units" in row  # on the board of alerts, "status" is the alert's own field
     return ([] if is_ok else [_(str(status))]) + [word for is_set, word in flags if is_set]
+
+
+def describe_comparison(row: "AnyRecordRow") -> str:
+    """Say why a match that is not written as it was typed may be, or may not be, the person who was looked for."""
+    reasons = {
+        "same": _("written differently"),
+        "patronymic": _("another patronymic"),
+        "date_of_birth": _("another date of birth"),
+        "gender": _("may be a man or a woman"),
+        "part_of_name": _("only part of the name"),
+    }
+    return reasons.get(str(row.get("comparison")), _("similar spelling"))
 
 
 def people_text(people: Sequence[str], line: str) -> str:

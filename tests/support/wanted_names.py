@@ -49,8 +49,12 @@ class Person(NamedTuple):
     def name(self) -> str:
         return f"{self.surname} {self.given}"
 
+    @property
+    def full_name(self) -> str:
+        return f"{self.name} {self.patronymic}"
+
     def spelt(self, scheme: str) -> str:
-        return iuliia.schemas.get(scheme).translate(self.name).upper()
+        return transliterate(self.name, scheme)
 
     def declined(self) -> Iterator[str]:
         """Yield the full name in the five oblique cases."""
@@ -58,6 +62,16 @@ class Person(NamedTuple):
         parts = list(zip((NamePart.LASTNAME, NamePart.FIRSTNAME, NamePart.MIDDLENAME), self, strict=False))
         for case in (Case.GENITIVE, Case.DATIVE, Case.ACCUSATIVE, Case.INSTRUMENTAL, Case.PREPOSITIONAL):
             yield " ".join(_DECLINER.make(part, gender, case, word) for part, word in parts)
+
+
+def transliterate(text: str, scheme: str) -> str:
+    return iuliia.schemas.get(scheme).translate(text).upper()
+
+
+def list_namesakes(person: Person) -> list[Person]:
+    """Return the people who differ from one only in the patronymic."""
+    patronymics = [forms[person.is_woman] for forms in PATRONYMICS]
+    return [person._replace(patronymic=other) for other in patronymics if other != person.patronymic]
 
 
 def make_people(count: int, seed: int) -> list[Person]:

@@ -6,7 +6,7 @@
 | have the same surname and given name, in any spelling, case or order | SAME              |
 | the same, and only one has a patronymic or a date of birth           | SAME              |
 | the same, and both have a patronymic or a whole date, which differ   | POSSIBLY          |
-| the same, but one has only initials, or only the surname             | POSSIBLY          |
+| the same, but one has only initials or the surname, or lacks a -jon  | POSSIBLY          |
 | may be a man in the accusative, or his sister: «Каримова Азиза»      | POSSIBLY          |
 
 `describe_person` reads a text. `ledger/search/record_persons.py` applies the comparison to a whole record.
@@ -23,6 +23,7 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 from ledger.search.language import name_words
 from ledger.search.language.birth_dates import find_birth
 from ledger.search.language.folding import fold, words_of
+from ledger.search.language.gazetteer import substance_of
 from ledger.search.language.person_names import NameWord, PersonName, read_person
 from ledger.search.language.same_name import NameAgreement, compare_names, compare_words
 from ledger.search.language.sounds import respellings, spell_hard_signs
@@ -70,6 +71,7 @@ class Father(NamedTuple):
     word: str
     name: str
     is_of_daughter: bool | None  # None if the word does not say
+    typed: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,18 +95,17 @@ class PersonDescription:
 @lru_cache(_CACHED_PERSONS_MAX)
 def describe_person(text: str, born: str = "", *, may_be_declined: bool = False) -> PersonDescription:
     """Read a text that names one person. `born` is a date of birth from another field. Cost: about 0.2 ms."""
-    person, folded = read_person(text), fold(text)
-    birth = find_birth(folded)
-    without_birth = f"{folded[: birth.start]} {folded[birth.end :]}" if birth else folded
+    person = read_person(text)
+    born_in_text, other_text = _split_off_birth(text)
     name = " ".join(word.typed for word in person.pairs[0]) if person.pairs else text
     initials = filter(str.istitle, _INITIAL.findall(text) if person.has_initials else ())
     return PersonDescription(
         name=name,
         key=" ".join(sorted(words_of(_YO_OR_YE.sub("e", fold(name))))),
         readings=tuple(dict.fromkeys(_list_readings(person))),
-        words=tuple(filter(_may_be_name, words_of(without_birth))),
+        words=tuple(filter(_may_be_name, words_of(other_text))),
         fathers=tuple(map(_read_father, person.fathers)),
-        born=born or (birth.date if birth else ""),
+        born=born or born_in_text,
         initial=fold(next(initials, "")),
         may_be_declined=may_be_declined,
     )
@@ -123,9 +124,26 @@ def compare_persons(one: PersonDescription, other: PersonDescription) -> PersonV
     return verdict._replace(is_dated=is_dated)
 
 
+def read_whole_person(text: str) -> PersonDescription | None:
+    """Return the person if a text has a name, perhaps a patronymic and a date of birth, and no other word."""
+    person = describe_person(text)
+    if not person.readings or any(map(substance_of, person.words)):
+        return None
+    own_words = set(words_of(fold(" ".join([person.name, *(father.typed for father in person.fathers)]))))
+    other_words = set(words_of(_split_off_birth(text)[1])) - own_words
+    return None if any(word[1:] and word not in name_words.FILLERS for word in other_words) else person
+
+
 def without_birth(person: PersonDescription) -> PersonDescription:
     """Return a person for a comparison of the names alone."""
     return replace(person, born="")
+
+
+def _split_off_birth(text: str) -> tuple[str, str]:
+    """Return the date of birth in a text, and the rest of the text, folded."""
+    folded = fold(text)
+    birth = find_birth(folded)
+    return (birth.date, f"{folded[: birth.start]} {folded[birth.end :]}") if birth else ("", folded)
 
 
 def _find_contradiction(one: PersonDescription, other: PersonDescription) -> Doubt:
@@ -157,6 +175,15 @@ def _compare_one_way(plain: PersonDescription, written: PersonDescription) -> It
             yield PersonVerdict(Sameness.SAME)
         elif agreement == NameAgreement.WRITTEN_DECLINED:
             yield _judge_case_ending(ours, theirs, written)
+        elif _has_polite_ending(ours, theirs):
+            yield PersonVerdict(Sameness.POSSIBLY, "part_of_name")
+
+
+def _has_polite_ending(plain: tuple[str, str], written: tuple[str, str]) -> bool:
+    """Return whether a surname and given name differ only as Каримов Олим and Каримов Олимжон do."""
+    surname, given_name = written
+    short_name = name_words.POLITE_ENDING.sub("", given_name)
+    return short_name != given_name and compare_names(plain, (surname, short_name)) == NameAgreement.SAME
 
 
 def _judge_case_ending(plain: Sequence[str], declined: Sequence[str], written: PersonDescription) -> PersonVerdict:
@@ -168,7 +195,7 @@ def _judge_case_ending(plain: Sequence[str], declined: Sequence[str], written: P
         return PersonVerdict(Sameness.SAME)
     if genders == {True} or not written.may_be_declined:
         return DIFFERENT
-    given_names = [word for word in changed if not name_words.is_surname(word)]
+    given_names = [word for word in changed if _is_among(word[:-1], plain[1:])]
     if given_names and not any(map(name_words.may_be_womans_name, given_names)):  # «Турсунова Бахтиёра»
         return PersonVerdict(Sameness.SAME)
     return PersonVerdict(Sameness.POSSIBLY, "gender")
@@ -213,11 +240,12 @@ def _list_readings(person: PersonName) -> Iterator[tuple[str, str]]:
 
 
 def _read_father(word: NameWord) -> Father:
+    folded = word.folded
     if word.role == "patronymic":
-        return Father(word.folded, name_words.PATRONYMIC.sub(r"\1\2", word.folded), word.folded.endswith("na"))
+        return Father(folded, name_words.PATRONYMIC.sub(r"\1\2", folded), folded.endswith("na"), word.typed)
     if word.stem is None:  # after "bin" or "s/o"
-        return Father(word.folded, word.folded, None)
-    return Father(word.folded, word.folded[: -len("uulu")], word.folded.endswith("kyzy"))
+        return Father(folded, folded, None, word.typed)
+    return Father(folded, folded.removesuffix("uulu").removesuffix("kyzy"), folded.endswith("kyzy"), word.typed)
 
 
 def _is_same_father(one: Father, other: Father) -> bool:

@@ -27,7 +27,9 @@ class SearchMatch(EntryView):
     arrival: int
     matched: list[str]  # the steps in which the words were found
     step_arrival: NotRequired[int]  # of the latest step in "matched"; the match is ranked by it
-    alike: NotRequired[bool | None]  # it matches only by a similar spelling
+    alike: NotRequired[bool | None]  # it matches only by a similar spelling, or by its person
+    # If the query is one person: "same" if the record words that person otherwise, or a `Doubt` about who it is.
+    comparison: NotRequired[str]
     # The words are not in its present fields, but in an "earlier" value, a "proposal", or a side of a "conflict".
     only_in: NotRequired[str]
     conflicts: NotRequired[dict[str, list[FieldVersion]]]
@@ -45,7 +47,7 @@ class SearchMatch(EntryView):
     fits: NotRequired[list[str]]  # the words of the query that it matches
     fit: NotRequired[int | None]  # their weight
     weak: NotRequired[bool | None]  # it shares a single word
-    near_alert: NotRequired[bool]  # nothing has all the words, and this alert in force lacks only one of them
+    near_alert: NotRequired[bool]  # an alert in force that may name the person, or lacks one word while none has all
 
 
 class FindAnswer(SealedCoverage):

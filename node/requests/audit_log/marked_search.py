@@ -21,7 +21,7 @@ from ledger.records.view import short_id
 from ledger.search.index import Hit, Index, MatchKind, PlacedMatch, Total
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, SeizureFacts, find_alike_pairs
 from ledger.search.marked_records import record_marks
-from ledger.search.matches import MIXED, PRESENT, DocumentReader, NameVerdict, judge_names, without_mixed_names
+from ledger.search.matches import MIXED, PRESENT, DocumentReader, NameVerdict, judge_matches, without_mixed_names
 from ledger.search.query import Query
 from node.requests.elsewhere import Elsewhere
 from protocol.body import parse_step
@@ -62,13 +62,13 @@ class Searched:
         """Return the matches of `Index.find`, without those that must stay hidden or that only mix two names."""
         query, fetch_limit, verdicts = self.outside.apply(query), limit, dict[bytes, NameVerdict]()
         while True:
-            hits = self._search.find(query, fetch_limit, now_ms=self._now_ms(), authors=authors, after=after)
+            hits = self._search.find(query.widened(), fetch_limit, now_ms=self._now_ms(), authors=authors, after=after)
             new_ids = [hit.id for hit in hits if hit.id not in verdicts]
             hidden = self._find_hidden(query, new_ids)
             allowed_ids = _to_judge(query, new_ids, hidden)
             earlier_ids = {hit.id for hit in hits if hit.is_earlier}.intersection(allowed_ids)
             verdicts |= {id_: MIXED if id_ in hidden else PRESENT for id_ in new_ids}
-            verdicts |= judge_names(self._ledger, self._search, query, allowed_ids, read, earlier_ids)
+            verdicts |= judge_matches(self._ledger, self._search, query, allowed_ids, read, earlier_ids)
             visible = [listed for hit in hits if (listed := verdicts[hit.id].apply(hit))]
             has_all_present = any(hit.is_earlier for hit in hits[-1:])  # the index lists earlier values last
             if len(hits) < fetch_limit or sum(has_all_present or not hit.is_earlier for hit in visible) >= limit:
@@ -78,13 +78,13 @@ class Searched:
     def match_kinds(self, query: Query, authors: Authors, after: int = -1) -> dict[int, MatchKind]:
         """Return all matches of `find` as `Index.match_kinds` does, for counting them."""
         search, query = self._search, self.outside.apply(query)
-        kinds = search.match_kinds(query, SEQ_MAX, now_ms=self._now_ms(), authors=authors, after=after)
+        kinds = search.match_kinds(query.widened(), SEQ_MAX, now_ms=self._now_ms(), authors=authors, after=after)
         unchecked = iter([*kinds] if query.name_words or self._may_hide(query) else ())
         while ids := search.ids_of(islice(unchecked, _BATCH_RECORDS)):
             hidden = self._find_hidden(query, [*ids.values()])
             allowed_ids = _to_judge(query, ids.values(), hidden)
             earlier_ids = {id_ for number, id_ in ids.items() if kinds[number].is_earlier}.intersection(allowed_ids)
-            verdicts = judge_names(self._ledger, search, query, allowed_ids, earlier=earlier_ids)
+            verdicts = judge_matches(self._ledger, search, query, allowed_ids, earlier=earlier_ids)
             for number, id_ in ids.items():
                 if id_ in hidden or verdicts.get(id_) == MIXED:
                     del kinds[number]

@@ -13,8 +13,10 @@ from ledger.records.view import short_id, summary
 from ledger.search.alert_chain import earlier_alerts
 from ledger.search.best_fit import find_partial_matches
 from ledger.search.index import SHORT_BACKLOG
+from ledger.search.language.person_comparison import Sameness
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
+from ledger.search.record_persons import find_person
 from node.api.calls.rows import REMARK_STEPS
 from node.requests.handlers.brief_matches import BriefMatches
 from node.requests.handlers.record import marked_views
@@ -33,6 +35,7 @@ if TYPE_CHECKING:
     from ledger.search.best_fit import PartialMatch
     from ledger.search.current import CurrentStates
     from ledger.search.index import Hit
+    from ledger.search.language.person_comparison import PersonDescription
     from ledger.search.query import Query
     from node.api.calls.imports import ImportedByOldVersionRequest, ImportedRequest
     from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
@@ -87,12 +90,7 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
             continue
         if row is None:
             continue
-        if hit.step_arrival:
-            row["step_arrival"] = hit.step_arrival
-        if (partial_fit := partial_fits.get(hit.id)) is not None:
-            row.update({"fits": list(partial_fit.words), "fit": partial_fit.weight, "weak": partial_fit.weak})
-            if partial_fit.is_near_alert:
-                row["near_alert"] = True
+        _add_how_it_matches(row, hit, partial_fits.get(hit.id), None if brief_rows else query.person)
         rows.append(row)
     answer: FindAnswer = {
         "format": 1,
@@ -115,6 +113,26 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     return answer
 
 
+def _add_how_it_matches(row: SearchMatch, hit: Hit, fit: PartialMatch | None, person: PersonDescription | None) -> None:
+    if hit.step_arrival:
+        row["step_arrival"] = hit.step_arrival
+    if fit is not None:
+        row.update({"fits": list(fit.words), "fit": fit.weight, "weak": fit.weak})
+        if fit.is_near_alert:
+            row["near_alert"] = True
+    if person is not None and (hit.alike or fit is not None):
+        _add_comparison(row, person)
+
+
+def _add_comparison(row: SearchMatch, person: PersonDescription) -> None:
+    """Say how a record that lacks some typed word compares with the person, unless only the spelling differs."""
+    verdict = find_person(person, [entry["fields"] for entry in (row, *row.get("remarks", ()))])
+    if verdict.doubt:
+        row["comparison"] = verdict.doubt
+    elif verdict.sameness == Sameness.SAME and verdict.is_spelt_alike and row.get("alike"):
+        row["comparison"] = "same"
+
+
 def parse_search(sources: Sources, request: FindRequest) -> tuple[Query, frozenset[bytes] | None]:
     """Return the query of a search, and the keys to which it is limited, if any."""
     query, authors = _parse_words(sources, request)
@@ -124,6 +142,10 @@ def parse_search(sources: Sources, request: FindRequest) -> tuple[Query, frozens
 def _with_options(query: Query, request: FindRequest, now_ms: int) -> Query:
     """Return a query with what its request says beside the words."""
     query = replace(query, earlier=request.earlier, is_name=request.is_name, unexpired_alerts=request.unexpired_alerts)
+    # A watch has no partial matches, among which a search lists the alerts that possibly name its person.
+    query = replace(query, with_doubtful=request.alerts_after is not None)
+    if request.of_records or request.any_words:
+        query = replace(query, person=None)
     if request.of_records:
         query = replace(query, exact=" OR ".join(f'"{record.hex()}"' for record in request.of_records), coarse="")
     if others := [parse_query(words, now_ms) for words in request.any_words]:

@@ -20,12 +20,10 @@ from node.app.forms.defaults import answer_menu, implied_answers
 from node.app.forms.points import describe_point
 from node.app.forms.questions import Answers, Question, summarize_answers
 from node.app.reading.discreet_search import open_discreet_search
-from node.app.reading.near_alerts import find_near_alerts
 from node.app.records.correct import current_answers
 from node.app.records.drafts import drop, keep, list_drafts
 from node.app.records.show import load_entry
-from node.app.subjects.alerts import find_alerts_about
-from node.app.subjects.prior_records import describe_other_names, known_as
+from node.app.subjects.prior_records import describe_other_names, find_prior_records
 from node.app.submission.all_fields import POINT_FIELDS, all_questions, as_draft
 from node.app.submission.answers import add_implied_answers, describe_plate_words
 from node.app.submission.next_steps import FormStart, complete_links, start_from_record
@@ -245,15 +243,13 @@ def _saved_texts(call: PageCall, draft: Answers, questions: Sequence[Question]) 
 def _look_up(call: PageCall, about: str, text: str) -> _KnownSubject | None:
     """Return what is on record about a plate, phone or person, or None if the text is too short to look for."""
     with call.reading() as node:
-        records = known_as(call.session, about, text, node)
-        if records is None:
+        prior = find_prior_records(call.session, about, text, node)
+        if prior is None:
             return None
-        alerts = find_alerts_about(call.session, node, about, text) if records else []
-        if about == "name" and not alerts:
-            alerts = find_near_alerts(node, text.replace('"', " ").replace(":", " "), call.session)
+        summary, alerts = prior
         with open_discreet_search(call.session, node) as search:
-            other_names = describe_other_names(search, {text: alerts}) if about == "name" and records else []
-    return _KnownSubject(records, f"/found/{call.shift.searches.add(text)}" if records else "", alerts, other_names)
+            other_names = describe_other_names(search, {text: alerts}) if about == "name" else []
+    return _KnownSubject(summary, f"/found/{call.shift.searches.add(text)}" if summary else "", alerts, other_names)
 
 
 def _parse_form(call: PageCall, questions: Sequence[Question]) -> tuple[Answers, FormLines]:

@@ -100,3 +100,41 @@ def test_a_proposed_name_is_found_although_the_present_suspects_mix_it(world: Ch
     assert find(world, "Boboyev Botir") == []
     world.step(world.scc, seizure, "amend", set={"suspects": ["Boboyev Botir"]})
     assert find(world, "Boboyev Botir", "only_in") == [(seizure, "proposal")]
+
+
+FULLY = "Бобоев Рустам Алиевич, 05.07.1975 г.р."
+
+
+def test_a_search_with_more_details_than_a_record_finds_the_same_person(world: ChangingLedger) -> None:
+    def seize(*suspects: str) -> EntryId:
+        return world.record(world.mia, items=[drug("heroin", 5)], suspects=[*suspects])
+
+    dated = seize("Бобоев Рустам, 1975 года рождения")
+    seize("Бобоев Рустам")
+    seize("Бобоев Рустам Каримович 1975")
+    seize("Бобоев Рустам 1991", "Каримов Олим 1975")
+    undated = send_alert(world, "Задержать", targets=["Бобоев Рустам", "Каримов Олим Алиевич, 05.07.1975"])
+    respelt = send_alert(world, "Задержать", targets=["BOBOEV RUSTAM 1975"])
+    send_alert(world, "Задержать", targets=["Бобоев Рустам 1991"])
+    assert dict(find(world, FULLY, "comparison")) == {dated: "same", undated: None, respelt: "same"}
+    assert world.ask("find", words=FULLY, limit=1, total=True)["total"] == 3
+
+
+def test_an_uncertain_alert_is_a_partial_match_even_beside_full_ones_and_a_watch_gets_it(world: ChangingLedger) -> None:
+    own = world.record(world.mia, items=[drug("heroin", 5)], suspects=[FULLY])
+    doubts = {
+        send_alert(world, "Задержать", targets=["Бобоев Рустам Каримович"]): "patronymic",
+        send_alert(world, "Задержать", targets=["Бобоев Рустам 1975-01-02"]): "date_of_birth",
+        send_alert(world, "Задержать", targets=["Бобоев Р.А., 1975 г.р."]): "part_of_name",
+    }
+    assert find(world, FULLY) == [(own, None)]
+    assert dict(find(world, FULLY, "comparison", partly=True)) == {own: None, **doubts}
+    assert dict(find(world, FULLY, "near_alert", partly=True)) == {own: None, **dict.fromkeys(doubts, True)}
+    assert dict(find(world, FULLY, "comparison", after=-1, alerts_after=-1)) == {own: None, **doubts}
+
+
+def test_a_person_who_was_corrected_into_another_matches_only_by_the_earlier_value(world: ChangingLedger) -> None:
+    alert = send_alert(world, "Задержать", targets=[FULLY])
+    world.step(world.mia, alert, "amend", set={"targets": ["Бобоев Рустам 1991"]})
+    assert find(world, FULLY, "only_in") == [(alert, "earlier")]
+    assert find(world, FULLY, earlier=False) == []

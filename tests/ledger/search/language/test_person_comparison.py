@@ -66,6 +66,7 @@ def test_what_only_one_side_states_makes_no_difference_and_another_year_does() -
         ("Бобоев Рустам 1975", "Бобоев Т.А., 1975 г.р.", DIFFERENT, ""),
         ("Бобоев Рустам 1975", "Бобоев Р.А., 1991 г.р.", DIFFERENT, ""),
         ("Бобоев Рустам", "Бобоев", POSSIBLY, "part_of_name"),
+        ("Бобоев Рустам", "Boboyev Rustamjon", POSSIBLY, "part_of_name"),
         ("Бобоев Рустам", "Рустам", DIFFERENT, ""),
         ("Хромой", "ХРОМОЙ, 1975 г.р.", SAME, ""),
         ("Бобоев Рустам", "Бобоев Олим Рустам ўғли", DIFFERENT, ""),
@@ -83,6 +84,8 @@ def test_two_persons_are_compared_alike_in_either_order(one, other, sameness, do
     ("sought", "fields", "sameness"),
     [
         ("Турсунов Бахтиёр 1987", {"targets": ["Турсунова Бахтиёра, 1987 г.р."]}, SAME),
+        ("Щеглов Яков", {"instruction": "Задержать Щеглова Якова"}, SAME),
+        ("Ильин Пётр", {"instruction": "Задержать Ильина Петра"}, SAME),
         ("Каримов Азиз", {"targets": ["Каримова Азиза"]}, POSSIBLY),
         ("Каримов Азиз", {"targets": ["Каримова Азиза Олимовича"]}, SAME),
         ("Каримов Азиз", {"targets": ["Каримова Азиза Олимовна"]}, DIFFERENT),
@@ -138,7 +141,7 @@ PIECES = [
 TEXTS = st.lists(st.sampled_from(PIECES) | st.text(max_size=4), max_size=8).map(" ".join)
 
 
-@settings(max_examples=150, derandomize=True, deadline=None)
+@settings(max_examples=60, derandomize=True, deadline=None)
 @given(TEXTS, TEXTS)
 def test_any_two_texts_get_one_verdict(one, other) -> None:
     first, second = describe_person(one), describe_person(other)

@@ -7,12 +7,21 @@ import pytest
 from ledger.hits.forms import forms_of
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts
+from ledger.search.language.person_comparison import Sameness
 from ledger.search.language.query_words import types_named
 from ledger.search.language.same_name import NameAgreement, compare_names, compare_words
 from ledger.search.query import split_query
 from node.text import i18n
 from node.text.labels import TYPES, type_label
-from tests.bench.names import declined_pairs, find_false_matches, missed_by_find, missed_by_hit, spelt_pairs
+from tests.bench.names import (
+    count_verdicts,
+    declined_pairs,
+    find_false_matches,
+    list_warning_pairs,
+    missed_by_find,
+    missed_by_hit,
+    spelt_pairs,
+)
 from tests.support.name_index import Index
 from tests.support.wanted_names import REQUIRED_SCHEMES, make_people
 
@@ -40,6 +49,18 @@ def test_people_who_share_a_year_and_one_name_are_seldom_joined() -> None:
     for write in (lambda one: one.name, lambda one: one.spelt("icao_doc_9303")):
         count, by_find, by_hit = find_false_matches(people, write)
         assert max(len(by_find), len(by_hit)) <= 0.002 * count
+
+
+@pytest.mark.parametrize("count", [25, pytest.param(300, marks=[pytest.mark.slow, pytest.mark.ci])])
+def test_at_most_one_in_1000_pairs_of_different_people_is_called_wanted(count: int) -> None:
+    for title, pairs in list_warning_pairs(make_people(count, 7)).items():
+        verdicts = count_verdicts(pairs, "icao_doc_9303")
+        if title.startswith("the same"):
+            assert verdicts[Sameness.SAME] >= 0.99 * len(pairs), title
+        else:
+            assert verdicts[Sameness.SAME] <= 0.001 * len(pairs), title
+        if title == "namesakes":
+            assert verdicts[Sameness.POSSIBLY] >= 0.99 * len(pairs)
 
 
 @pytest.mark.parametrize(

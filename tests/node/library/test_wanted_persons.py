@@ -1,0 +1,34 @@
+"""Whoever writes a wanted person is told so, and is told apart when the match is uncertain."""
+
+from tests.support.library_network import ALERT, SEIZURE
+from tests.support.library_network import net as net
+
+
+def list_warnings(written):
+    return {notice.kind: notice.records for notice in written.notices if notice.kind.endswith("wanted")}
+
+
+def test_a_suspect_is_wanted_or_possibly_wanted_by_the_comparison_of_persons(net):
+    client = net.client("mia")
+    alert = client.add("alert", ALERT | {"targets": ["Бобоев Рустам Алиевич, 05.07.1975 г.р.", "01A777BC"]}).id
+    kinds = {
+        "BOBOEV RUSTAM": ["wanted"],
+        "Бобоев Рустам, 1975 года рождения, житель Термеза, паспорт AA1234567": ["wanted"],
+        "Бобоев Рустам Каримович, 1975 г.р.": ["possibly_wanted"],
+        "Бобоев Рустам 06.07.1975": ["possibly_wanted"],
+        "Бобоев": ["possibly_wanted"],
+        "Бобоев Рустам Алиевич 1991": [],
+    }
+    for suspect, expected in kinds.items():
+        written = client.add("seizure", SEIZURE | {"suspects": [suspect]})
+        assert list_warnings(written) == dict.fromkeys(expected, (alert,)), suspect
+
+
+def test_a_persons_record_is_compared_with_its_date_of_birth(net):
+    client = net.client("mia")
+    alert = client.add("alert", ALERT | {"targets": ["Бобоев Рустам 1975"]}).id
+    younger = {"names": [{"name": "Бобоев Рустам"}], "date_of_birth": "1991-02-03"}
+    written = client.add("person", younger)
+    assert list_warnings(written) == {}
+    fed = client.feed("person", {1: younger, 2: younger | {"date_of_birth": "1975"}}, source="register")
+    assert list_warnings(fed) == {"wanted": (alert,)}
