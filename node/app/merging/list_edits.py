@@ -109,7 +109,9 @@ def requalify(
         kept = [_without_old_qualifiers(index, each, given, assigned) for index, each in enumerate(words)]
         wanted[ITEM_WORDS] = kept if any(kept) else None
     reached = {**target.values, **changed}
-    names = [name for name in list_requalified(reached, wanted) if name in given]
+    # The value is set too, although it is the same: a step that sets only words says too little, and may be lost.
+    requalified = [*list_requalified(reached, wanted), *list_requalified(target.values, wanted)]
+    names = [name for name in requalified if name in given]
     return {field: wanted.get(field) for name in names for field in (name, name + AS_WRITTEN)}
 
 

@@ -193,6 +193,21 @@ def test_exhibit_far_lighter_than_its_seizure_is_questioned(window: Window) -> N
     window.send("/new/evidence", form, press=["Yes"])
 
 
+def test_qualifiers_and_confirmed_words_stay_through_the_form(units: Units, window: Window) -> None:
+    line = "героин 7 г брутто, порошок брумба"
+    question = window.post("/new/seizure/line", {"name": "items", "text": line, "finished": "1"}).json["html"]
+    token = buttons(question)["yes, and keep the text as written"]
+    form = SEIZURE | {"seized_at": "11.02.2024 около 22:40", "items": line, ":items": token}
+    address = window.send("/new/seizure", form)
+    assert show(units, address)["fields"]["items_as_written"][0]["text"] == line
+    assert "heroin 7 g powder (gross)" in window.get(address)
+    assert "22:40 (approximate)" in window.get(address)
+    assert form_inputs(window.follow(f"{address}/new/evidence"))["net_mass_g"] == [""]
+    correction = form_inputs(window.get(f"{address}/correct")) | {"items": "heroin 7 g powder"}
+    window.send(f"{address}/correct", correction, press=["Yes"])
+    assert [text in window.get(address).partition("</dl>")[0] for text in ("(gross)", "(approximate)")] == [False, True]
+
+
 def test_next_steps_carry_a_seizure_along(units: Units, window: Window) -> None:
     seizure = window.send("/new/seizure", SEIZURE | {"vehicles": "30K923EN", "suspects": "Kim Oleg"})
     exhibit = show(units, window.send("/new/evidence", form_inputs(window.follow(f"{seizure}/new/evidence"))))["fields"]
