@@ -193,6 +193,8 @@ def test_exhibit_far_lighter_than_its_seizure_is_questioned(window: Window) -> N
     window.send("/new/evidence", form, press=["Yes"])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_qualifiers_and_confirmed_words_stay_through_the_form(units: Units, window: Window) -> None:
     line = "героин 7 г брутто, порошок брумба"
     question = window.post("/new/seizure/line", {"name": "items", "text": line, "finished": "1"}).json["html"]
@@ -204,7 +206,7 @@ def test_qualifiers_and_confirmed_words_stay_through_the_form(units: Units, wind
     assert "22:40 (approximate)" in window.get(address)
     assert form_inputs(window.follow(f"{address}/new/evidence"))["net_mass_g"] == [""]
     correction = form_inputs(window.get(f"{address}/correct")) | {"items": "heroin 7 g powder"}
-    window.send(f"{address}/correct", correction, press=["Yes"])
+    window.send(f"{address}/correct", correction)
     assert [text in window.get(address).partition("</dl>")[0] for text in ("(gross)", "(approximate)")] == [False, True]
 
 

@@ -11,7 +11,9 @@ pytestmark = [pytest.mark.slow, pytest.mark.ci]
 
 
 def seize(town: Town, items: str, more: str = "", when: str = "10.03.2026 около 10:00") -> str:
-    return str(town.json(f"add seizure seized_at='{when}' region=UZ-XO items='{items}' {more} --yes", "Karimov")["ids"][0])
+    return str(
+        town.json(f"add seizure seized_at='{when}' region=UZ-XO items='{items}' {more} --yes", "Karimov")["ids"][0]
+    )
 
 
 def qualified(town: Town, words: str = "", by: str = "") -> dict[str, object]:
