@@ -207,6 +207,7 @@ def test_qualifiers_and_confirmed_words_stay_through_the_form(units: Units, wind
     assert form_inputs(window.follow(f"{address}/new/evidence"))["net_mass_g"] == [""]
     correction = form_inputs(window.get(f"{address}/correct")) | {"items": "heroin 7 g powder"}
     window.send(f"{address}/correct", correction)
+    assert "(gross) → heroin 7 g powder" in window.get(address)  # the notice is shown once
     assert [text in window.get(address).partition("</dl>")[0] for text in ("(gross)", "(approximate)")] == [False, True]
 
 
