@@ -24,6 +24,7 @@ from protocol.field_meanings import FieldText, fields_holding, texts_holding
 
 _WORD: Final = re.compile(r"[^\W_]+")
 _DATE: Final = re.compile(r"\d{4}(?:-\d\d){0,2}")  # a peer may have written anything
+_SUREST: Final = PersonVerdict(Sameness.SAME, is_spelt_alike=True, is_dated=True)
 _CHILD_WORDS: Final = name_words.SON | name_words.DAUGHTER
 _NAME_WORDS_MAX: Final = 5  # that are looked for in a text
 _BIRTH_CHARS: Final = 60  # after a name in a text, in which its date of birth may stand
@@ -60,14 +61,20 @@ def describe_field_text(fields: Mapping[str, object], named: FieldText) -> Perso
 
 
 def _select_surest(verdicts: Iterable[PersonVerdict]) -> PersonVerdict:
-    return max(verdicts, key=lambda verdict: verdict.rank, default=DIFFERENT)
+    surest = DIFFERENT
+    for verdict in verdicts:
+        if verdict == _SUREST:  # the other people need not be read
+            return verdict
+        if verdict.rank > surest.rank:
+            surest = verdict
+    return surest
 
 
 def _split_people(text: str) -> list[str]:
     """Split «Бобоев Рустам, Каримов Олим 1980» before each further whole name, so that the year stays with it."""
     people: list[str] = []
     for piece in re.split(r"[,;]| (?:и|va|and) ", text) if len(text.split()) > 3 else [text]:
-        if people and not (_has_whole_name(people[-1]) and _has_whole_name(piece)):
+        if people and not (_has_whole_name(piece) and _has_whole_name(people[-1])):
             people[-1] += f",{piece}" if piece.startswith(" ") else f", {piece}"
         else:
             people.append(piece)
@@ -75,6 +82,8 @@ def _split_people(text: str) -> list[str]:
 
 
 def _has_whole_name(text: str) -> bool:
+    if not any(map(name_words.is_surname, _WORD.findall(fold(text)))):  # which spares «1980 г.р.» a whole reading
+        return False
     return any(name_words.is_surname(surname) for surname, _given_name in describe_person(text).readings)
 
 
